@@ -1,4 +1,4 @@
-import { createGenesis, verifyAudit, type JoinKeyDecision } from "@cluster-os/admission";
+import { createGenesis, verifyAudit, type AuditEvent, type JoinKeyDecision } from "@cluster-os/admission";
 import { auditName, joinKeyObject, NAMESPACE, PENDING_LABEL, readJoinKeyObject } from "@cluster-os/api";
 import { joinKeyId, type RingKeyStatus } from "@cluster-os/formation";
 import { generateAgreementKey, generateIdentity, generateSigningKey, nodeName } from "@cluster-os/identity";
@@ -103,6 +103,22 @@ describe("the servers' desk", () => {
     expect(verdict.isWhole).to.equal(true);
     expect(verdict.entries.map(({ event }) => event.kind)).to.deep.equal(["genesis", "admission"]);
   });
+
+  const replaced: AuditEvent = { kind: "roles", epoch: 2, servers: [self] };
+  const pasts: readonly (readonly [string, readonly AuditEvent[], boolean])[] = [
+    ["never served", [replaced], false],
+    ["served and was replaced", [{ kind: "roles", epoch: 1, servers: [self, newcomer] }, replaced], true],
+    ["was handed the authority key", [{ kind: "authority", nodeId: newcomer, epoch: 1 }, replaced], true],
+  ];
+  for (const [past, events, isExposed] of pasts) {
+    it(`a revoked worker that ${past} exposes ${isExposed ? "the" : "no"} root keys`, async () => {
+      const { desk } = open();
+      await desk.note(events.map((event) => ({ event, at: NOW, by: "a test" })));
+      await desk.revocations.revoke(newcomer, "a test", NOW);
+      await desk.round(NOW);
+      expect(desk.revocations.exposedBy).to.deep.equal(isExposed ? [nodeName(newcomer)] : []);
+    });
+  }
 
   it("takes an approval in advance, by public key only", async () => {
     const { desk, admitted } = open();

@@ -74,6 +74,7 @@ describe("revocations in the API", () => {
             healthy: true,
           })),
         ),
+      mayHaveServed: () => Promise.resolve(false),
       revoke: (decision) => Promise.resolve(void revoked.push(decision)),
       removeMember: (name) => Promise.resolve(void removed.push(name)),
       logger: silentLogger,

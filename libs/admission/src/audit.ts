@@ -159,6 +159,19 @@ export function verifyAudit(
   return beyond(head, authority, entries, read, broken);
 }
 
+/**
+ * Whether a node was a control-plane server at any time, and so may have copies of the root keys. A log that is not whole
+ * clears nobody.
+ */
+export function mayHaveServed(nodeId: NodeId, genesis: Genesis, log: AuditVerdict): boolean {
+  if (!log.isWhole || genesis.payload.servers.includes(nodeId)) return true;
+  return log.entries.some(
+    ({ event }) =>
+      (event.kind === "roles" && event.servers.includes(nodeId)) ||
+      (event.kind === "authority" && event.nodeId === nodeId),
+  );
+}
+
 function beyond(
   head: Uint8Array | undefined,
   authority: Authority,

@@ -5,6 +5,7 @@ import {
   auditHash,
   auditSubject,
   describeAuditEvent,
+  mayHaveServed,
   openAuditEntry,
   signAuditEntry,
   verifyAudit,
@@ -68,6 +69,14 @@ describe("the audit log", () => {
     expect(new Set(words).size).to.equal(all.length);
     expect(words.join("\n")).not.to.match(/undefined|ed25519|object/);
     expect(words).to.include(`epoch 2: ${nodeName(alice.identity.nodeId)} serve (demote: one is enough)`);
+  });
+
+  it("knows a serving founder before it has any entry, and clears nobody where one is missing", () => {
+    const empty = verifyAudit(genesis, []);
+    expect(mayHaveServed(alice.identity.nodeId, genesis, empty)).to.equal(true);
+    expect(mayHaveServed(carol.identity.nodeId, genesis, empty)).to.equal(false);
+    const withGap = verifyAudit(genesis, [log[0], log[1], undefined, log[3]]);
+    expect(mayHaveServed(carol.identity.nodeId, genesis, withGap)).to.equal(true);
   });
 
   const other = logOf([...events.slice(0, 2), { kind: "ring-key", id: 9 }, ...events.slice(3)]);

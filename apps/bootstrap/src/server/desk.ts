@@ -1,4 +1,11 @@
-import type { AdmissionPayload, DissolutionPayload, Genesis, JoinKeyDecision } from "@cluster-os/admission";
+import {
+  mayHaveServed,
+  verifyAudit,
+  type AdmissionPayload,
+  type DissolutionPayload,
+  type Genesis,
+  type JoinKeyDecision,
+} from "@cluster-os/admission";
 import { AUDIT_HEAD_KEY, type RevocationDecision, type RingKeyStatus } from "@cluster-os/formation";
 import { signingKeyFromSeed, type NodeId } from "@cluster-os/identity";
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
@@ -58,7 +65,12 @@ export class Desk {
     this.#genesis = genesis;
     this.#trust = trust;
     this.#logger = logger;
-    this.revocations = new Revocations({ ...options, revoke: trust.revoke });
+    this.revocations = new Revocations({
+      ...options,
+      revoke: trust.revoke,
+      mayHaveServed: async (nodeId) =>
+        mayHaveServed(nodeId, genesis, verifyAudit(genesis, await this.#audit.list())),
+    });
     this.applicants = new Applicants({
       kube,
       isMember: trust.isMember,

@@ -25,6 +25,8 @@ export interface RevocationsOptions {
   readonly self: NodeId;
   readonly events: Pick<NodeEvents, "tell">;
   readonly etcdMembers: () => Promise<readonly EtcdMemberStatus[]>;
+  /** Whether a node was a server at any time: a stolen one has been replaced by the time somebody misses it. */
+  readonly mayHaveServed: (nodeId: NodeId) => Promise<boolean>;
   /** Signs the record and spreads it. */
   readonly revoke: (decision: RevocationDecision) => Promise<void>;
   /** Takes a machine out of etcd and Kubernetes; safe to repeat. */
@@ -132,17 +134,18 @@ export class Revocations {
     const etcdMembers = isServer ? await this.#options.etcdMembers() : [];
     const refusal = planRevocation({ name, isServer, etcdMembers });
     if (refusal !== undefined) throw new PeerApiError(409, refusal);
+    const wasServer = isServer || (await this.#options.mayHaveServed(nodeId));
     const revocation: Revocation = {
       nodeName: name,
       nodeId,
       revokedAt: Math.round(wallTime),
       retiredJoinKeys: view.joinKeyIds,
-      wasServer: isServer,
+      wasServer,
       decidedBy,
     };
     await this.#keepIndex(nodeId);
     if (await createOnce(kube, revocationObject(revocation))) {
-      logger.warn("node is revoked", { node: name, wasServer: isServer, decidedBy });
+      logger.warn("node is revoked", { node: name, wasServer, decidedBy });
       return revocation;
     }
     const first = await this.#decided(name);
