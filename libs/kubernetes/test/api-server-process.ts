@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
+import { createInterface } from "node:readline";
 
 /**
  * `api-server-process.ts ADDRESS PORT KEY CERTIFICATE LATE_MS`: what a balancer sees of an API server. It is a process of its own, so that it
@@ -7,15 +8,20 @@ import { createServer } from "node:https";
  */
 const [address = "", port = "", key = "", certificate = "", lateMs = ""] = process.argv.slice(2);
 
-/** "slow" on standard input: the next answer on readiness comes so late. */
+/** "slow" on standard input: the next answer on readiness comes so late. A number: all of them come after so many milliseconds. */
 let isSlowOnce = false;
-process.stdin.on("data", () => (isSlowOnce = true));
+let usualMs = 0;
+createInterface(process.stdin).on("line", (line) => {
+  if (line === "slow") isSlowOnce = true;
+  else usualMs = Number(line);
+});
 
 const server = createServer(
   { key: readFileSync(key), cert: readFileSync(certificate) },
   (request, response) => {
     const isReadiness = request.url?.startsWith("/readyz") === true;
-    const delayMs = isReadiness && isSlowOnce ? Number(lateMs) : 0;
+    const readinessMs = isSlowOnce ? Number(lateMs) : usualMs;
+    const delayMs = isReadiness ? readinessMs : 0;
     if (isReadiness) isSlowOnce = false;
     setTimeout(() => response.end(isReadiness ? "ok" : address), delayMs);
     if (delayMs > 0) process.stdout.write("slow\n");

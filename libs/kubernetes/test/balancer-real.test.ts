@@ -136,6 +136,8 @@ describe("a real haproxy in front of API servers", function () {
     readonly status: string;
     /** What its last check ended with: "L7OK", for example. */
     readonly check: string;
+    /** 0: it gets no new connections. */
+    readonly weight: number;
     readonly timesDown: number;
     readonly failedChecks: number;
   }
@@ -149,6 +151,7 @@ describe("a real haproxy in front of API servers", function () {
     return {
       status: field("status"),
       check: field("check_status"),
+      weight: Number(field("weight")),
       timesDown: Number(field("chkdown")),
       failedChecks: Number(field("chkfail")),
     };
@@ -202,6 +205,44 @@ describe("a real haproxy in front of API servers", function () {
       }
     });
   }
+
+  const answerAfter = (index: number, ms: number) =>
+    servers.get(index)?.stdin.write(`${ms * machine.patience}\n`);
+  const untilWeight = (index: number, weight: number) =>
+    waitFor(async () => (await seen(index)).weight === weight, {
+      what: `weight ${weight} of server ${index}`,
+      timeoutMs: 60_000,
+      everyMs: 20,
+    });
+
+  it("sends nobody to one that shakes hands and hangs, before any check of it has failed", async () => {
+    await point(1, 2, 3);
+    await allChecked();
+    const sockets = await openToAll([1, 2, 3]);
+    const begun = performance.now();
+    answerAfter(3, 600_000);
+    await untilWeight(3, 0);
+    console.log(`        out after ${((performance.now() - begun) / 1000).toFixed(2)} s`);
+    expect(await seen(3)).to.include({ failedChecks: 0 });
+    const later = await Promise.all(Array.from({ length: 6 }, open));
+    expect(later.map(({ server }) => server)).to.not.include(3);
+    await waitFor(() => sockets.get(3)?.closed, { what: "the end of its connections", timeoutMs: 60_000 });
+    answerAfter(3, 0);
+    await openToAll([3]);
+  });
+
+  it("uses all where all are slow, and ends no connection", async () => {
+    await point(1, 2, 3);
+    await allChecked();
+    const sockets = await openToAll([1, 2, 3]);
+    const slowMs = CHECKS_MS.several.late + 500;
+    answerAfter(3, slowMs);
+    await untilWeight(3, 0);
+    for (const index of [1, 2]) answerAfter(index, slowMs);
+    await untilWeight(3, 1);
+    await openToAll([1, 2, 3]);
+    expect([...sockets.values()].filter(({ closed }) => closed)).to.have.length(0);
+  });
 
   it("keeps one that answers late once", async () => {
     await point(1, 2, 3);

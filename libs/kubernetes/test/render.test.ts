@@ -175,8 +175,9 @@ describe("the balancer", () => {
 
   it("takes one of several out within three seconds, however it fails", () => {
     // A look has just ended well when it fails; the next two (fall 2) get no connection, and wait for that as long as they may.
-    const { every, again } = CHECKS_MS.several;
+    const { every, again, late } = CHECKS_MS.several;
     expect(every + every + again + every).to.be.lessThan(3000);
+    expect(every + late, "one that shakes hands and hangs").to.be.lessThan(3000);
     const text = renderBalancer(placement(1, [1, 2, 3]));
     expect(text.match(new RegExp(`inter ${every}ms fastinter ${again}ms .* fall 2 `, "g"))).to.have.length(3);
   });

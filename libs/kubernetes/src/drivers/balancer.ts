@@ -28,7 +28,7 @@ export class Balancer {
     this.#pointedAt = undefined;
     const sorted = [...placement.servers].sort((left, right) => compareText(left.nodeName, right.nodeName));
     const list = `${JSON.stringify(sorted, undefined, 2)}\n`;
-    const script = renderBalancerScript();
+    const script = renderBalancerScript(host.patience);
     const [present, presentScript, presentList] = await Promise.all(
       [PATHS.balancerConfig, PATHS.balancerScript, PATHS.servers].map((path) => host.readFile(path)),
     );

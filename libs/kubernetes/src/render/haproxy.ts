@@ -22,12 +22,12 @@ export function balancedServers(servers: readonly ServerAddress[]): readonly Bal
 /**
  * How servers are looked at, in milliseconds. haproxy waits for a connection, its handshake included, as long as there is between two
  * looks. So where there are several, one that refuses, is frozen or is cut off is out of rotation within three seconds, at the
- * latest after `3 * every + again`. One that shook hands is alive, and may take its time to find out how it is. A single failure
- * changes nothing.
+ * latest after `3 * every + again`. One that shook hands is alive, and keeps its connections while it takes its time to find out
+ * how it is; new ones go to others once its answer is `late`. A single failure ends no connection.
  */
 export const CHECKS_MS = {
   alone: { every: 1000, again: 500, answer: 3000 },
-  several: { every: 850, again: 400, answer: 3000 },
+  several: { every: 850, again: 400, late: 1500, answer: 3000 },
 } as const;
 const CONNECT_MS = 1000;
 
@@ -129,10 +129,13 @@ export function withoutServers(configuration: string): string {
  * - End the connections that a server has from its time alone when it is lost as one of several. They are most of a young cluster's,
  *   and its watches would hear nothing until the kernel gives them up. Before haproxy 2.8, whose scripts do not see servers that were
  *   added to it while it ran, it is left at that.
+ * - Send no new connections to a server that shakes hands and then hangs, as one does whose disk stalls. A shorter time for its answer
+ *   would end all connections to all servers whenever etcd is slow.
  */
-export function renderBalancerScript(): string {
+export function renderBalancerScript(patience = 1): string {
   return `-- Rendered by cluster-os-bootstrap. Changes are overwritten.
 local LOOK_MS = 100
+local LATE_MS = ${Math.round(CHECKS_MS.several.late * patience)}
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000
 
@@ -157,9 +160,35 @@ local function end_what_began_alone()
   end
 end
 
+-- By a server's name: for how long its present check has lasted, in milliseconds.
+local checked_for = {}
+
+-- Whether its present check is late, or its last one was. haproxy marks one that is under way by a star.
+local function is_late(name, stats)
+  local is_under_way = (stats["check_status"] or ""):sub(1, 1) == "*"
+  checked_for[name] = is_under_way and (checked_for[name] or 0) + LOOK_MS or 0
+  return math.max(checked_for[name], stats["check_duration"] or 0) >= LATE_MS
+end
+
+-- A server without weight keeps its connections and gets no more. Where all are late, each is as good as another.
+local function prefer_the_prompt()
+  local servers = core.backends["several"].servers
+  local late, is_any_prompt = {}, false
+  for name, server in pairs(servers) do
+    local stats = server:get_stats()
+    late[name] = is_late(name, stats)
+    if stats["status"] == "UP" and not late[name] then is_any_prompt = true end
+  end
+  for name, server in pairs(servers) do
+    local weight = (late[name] and is_any_prompt) and 0 or 1
+    if server:get_weight() ~= weight then server:set_weight(tostring(weight)) end
+  end
+end
+
 core.register_task(function()
   local is_listening, is_alone, waited = true, false, 0
   while true do
+    prefer_the_prompt()
     local has_servers = count_servers() > 0
     if has_servers ~= is_listening then
       set_listening(has_servers)

@@ -1,5 +1,6 @@
 -- Rendered by cluster-os-bootstrap. Changes are overwritten.
 local LOOK_MS = 100
+local LATE_MS = 1500
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000
 
@@ -24,9 +25,35 @@ local function end_what_began_alone()
   end
 end
 
+-- By a server's name: for how long its present check has lasted, in milliseconds.
+local checked_for = {}
+
+-- Whether its present check is late, or its last one was. haproxy marks one that is under way by a star.
+local function is_late(name, stats)
+  local is_under_way = (stats["check_status"] or ""):sub(1, 1) == "*"
+  checked_for[name] = is_under_way and (checked_for[name] or 0) + LOOK_MS or 0
+  return math.max(checked_for[name], stats["check_duration"] or 0) >= LATE_MS
+end
+
+-- A server without weight keeps its connections and gets no more. Where all are late, each is as good as another.
+local function prefer_the_prompt()
+  local servers = core.backends["several"].servers
+  local late, is_any_prompt = {}, false
+  for name, server in pairs(servers) do
+    local stats = server:get_stats()
+    late[name] = is_late(name, stats)
+    if stats["status"] == "UP" and not late[name] then is_any_prompt = true end
+  end
+  for name, server in pairs(servers) do
+    local weight = (late[name] and is_any_prompt) and 0 or 1
+    if server:get_weight() ~= weight then server:set_weight(tostring(weight)) end
+  end
+end
+
 core.register_task(function()
   local is_listening, is_alone, waited = true, false, 0
   while true do
+    prefer_the_prompt()
     local has_servers = count_servers() > 0
     if has_servers ~= is_listening then
       set_listening(has_servers)
