@@ -4,7 +4,6 @@ SHELL := /bin/bash
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 NODES ?= 3
-SEED ?= 1
 MINUTES ?= 30
 
 .DEFAULT_GOAL := help
@@ -41,8 +40,8 @@ test-upgrade: node ## Upgrade Kubernetes from one minor version to the next on r
 	cd e2e && node ../tools/test/mocha.ts 'upgrade/**/*.test.ts'
 
 test-chaos: NODES = 5
-test-chaos: node ## Draw faults by SEED for MINUTES on NODES machines, and check that nothing is lost
-	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(SEED) --minutes $(MINUTES) \
+test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then faults by chance for MINUTES on NODES machines; with SEED only those
+	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
 	  --nodes $(NODES) --report ../docs/reference/chaos.md
 
 test-vm: node ## Run the scenarios on 3 emulated machines with kernels of their own

@@ -1,10 +1,10 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { LAB, must } from "../src/cluster-os.ts";
+import { LAB } from "../src/cluster-os.ts";
 import { clusterNodes } from "../src/nodes.ts";
 import { writes } from "../src/own-api.ts";
-import { MINUTE_MS } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS } from "../src/scenario.ts";
 import { becomeWell, rolesOf, statusOf } from "../src/well.ts";
 
 const HALF_MS = 10_000;
@@ -19,18 +19,14 @@ describe("a worker's cable is loose", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--failed-server-grace", "20s", "--timeout", "780"]);
+    await bootAnew(4, "--failed-server-grace", "20s");
     await becomeWell(lab);
     const roles = await rolesOf(lab);
     servers = roles.servers;
     worker = roles.workers[0] ?? expect.fail("no worker");
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("out and in every ten seconds for five minutes: no role moves, no other node notices, and writes go on", async function () {
     this.timeout(FOR_MS + 5 * MINUTE_MS);

@@ -3,7 +3,7 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady } from "../src/nodes.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
 
@@ -25,16 +25,12 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
 
   before("one machine boots", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "1", "--expect", "1", "--timeout", "780"]);
+    await bootAnew(1, "--expect", "1");
     const [first] = await lab.machines();
     config = await (first ?? expect.fail("no machine")).run(["cat", CONFIG_FILE]);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("one machine is a cluster with one voter", async () => {
     expect(await etcdVoters(1)).to.have.length(1);

@@ -1,9 +1,9 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { kubectlJson, LAB, must } from "../src/cluster-os.ts";
+import { kubectlJson, LAB } from "../src/cluster-os.ts";
 import { findParts, type Parts } from "../src/machines.ts";
 import { clusterNodes, isReady } from "../src/nodes.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 const FOLDER = "/var/lib/kubelet/pki";
 const CERTIFICATE = `${FOLDER}/kubelet-client-current.pem`;
@@ -25,15 +25,11 @@ describe("a machine that was off until its kubelet's certificate had ended", fun
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     parts = await findParts(lab);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   for (const [what, machineOf] of [
     ["a worker", ({ worker }: Parts) => worker],

@@ -2,10 +2,10 @@ import { NAMESPACE, ROLES_OBJECT } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { LAB, must } from "../src/cluster-os.ts";
+import { LAB } from "../src/cluster-os.ts";
 import { kubectlOn } from "../src/own-api.ts";
 import { thaw } from "../src/programs.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import {
   autopilotLeader,
   becomeWell,
@@ -37,15 +37,11 @@ describe("two servers of three are lost for good, one after the other, and two w
 
   before("five machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "5", "--failed-server-grace", "30s", "--timeout", "780"]);
+    await bootAnew(5, "--failed-server-grace", "30s");
     await becomeWell(lab);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("one is lost, and who is to replace it is frozen: another decides, and what the first one does later changes nothing", async () => {
     const leader = await autopilotLeader(lab);

@@ -2,7 +2,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 describe("two pairs of machines that do not hear each other while they boot", function () {
   this.timeout(8 * MINUTE_MS);
@@ -30,10 +30,7 @@ describe("two pairs of machines that do not hear each other while they boot", fu
     expect(await clusterOf(left[0]!)).to.not.equal(await clusterOf(right[0]!));
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("are one cluster soon after they hear each other, where nobody uses one of the two", async () => {
     await kubectl(left, ["create", "configmap", "mine", "--from-literal=kept=yes"]);

@@ -1,7 +1,7 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../src/cluster-os.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { LAB } from "../src/cluster-os.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { becomeWell, haveVotersWithout, rolesOf, statusOf } from "../src/well.ts";
 
 const KEYS = "/etc/kubernetes/pki/etcd";
@@ -32,15 +32,11 @@ describe("a worker takes a lost server's place, and its bootstrap is killed at e
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--failed-server-grace", "20s", "--timeout", "780"]);
+    await bootAnew(4, "--failed-server-grace", "20s");
     await becomeWell(lab);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("it is a server in the end, and has a vote", async function () {
     this.timeout(12 * MINUTE_MS);

@@ -4,7 +4,7 @@ import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { findParts } from "../src/machines.ts";
 import { clusterNodes, etcdVoters, isReady, nodeNameOf } from "../src/nodes.ts";
 import { signalProgram } from "../src/programs.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { statusOf } from "../src/well.ts";
 
 const FOLDER = "/var/lib/cluster-os/snapshots";
@@ -22,14 +22,10 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   describe("two of three servers are lost, and a person wants what was before", () => {
     it("the surviving server has no snapshot of its own, and the worker has one", loseServers);

@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { machineOf } from "../src/machines.ts";
 import { nodeNameOf } from "../src/nodes.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { exchange, haveKey } from "../src/slurm-keys.ts";
 import { describeLoad, startLoad } from "../src/slurm-load.ts";
 import { describeSecrets } from "../test/secrets.part.ts";
@@ -26,16 +26,12 @@ describe("SLURM's messages signed by auth/slurm", function () {
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await must(["down"]);
-      await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
+      await bootAnew(NODES);
     }
     machines = await lab.machines();
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("munge's key, exchanged under load, for comparison", async () => {
     await apply("munge");

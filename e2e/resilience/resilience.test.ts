@@ -1,6 +1,6 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { LAB, must } from "../src/cluster-os.ts";
-import { MINUTE_MS } from "../src/scenario.ts";
+import { endLab, MINUTE_MS } from "../src/scenario.ts";
 import { becomeWell, rolesOf } from "../src/well.ts";
 import { describeCertificates } from "./certificates.part.ts";
 import { describeClock } from "./clock.part.ts";
@@ -28,10 +28,7 @@ describe(`${MACHINES} machines keep what they acknowledged`, function () {
     await becomeWell(lab);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   afterEach("a scenario that failed leaves no fault to the next one", async function () {
     if (this.currentTest?.state !== "failed") return;

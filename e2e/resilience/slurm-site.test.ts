@@ -1,8 +1,8 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../src/cluster-os.ts";
+import { LAB } from "../src/cluster-os.ts";
 import { machineOf } from "../src/machines.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { nodeStates, slurmCluster } from "../src/slurm.ts";
 import { describeSecrets } from "../test/secrets.part.ts";
 import { describeKeyOfAbsent } from "../test/slurm-keys.part.ts";
@@ -25,17 +25,13 @@ describe("SLURM as a site sets it up", function () {
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await must(["down"]);
-      await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
+      await bootAnew(NODES);
     }
     await timed("all idle", async () => (await nodeStates(1))?.["idle"] === NODES);
     await findController();
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   async function findController(): Promise<void> {
     const { node } = (await slurmCluster()).status?.activeController ?? {};

@@ -1,7 +1,7 @@
 import { Lab } from "@cluster-os/lab";
-import { LAB, must } from "../src/cluster-os.ts";
+import { LAB } from "../src/cluster-os.ts";
 import { findParts, type Parts } from "../src/machines.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { nodeStates } from "../src/slurm.ts";
 import { describeAgent } from "./slurm-agent.part.ts";
 import { describeEnded } from "./slurm-ended.part.ts";
@@ -18,16 +18,12 @@ describe("SLURM on three servers and a worker", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
+    await bootAnew(NODES);
     parts = await findParts(lab);
     await timed("all idle", async () => (await nodeStates(parts.worker.number))?.["idle"] === NODES);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   describeFullCopy(lab);
   describeEnded(lab, NODES);

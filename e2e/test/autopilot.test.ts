@@ -1,10 +1,10 @@
-import type { AutopilotStatus } from "@cluster-os/api";
+import { findCondition, type AutopilotStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../src/cluster-os.ts";
 import { findParts, machineOf, type Parts } from "../src/machines.ts";
 import { clusterNodes, etcdVoters, isReady, nodeNameOf } from "../src/nodes.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../src/slurm.ts";
 import { statusOf } from "../src/well.ts";
 import { isReplicated, isStartSaved } from "./slurm-loss.part.ts";
@@ -26,18 +26,14 @@ describe("a server lost for good", function () {
   before("four machines boot", async function () {
     beginInTime(this);
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--failed-server-grace", `${GRACE_S}s`, "--timeout", "780"]);
+    await bootAnew(4, "--failed-server-grace", `${GRACE_S}s`);
     parts = await findParts(lab);
     lostName = (await plan()).servers[0] ?? expect.fail("autopilot names no server");
     lost = await machineOf(lab, lostName);
     survivor = parts.servers.find(({ number }) => number !== lost.number) ?? expect.fail("one server only");
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("is replaced by the worker, in place: three voters again, by etcd's own word", async () => {
     const workerName = await nodeNameOf(parts.worker.number);
@@ -101,6 +97,16 @@ describe("a server lost for good", function () {
     await timed("paused", async () => (await plan()).pause === "disks are being moved");
     await must(["resume"]);
     await timed("resumed", async () => (await plan()).pause === undefined);
+  });
+
+  it("is revoked as a worker: the root keys that it had as a server are exposed", async () => {
+    await must(["revoke", lostName]);
+    await timed("the servers say so", async () => {
+      const said = (await clusterNodes()).map(({ status }) =>
+        findCondition(status?.conditions, "RootKeysExposed"),
+      );
+      return said.filter((condition) => condition?.message.includes(lostName)).length === 3;
+    });
   });
 });
 

@@ -7,7 +7,7 @@ import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../src/cluster-os.ts";
 import { hostState, nullMode, processesInside, stillRunning, type HostState } from "../src/host-state.ts";
 import { clusterNodes, etcdVoters, handshakes, isReady, meshAddressOf, nodeNameOf } from "../src/nodes.ts";
-import { beginInTime } from "../src/scenario.ts";
+import { beginInTime, endLab } from "../src/scenario.ts";
 import { describeFirewall } from "./firewall.part.ts";
 import { describeLaterMachine } from "./later-machine.part.ts";
 import { describeSecrets } from "./secrets.part.ts";
@@ -31,10 +31,7 @@ describe("bare nodes become a cluster", function () {
     printed = await must(["up", "--nodes", "3", "--timeout", "780"]);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   describe("up", () => {
     it("lets the machines find each other and become Ready, and shows it", () => {

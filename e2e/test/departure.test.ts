@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { findParts, machineOf } from "../src/machines.ts";
 import { clusterNodes, etcdVoters, isReady, nodeNameOf } from "../src/nodes.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 describe("servers that go", function () {
   this.timeout(6 * MINUTE_MS);
@@ -19,8 +19,7 @@ describe("servers that go", function () {
   before("four machines boot", async function () {
     beginInTime(this);
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     const parts = await findParts(lab);
     worker = parts.worker;
     workerName = await nodeNameOf(worker.number);
@@ -28,10 +27,7 @@ describe("servers that go", function () {
     leaverName = await nodeNameOf(leaver.number);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("a server that leaves hands its place to the worker first: never fewer than three votes", async () => {
     let fewest = 3;

@@ -8,7 +8,7 @@ import { findParts, readySince, type Parts } from "../src/machines.ts";
 import { clusterNodes, isReady, nodeNameOf } from "../src/nodes.ts";
 import { kubectlOn, writes } from "../src/own-api.ts";
 import { signalProgram, thaw } from "../src/programs.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { nodeStates } from "../src/slurm.ts";
 import { SlurmUse } from "../src/slurm-use.ts";
 import { describeDaemons, MOST_DELICATE } from "./daemons.part.ts";
@@ -23,15 +23,11 @@ describe("a cluster of three servers and a worker", function () {
   before("four machines boot", async function () {
     beginInTime(this);
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     parts = await findParts(lab);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   describe("the worker loses its power", () => {
     let name = "";

@@ -6,7 +6,7 @@ import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../src/cluster-os.ts";
 import { findParts, machineOf, readySince, type Parts } from "../src/machines.ts";
 import { clusterNodes, isReady, nodeNameOf } from "../src/nodes.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { steal, type Thief } from "../src/stolen.ts";
 
 const DEPLOYMENT = "deployment/clusternode-operator";
@@ -21,16 +21,12 @@ describe("what the operator keeps in order", function () {
   before("four machines boot", async function () {
     beginInTime(this);
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     parts = await findParts(lab);
     worker = await nodeNameOf(parts.worker.number);
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   describe("its two replicas", () => {
     it("run on two machines", async () => {

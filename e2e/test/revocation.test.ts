@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../src/cluster-os.ts";
 import { findParts, type Parts } from "../src/machines.ts";
 import { clusterNodes, isReady, nodeNameOf } from "../src/nodes.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 const MUNGE_KEY = "/etc/munge/munge.key";
 const BOOTSTRAP = "cluster-os-bootstrap";
@@ -22,17 +22,13 @@ describe("a machine that is revoked", function () {
   before("four machines boot", async function () {
     beginInTime(this);
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     parts = await findParts(lab);
     revoked = await nodeNameOf(parts.worker.number);
     publicKey = (await parts.worker.run(["wg", "show", "cos0", "public-key"])).trim();
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("refuses to revoke anybody itself, and names who does", async () => {
     const { exitCode, stderr } = await parts.worker.exec(["cluster-os", "revoke", revoked]);

@@ -4,7 +4,7 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { machineOf } from "../src/machines.ts";
-import { beginInTime, MINUTE_MS, timed } from "../src/scenario.ts";
+import { beginInTime, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, slurmctld, submit } from "../src/slurm.ts";
 import { describeSecrets } from "./secrets.part.ts";
 import { describeJobs } from "./slurm-jobs.part.ts";
@@ -35,10 +35,7 @@ describe("SLURM", function () {
     }
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   const findController = async (): Promise<void> => {
     const { node } = (await slurmCluster()).status?.activeController ?? {};

@@ -11,7 +11,7 @@ import {
   type KubernetesPackage,
 } from "../src/kubernetes-upgrade.ts";
 import { clusterNodes, isReady } from "../src/nodes.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 describe(`a server that loses its power amid an upgrade of Kubernetes to ${NEXT}`, function () {
   this.timeout(30 * MINUTE_MS);
@@ -24,15 +24,11 @@ describe(`a server that loses its power amid an upgrade of Kubernetes to ${NEXT}
   before("three machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     wanted = await buildNext();
-    await must(["down"]);
-    await must(["up", "--nodes", "3", "--timeout", "780"]);
+    await bootAnew(3);
     machines = await lab.machines();
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("was changing its control plane", async () => {
     const [asked] = machines;

@@ -9,7 +9,7 @@ import { clusterOs, kubectlJson, LAB, must } from "../src/cluster-os.ts";
 import { buildNext, give, kubeletVersions, NEXT, upgradeStatus } from "../src/kubernetes-upgrade.ts";
 import { findParts, type Parts } from "../src/machines.ts";
 import { clusterNodes, isReady } from "../src/nodes.ts";
-import { MINUTE_MS, timed } from "../src/scenario.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const EXAMPLE = join(ROOT, "docs/examples/greeter.yaml");
@@ -42,8 +42,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   before("four machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     ({ file, version } = await buildNext());
-    await must(["down"]);
-    await must(["up", "--nodes", "4", "--timeout", "780"]);
+    await bootAnew(4);
     parts = await findParts(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();
@@ -51,10 +50,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     earlier = [await pod("greeter")];
   });
 
-  after(async function () {
-    this.timeout(2 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("shows what would be done, and does nothing", async () => {
     for (const machine of parts.servers.slice(0, 1)) await give(machine, file);
