@@ -9,8 +9,8 @@
  * standard error.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { parseArgs } from "node:util";
 import { Lab } from "@cluster-os/lab";
+import { readArguments } from "@cluster-os/std/drivers";
 import { cyclePower, loseLeader, type Loss, type Subject } from "./control-plane/losses.ts";
 import { oursUp } from "./control-plane/ours.ts";
 import { plainUp } from "./control-plane/plain.ts";
@@ -21,7 +21,7 @@ const NAME = "bench";
 const SERVERS = 3;
 const CYCLED = 5;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     runs: { type: "string", default: "5" },
     grace: { type: "string", default: "20" },

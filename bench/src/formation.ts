@@ -8,9 +8,8 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { Lab } from "@cluster-os/lab";
-import { delay } from "@cluster-os/std/drivers";
+import { delay, readArguments } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { daemonRows, type Daemon } from "./daemons.ts";
 import { markdownTable } from "./markdown.ts";
@@ -25,7 +24,7 @@ const UNITS = [
   "cluster-os-balancer",
 ];
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     nodes: { type: "string", default: "3" },
     rest: { type: "string", default: "30" },

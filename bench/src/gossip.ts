@@ -11,8 +11,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { availableParallelism, loadavg, release, tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { giveAddress, introduce, layCable, runAlone } from "@cluster-os/lab/cable";
+import { readArguments } from "@cluster-os/std/drivers";
 import { serf } from "@cluster-os/tools/parts";
 import { addressOf, type Contender } from "./gossip/contender.ts";
 import { Group, namespaceOf, type Rest } from "./gossip/group.ts";
@@ -21,7 +21,7 @@ import { COST_HEADERS, costRows, TIME_HEADERS, timeRows, type Score } from "./go
 import { Serf } from "./gossip/serf.ts";
 import { markdownTable } from "./markdown.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     sizes: { type: "string", default: "5,20,50" },
     runs: { type: "string", default: "10" },

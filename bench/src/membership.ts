@@ -9,8 +9,8 @@
  * Prints Markdown on standard output and progress on standard error. A seed makes each cell, so the same figures come again.
  */
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
 import { isMainThread, parentPort } from "node:worker_threads";
+import { readArguments } from "@cluster-os/std/drivers";
 import { markdownTable } from "./markdown.ts";
 import { MANNERS, WEATHERS } from "./membership/cells.ts";
 import { countFalseDeaths, type FalseDeaths } from "./membership/false-deaths.ts";
@@ -41,7 +41,7 @@ function run(task: Task): FalseDeaths | Times {
 }
 
 async function bench(): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = readArguments({
     options: {
       seconds: { type: "string", default: "1000000" },
       members: { type: "string", default: "32" },

@@ -9,9 +9,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { Lab } from "@cluster-os/lab";
-import { waitFor } from "@cluster-os/std/drivers";
+import { readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { bundleMesh } from "./mesh/bundle.ts";
 
@@ -22,7 +21,7 @@ const FOLDER = "/var/tmp/bench";
 const BOOT_MS = 10 * 60_000;
 const root = join(import.meta.dirname, "../..");
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: { seconds: { type: "string", default: "10" }, rounds: { type: "string", default: "5" } },
 });
 

@@ -9,7 +9,6 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { availableParallelism, loadavg, release, tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { agreementKeyFromPrivate } from "@cluster-os/identity";
 import {
   chooseAddressPlan,
@@ -23,12 +22,13 @@ import {
 } from "@cluster-os/mesh";
 import { UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { seededRng, toBase64 } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { wireguardGo } from "@cluster-os/tools/parts";
 import { markdownTable } from "./markdown.ts";
 import { Cable } from "./mesh/cable.ts";
 
-const { values } = parseArgs({ options: { peers: { type: "string", default: "1000" } } });
+const { values } = readArguments({ options: { peers: { type: "string", default: "1000" } } });
 const count = Number(values.peers);
 const rng = seededRng(1);
 const own = agreementKeyFromPrivate(rng.bytes(32));

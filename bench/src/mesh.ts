@@ -10,15 +10,15 @@
 import { existsSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { kernelHasWireGuard } from "@cluster-os/node-wireguard";
+import { readArguments } from "@cluster-os/std/drivers";
 import { markdownTable } from "./markdown.ts";
 import { Cable } from "./mesh/cable.ts";
 import { CARRIERS, makeTunnel, type Carrier } from "./mesh/carriers.ts";
 import { playRole, ROLE } from "./mesh/roles.ts";
 import { carrierRows, rateOf, type Transfer } from "./mesh/rows.ts";
 
-const { values, positionals } = parseArgs({
+const { values, positionals } = readArguments({
   allowPositionals: true,
   options: { seconds: { type: "string", default: "5" }, rounds: { type: "string", default: "3" } },
 });

@@ -12,11 +12,10 @@
 import { readFile } from "node:fs/promises";
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { AGENT_LEASE_SECONDS, findCondition, type ClusterNodeObject } from "@cluster-os/api";
 import { Informer, KubeClient, RESOURCES, type Node } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
-import { delay, systemClock, systemRng } from "@cluster-os/std/drivers";
+import { delay, readArguments, systemClock, systemRng } from "@cluster-os/std/drivers";
 import { connectAs, startCluster } from "@cluster-os/tools/cluster";
 import { parse } from "yaml";
 import { latencyCells, type Span } from "./latencies.ts";
@@ -34,7 +33,7 @@ const PATIENCE_MS = 180_000;
 /** Longer than an answer of an API server that is slow. */
 const SETTLED_MS = 5000;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     nodes: { type: "string", default: "1000" },
     peers: { type: "string", default: "64" },

@@ -6,15 +6,14 @@
  * Both look at the same API server in memory, with their defaults. Prints Markdown on standard output and progress on
  * standard error; takes about five minutes, most of it for what never comes.
  */
-import { parseArgs } from "node:util";
 import { Informer, KubeClient, RESOURCES, type ConfigMap } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS, type WatchFault } from "@cluster-os/kube/testing";
 import { silentLogger } from "@cluster-os/std";
-import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
+import { delay, readArguments, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { CoreV1Api, KubeConfig, makeInformer, type V1ConfigMap } from "@kubernetes/client-node";
 import { markdownTable } from "./markdown.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: { rounds: { type: "string", default: "5" }, patience: { type: "string", default: "100" } },
 });
 const rounds = Number(values.rounds);

@@ -13,8 +13,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { availableParallelism, loadavg, release } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { delay } from "@cluster-os/std/drivers";
+import { delay, readArguments } from "@cluster-os/std/drivers";
 import { parseUsage, type Usage } from "./daemons.ts";
 import { markdownTable } from "./markdown.ts";
 import { IDS, machineOptions, said, startMachine } from "./replication/machines.ts";
@@ -23,7 +22,7 @@ const SAVED_EVERY_MS = 5000;
 /** Of infra/systemd/cluster-os-node-agent.service. */
 const LIMITS = ["--max-semi-space-size=1", "--max-old-space-size=256", "--optimize-for-size"];
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     jobs: { type: "string", default: "1000,5000,10000" },
     seconds: { type: "string", default: "20" },

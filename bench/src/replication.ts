@@ -12,16 +12,15 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { mkdir, mkdtemp, open, rm } from "node:fs/promises";
 import { availableParallelism, loadavg, release, tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import type { Replica } from "@cluster-os/replication/drivers";
 import { save } from "@cluster-os/replication/testing";
-import { delay } from "@cluster-os/std/drivers";
+import { delay, readArguments } from "@cluster-os/std/drivers";
 import { latencyCells, type Span } from "./latencies.ts";
 import { markdownTable } from "./markdown.ts";
 import { openMachine, type MachineOptions } from "./replication/machine.ts";
 import { IDS, machineOptions, startMachine } from "./replication/machines.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: { jobs: { type: "string", default: "500" }, "per-second": { type: "string", default: "50" } },
 });
 const jobs = Number(values.jobs);

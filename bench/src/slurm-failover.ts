@@ -11,10 +11,9 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { findCondition } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
-import { waitFor } from "@cluster-os/std/drivers";
+import { readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { markdownTable } from "./markdown.ts";
 import { failoverRow, type Failover } from "./slurm/failover.ts";
@@ -30,7 +29,7 @@ const WELL_MS = 5 * 60_000;
 /** What a native controller is set to where its users want it to be soon. */
 const SHORT_TIMEOUT_S = 10;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     runs: { type: "string", default: "10" },
     "default-runs": { type: "string", default: "3" },

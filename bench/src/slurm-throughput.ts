@@ -11,10 +11,9 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { findCondition } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
-import { delay, waitFor } from "@cluster-os/std/drivers";
+import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { daemonRows, type Daemon, type Usage } from "./daemons.ts";
 import { percentile } from "./latencies.ts";
@@ -32,7 +31,7 @@ const WELL_MS = 5 * 60_000;
 /** A job takes twenty times as long to get through as to be submitted: one of so many is enough. */
 const THROUGH_SHARE = 3;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     jobs: { type: "string", default: "500" },
     runs: { type: "string", default: "4" },

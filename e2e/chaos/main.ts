@@ -4,9 +4,8 @@
  * go down at its end, unless CLUSTER_OS_KEEP_LAB is set.
  */
 import { writeFile } from "node:fs/promises";
-import { parseArgs } from "node:util";
 import { Lab } from "@cluster-os/lab";
-import { delay, waitFor } from "@cluster-os/std/drivers";
+import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB, must } from "../src/cluster-os.ts";
 import { inflict } from "./faults.ts";
@@ -21,7 +20,7 @@ const GRACE = "40s";
 const WELL_TIMEOUT_MS = 6 * MINUTE_MS;
 const STEADY_MS = 20_000;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seed: { type: "string", default: "1" },
     minutes: { type: "string", default: "30" },

@@ -7,7 +7,6 @@
  * What machines are made of takes minutes the first time, so it is built beside the first stages.
  */
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { startInBackground, type BackgroundJob } from "./background.ts";
 import { exitCodeOf, ONE_FAILED, sum, summaryLine, type Counts } from "./counts.ts";
 import { DEFAULT_STAGES, stages, STAGE_NAMES, type Stage } from "./stages.ts";
@@ -16,13 +15,13 @@ import { listProjects, root } from "./workspace.ts";
 /** Scripts below tools/ that take minutes the first time, with their arguments. */
 const BUILDS = [["kube"], ["root-tree"]] as const;
 
-const { positionals } = parseArgs({ allowPositionals: true });
-const unknown = positionals.filter((name) => !(STAGE_NAMES as readonly string[]).includes(name));
+const asked = process.argv.slice(2);
+const unknown = asked.filter((name) => !(STAGE_NAMES as readonly string[]).includes(name));
 if (unknown.length > 0) {
   console.error(`there is no stage ${unknown.join(", ")}; the stages are ${STAGE_NAMES.join(", ")}`);
   process.exit(2);
 }
-const chosen: readonly string[] = positionals.length === 0 ? DEFAULT_STAGES : positionals;
+const chosen: readonly string[] = asked.length === 0 ? DEFAULT_STAGES : asked;
 
 const background = chosen.includes("builds") ? startBuilds() : [];
 const results: { readonly name: string; readonly counts: Counts; readonly seconds: string }[] = [];

@@ -2,13 +2,13 @@
  * Feeds mutated messages of a real cluster to one member's whole protocol: `npx nx run formation:fuzz -- --datagrams 1000000
  * --seed 1`. Nothing may throw, nothing mutated may be acted on, and memory may not grow. Prints what was refused and why.
  */
-import { parseArgs } from "node:util";
 import { randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 
 const KEPT = 400;
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: { datagrams: { type: "string", default: "20000" }, seed: { type: "string", default: "1" } },
 });
 const count = Number(values.datagrams);

@@ -7,10 +7,10 @@
  * Each has so many minutes of bad luck and as many of peace. Prints how many acts there were, and the seed of each history in
  * which an act cost the majority or peace did not mend what was broken. Ends with 1 then.
  */
-import { parseArgs } from "node:util";
+import { readArguments } from "@cluster-os/std/drivers";
 import { runHistory } from "./control-plane/history.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seed: { type: "string" },
     seeds: { type: "string", default: "1000" },

@@ -6,10 +6,10 @@
  *
  * Prints the seed of each history in which it ran twice, or did not outlive the API's absence. Ends with 1 then.
  */
-import { parseArgs } from "node:util";
+import { readArguments } from "@cluster-os/std/drivers";
 import { runFencingHistory } from "./fencing/history.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seed: { type: "string" },
     seeds: { type: "string", default: "1000" },

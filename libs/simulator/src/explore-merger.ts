@@ -2,11 +2,11 @@
  * Runs many histories of two clusters that meet: `npx nx run simulator:explore-merger -- --seeds 200 [--from 1]`. Every other one is
  * disturbed by crashes, splits and users. Ends with 1 after a history that went wrong; its message has the seed and the last events.
  */
-import { parseArgs } from "node:util";
 import { describeError } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import { runMergerHistory, type MergerHistoryReport } from "./merger/history.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: { seeds: { type: "string", default: "100" }, from: { type: "string", default: "1" } },
 });
 const [count, first] = [Number(values.seeds), Number(values.from)];

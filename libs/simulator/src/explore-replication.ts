@@ -7,10 +7,10 @@
  * Prints the seed of each history in which something acknowledged was lost, a directory was a mixture, an epoch went back, or
  * machines did not come together again. Ends with 1 then.
  */
-import { parseArgs } from "node:util";
+import { readArguments } from "@cluster-os/std/drivers";
 import { runReplicationHistory } from "./replication/history.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seed: { type: "string" },
     seeds: { type: "string", default: "1000" },

@@ -2,11 +2,11 @@
  * Runs many histories of rotations: `npx nx run simulator:rotate -- --seeds 200 --nodes 8 --loss 0.05`. Prints beside them the
  * suspicions in the same histories without a rotation. Ends with 1 after a history that went wrong.
  */
-import { parseArgs } from "node:util";
 import { describeError } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import { simulateRotation, type RotationOutcome } from "./rotation.ts";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seeds: { type: "string", default: "100" },
     nodes: { type: "string", default: "8" },

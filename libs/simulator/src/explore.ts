@@ -10,9 +10,9 @@
  */
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { describeError } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import type { Focus } from "./faults.ts";
 import type { Outcome } from "./options.ts";
 import { simulate } from "./simulation.ts";
@@ -52,7 +52,7 @@ function runOne(seed: number, machines: number, focus: Focus): Report {
 }
 
 async function explore(): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = readArguments({
     options: {
       seed: { type: "string" },
       seeds: { type: "string", default: "100" },

@@ -9,9 +9,8 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { seededRng, type Rng } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
+import { readArguments, waitFor } from "@cluster-os/std/drivers";
 import type { AgentOrder, AgentQuestion, AgentReport } from "./agent.ts";
 import { recordedCluster } from "./corpus.ts";
 import { DatagramGun } from "./datagrams.ts";
@@ -69,7 +68,7 @@ class Agent {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = readArguments({
     options: {
       datagrams: { type: "string", default: "20000" },
       streams: { type: "string", default: "2000" },

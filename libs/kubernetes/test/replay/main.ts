@@ -12,10 +12,10 @@
 import { access, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { runAlone } from "@cluster-os/lab/cable";
 import { recordHistory } from "@cluster-os/simulator";
 import { describeError } from "@cluster-os/std";
+import { readArguments } from "@cluster-os/std/drivers";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { replay, type ReplayOptions } from "./replay.ts";
 import { Site } from "./site.ts";
@@ -25,7 +25,7 @@ type History = ReplayOptions["history"];
 
 const PREFIX = "replay-autopilot";
 
-const { values } = parseArgs({
+const { values } = readArguments({
   options: {
     seeds: { type: "string", default: "10" },
     from: { type: "string", default: "1" },

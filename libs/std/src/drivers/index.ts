@@ -1,4 +1,5 @@
 /** The parts of std that touch the machine: clocks, randomness, files, waiting, the log. Cores do not import this. */
+export { readArguments } from "./arguments.ts";
 export * from "./files.ts";
 export { onShutdown } from "./shutdown.ts";
 export * from "./system.ts";
