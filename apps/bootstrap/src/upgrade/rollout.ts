@@ -9,6 +9,8 @@ import type { StoredWish, Told, WishObject } from "./wish-object.ts";
 
 /** A kubelet that was started says within this time that it runs, in milliseconds. */
 const KUBELET_MS = 180_000;
+/** So many machines are named to one that is to fetch the package. */
+const MOST_HOLDERS = 64;
 
 export interface RolloutOptions {
   readonly self: NodeId;
@@ -115,7 +117,11 @@ export class Rollout {
     signal: AbortSignal,
   ): Promise<boolean | undefined> {
     const { version, sha256, ask, from } = wish;
-    const having = nodes.filter((one) => one.isAlive && one.hasPackage).map(({ name }) => name);
+    // Who is through is not asked again, so a later leader has not heard that it has the package.
+    const having = nodes
+      .filter((one) => one.isAlive && (one.hasPackage || one.version === version))
+      .slice(0, MOST_HOLDERS)
+      .map(({ name }) => name);
     const order = { version, sha256, ask, part, holders: [...new Set([from, ...having])] };
     const answer = await this.#options.order(node, order, signal).catch((error: unknown) => {
       // It restarts, or its power is gone: the plan waits for it.

@@ -94,6 +94,12 @@ describe("the server that leads an upgrade", () => {
     expect((await rollout.report(stored, signal)).state).to.equal("done");
   });
 
+  it("names those who are through to a machine that returns, when the one that was given the package is gone", async () => {
+    nodes = [{ ...nodeAt(2), version: NEW }, nodeAt(3)];
+    await rolloutOf(2).round(store, signal);
+    expect(orders).to.deep.equal(["package of n-3 from n-1 n-2"]);
+  });
+
   it("records who is through though the log could not be written then", async () => {
     const rollout = rolloutOf(1);
     const isThrough = (): boolean => nodes.every(({ version }) => version === NEW);
