@@ -33,7 +33,7 @@ class Scene {
   meanwhile: () => void = () => undefined;
   /** Whether somebody else writes first. */
   isBeaten = false;
-  readonly kubelets = new Map<string, string>();
+  readonly kubelets = new Map(all.map((nodeId) => [nodeName(nodeId), "v1.34.4"]));
   readonly zones = new Map<string, string>();
   heedsZones = true;
   signed: number[] = [];
@@ -170,6 +170,15 @@ describe("autopilot on a server", () => {
     scene.kubelets.set(nodeName(d), "v1.35.0");
     await scene.run(2);
     expect(scene.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
+  });
+
+  it("promotes no worker whose Node a person removed", async () => {
+    const scene = new Scene();
+    scene.kubelets.delete(nodeName(d));
+    await scene.run(60);
+    scene.silent.add(c);
+    await scene.run(60);
+    expect(scene.roles.epoch).to.equal(0);
   });
 
   it("replaces a lost server after its grace, in one epoch that is decided before it is signed", async () => {

@@ -119,7 +119,7 @@ export class Autopilot {
     const now = clock.now();
     const nodes = await this.#placed(this.#nodes(await store.retiring()), store, now);
     const snapshot = { nodes, servers, epoch, voters, ...(pause !== undefined && { pause }) };
-    const observed = await this.#withVersions(
+    const observed = await this.#withKubelets(
       { ...this.#watch.look(snapshot, now), policy: policy() },
       store,
       now,
@@ -169,17 +169,19 @@ export class Autopilot {
   }
 
   /** Asked only when somebody is to become a server: it is a list of all nodes, and a round comes every other second. */
-  async #withVersions(
+  async #withKubelets(
     observed: AutopilotObserved,
     store: RolesStore,
     now: Instant,
   ): Promise<AutopilotObserved> {
     const { action } = planAutopilot(observed, now);
     if (action.kind !== "promote" && action.kind !== "replace") return observed;
-    const outdated = outdatedNodes(await store.kubelets(), observed.servers.map(nodeName));
-    if (outdated.size === 0) return observed;
+    const kubelets = await store.kubelets();
+    const outdated = outdatedNodes(kubelets, observed.servers.map(nodeName));
     const nodes = observed.nodes.map((node) => ({
       ...node,
+      // One that a person removed takes itself for ready still, and is not to be handed the root keys.
+      isReady: node.isReady && kubelets.has(nodeName(node.nodeId)),
       isOutdated: outdated.has(nodeName(node.nodeId)),
     }));
     return { ...observed, nodes };
