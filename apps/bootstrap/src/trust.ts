@@ -17,7 +17,7 @@ export function trustOf(protocol: NodeProtocol, { feed, changed }: TrustOutlets)
     admissions: () => protocol.roster?.admissions() ?? [],
     dissolutions: () => protocol.dissolutions,
     ringKey: () => protocol.status.ringKey,
-    joinKeySequence: () => protocol.joinKeyInForce?.sequence ?? 0,
+    joinKeyInForce: () => protocol.joinKeyInForce,
     isMember: (nodeId) => protocol.roster?.isAdmitted(nodeId) ?? false,
     admit: (nodeId, index) => feed({ kind: "admit", nodeId, index }),
     revoke: async (decision) => {

@@ -56,7 +56,7 @@ describe("the servers' desk", () => {
           admittedAt: NOW + 1,
         })),
       ringKey: () => ringKey,
-      joinKeySequence: () => keys.at(-1)?.sequence ?? 0,
+      joinKeyInForce: () => keys.at(-1),
       isMember: (nodeId) => nodeId === self || admitted.has(nodeId),
       admit: (nodeId, index) => Promise.resolve(void admitted.set(nodeId, index)),
       revoke: () => Promise.resolve(),
@@ -77,6 +77,7 @@ describe("the servers' desk", () => {
       events: { tell: () => Promise.resolve() },
       etcdMembers: () => Promise.resolve([]),
       removeMember: () => Promise.resolve(),
+      removeVoter: () => Promise.resolve(),
       rng: seededRng(81),
       logger: silentLogger,
     });
@@ -177,6 +178,15 @@ describe("the servers' desk", () => {
     await next.desk.round(NOW);
     expect(next.keys).to.deep.equal([second]);
     expect(readJoinKeyObject(joinKeyObject(second))).to.deep.equal(second);
+  });
+
+  it("replaces a join key that only the members know, after a recovery from an older snapshot", async () => {
+    const { desk } = open();
+    const first = await desk.joinKey.rotate(NOW);
+    await kube.delete(RESOURCES.secret, joinKeyObject(first).metadata);
+    const second = await desk.joinKey.rotate(NOW + 1);
+    expect(second.sequence).to.equal(2);
+    expect(second.retired).to.have.members([given, joinKeyId(first.key)]);
   });
 
   it("writes each thing into the log once, whichever server leads", async () => {

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { planRevocation } from "../src/server/revocation-plan.ts";
+import { isVoteNeeded, planRevocation } from "../src/server/revocation-plan.ts";
 
 /** Voters as words: "a" answers, "-a" does not, "+a" is a learner. */
 function members(...words: readonly string[]) {
@@ -60,6 +60,23 @@ describe("planRevocation", () => {
       const answer = planRevocation({ name: target, isServer, etcdMembers: members(...etcd) });
       if (refusal === undefined) expect(answer).to.equal(undefined);
       else expect(answer).to.match(refusal);
+    });
+  }
+});
+
+describe("isVoteNeeded", () => {
+  const table = [
+    ["a b", true],
+    ["a b +c", true],
+    ["a b c -d", true],
+    ["a b c", false],
+    ["a -b c", false],
+    ["a +b", false],
+    ["a c", false],
+  ] as const;
+  for (const [etcd, isNeeded] of table) {
+    it(`b's among ${etcd}: ${isNeeded}`, () => {
+      expect(isVoteNeeded("b", members(...etcd.split(" ")))).to.equal(isNeeded);
     });
   }
 });

@@ -52,6 +52,8 @@ describe("revocations in the API", () => {
     const told: NodeAct["kind"][] = [];
     const removed: string[] = [];
     const known: NodeId[] = [];
+    /** Who lost its vote while it was in the mesh still. */
+    const votedOut: string[] = [];
     const revocations = new Revocations({
       kube,
       self: owner,
@@ -77,9 +79,12 @@ describe("revocations in the API", () => {
       mayHaveServed: () => Promise.resolve(false),
       revoke: (decision) => Promise.resolve(void revoked.push(decision)),
       removeMember: (name) => Promise.resolve(void removed.push(name)),
+      removeVoter: async (name) => {
+        if (revoked.length === 0) votedOut.push(name);
+      },
       logger: silentLogger,
     });
-    return { revocations, revoked, told, removed, known };
+    return { revocations, revoked, told, removed, known, votedOut };
   }
 
   const exists = async (object: KubeObject): Promise<boolean> =>
@@ -198,6 +203,12 @@ describe("revocations in the API", () => {
     });
     await revocations.round(NOW);
     expect(revocations.exposedBy).to.deep.equal([]);
+  });
+
+  it("of one of two voters take its vote before the mesh drops it", async () => {
+    const { revocations, votedOut } = onServer();
+    await revocations.revoke(server, "a test", NOW);
+    expect(votedOut).to.deep.equal([nodeName(server)]);
   });
 
   it("of the leader itself are left to the next one", async () => {

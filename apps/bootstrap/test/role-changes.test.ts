@@ -2,6 +2,7 @@ import { expect } from "chai";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { nextGeneration } from "@cluster-os/admission";
 import { generateIdentity, nodeName } from "@cluster-os/identity";
 import type { Distribution, EtcdMemberStatus, KubernetesStatus, NodePlacement } from "@cluster-os/kubernetes";
 import { seededRng, silentLogger } from "@cluster-os/std";
@@ -35,6 +36,7 @@ class Scene {
   /** Epochs of the roles that were told after a restoration. */
   restored = new Set<string>();
   hasQuorum = true;
+  rolesEpoch = 1;
   done: string[] = [];
   killAt = Infinity;
   readonly #record: ActRecordFile;
@@ -96,6 +98,7 @@ class Scene {
   #distribution(): Distribution {
     return {
       resume: () => this.#do("resume", () => {}),
+      registerAnew: () => this.#do("registered anew", () => {}),
       initServer: async () => {
         this.#requireNothing();
         await this.#do("init: etcd", () => Object.assign(this, { hasData: true, isVoter: true }));
@@ -170,7 +173,7 @@ class Scene {
         self,
         isReachable: true,
         servers: this.isToServe ? [other, self] : [other],
-        rolesEpoch: 1,
+        rolesEpoch: this.rolesEpoch,
         epoch: 0,
         initialiser: this.isFounding ? self : other,
         isEstablished: !this.isFounding,
@@ -207,6 +210,15 @@ describe("a change of role", () => {
   let folder = "";
   beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "act-"))));
   afterEach(() => rm(folder, { recursive: true }));
+
+  it("a worker registers anew after a recovery, once", async () => {
+    const scene = new Scene(join(folder, "act.json"));
+    await scene.begin("join-worker");
+    Object.assign(scene, { isToServe: false, rolesEpoch: nextGeneration(1) });
+    await scene.run();
+    await scene.run();
+    expect(scene.done.filter((what) => what === "registered anew")).to.have.length(1);
+  });
 
   const changes = [
     { name: "a worker is promoted", from: "join-worker", isToServe: true, acts: ["promote"] },

@@ -213,6 +213,8 @@ export interface Distribution {
   readmit(request: ReadmissionRequest, signal: AbortSignal): Promise<void>;
   /** Takes that away again, once it is granted. */
   endReadmission(): Promise<void>;
+  /** On a worker, after a {@link restore} elsewhere: has the kubelet make its Node if there is none, as it does at its start only. Pods go on. */
+  registerAnew(signal: AbortSignal): Promise<void>;
   /** Has the images of the installed package taken in, and resolves when they are. Repeating it costs little. */
   loadImages(signal: AbortSignal): Promise<void>;
   /**

@@ -1,3 +1,4 @@
+import { generationOf } from "@cluster-os/admission";
 import type { KubernetesState } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
 import type {
@@ -264,6 +265,7 @@ export class KubernetesController {
     // Told again at each round, since a restarted protocol may not have it on disk; it ignores what it knows.
     if (isFirstServer(stored.act)) await this.#options.onJoined(stored.epoch);
     if (!this.#isResumed) await this.#resume(signal);
+    await this.#followRecovery(stored, signal);
     await this.#options.agent.start(signal);
     const status = await this.#options.distribution.status(signal);
     this.#status = status;
@@ -271,6 +273,16 @@ export class KubernetesController {
       status.kind === "server" ? status.apiReady : status.kind === "worker" && status.kubeletActive;
     this.#tell(isReady ? "ready" : "starting", stored.epoch);
     await this.#options.maintain(status, signal);
+  }
+
+  /** Once after each recovery: what etcd began from may be older than this machine's Node. */
+  async #followRecovery(stored: ActRecord, signal: AbortSignal): Promise<void> {
+    const { observe, distribution, record } = this.#options;
+    const { rolesEpoch } = observe();
+    if (roleAfter(stored.act) !== "worker" || generationOf(rolesEpoch) <= generationOf(stored.rolesEpoch))
+      return;
+    await distribution.registerAnew(signal);
+    await record.write({ ...stored, rolesEpoch });
   }
 
   async #resume(signal: AbortSignal): Promise<void> {

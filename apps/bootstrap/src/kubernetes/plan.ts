@@ -12,7 +12,7 @@ export interface ActRecord {
   readonly act: FirstAct | RoleAct | "restore";
   /** The initialiser epoch the act belongs to. What was begun under an older epoch is void. */
   readonly epoch: number;
-  /** The epoch of the roles by which it was done; 0 for those of genesis. */
+  /** The epoch of the roles by which it was done, or of the last recovery since; 0 for those of genesis. */
   readonly rolesEpoch: number;
   readonly isComplete: boolean;
   /** Of a restoration: what and from where. */

@@ -1,5 +1,5 @@
 import { NAMESPACE, serverUser, SERVERS_GROUP } from "@cluster-os/api";
-import type { AuditEvent } from "@cluster-os/admission";
+import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution } from "@cluster-os/kubernetes";
@@ -61,6 +61,8 @@ export class ControlPlane {
   readonly #applications = new Applications();
   #kube: KubeClient | undefined;
   #kubeOpenedAt = 0;
+  /** The restore generation in which the API was opened: nothing that was read of it holds in another one. */
+  #generation = 0;
   #slot: JoinSlot | undefined;
   #lease: HeldLease | undefined;
   #objects: ClusterObjects | undefined;
@@ -106,7 +108,8 @@ export class ControlPlane {
 
   /** The API, while this machine is a ready server. */
   get kube(): KubeClient | undefined {
-    return this.#options.isReady() ? this.#kube : undefined;
+    const { isReady, view } = this.#options;
+    return isReady() && this.#generation === generationOf(view.rolesEpoch) ? this.#kube : undefined;
   }
 
   get slot(): JoinSlot | undefined {
@@ -231,7 +234,8 @@ export class ControlPlane {
 
   async #open(signal: AbortSignal): Promise<KubeClient> {
     const { clock, rng, distribution, self, kubeconfigPath, view, logger } = this.#options;
-    if (this.#kube && clock.now() - this.#kubeOpenedAt < KUBECONFIG_RENEWAL_MS) return this.#kube;
+    if (this.kube && clock.now() - this.#kubeOpenedAt < KUBECONFIG_RENEWAL_MS) return this.kube;
+    const generation = generationOf(view.rolesEpoch);
     const request = {
       commonName: serverUser(nodeName(self)),
       organizations: [SERVERS_GROUP],
@@ -243,8 +247,8 @@ export class ControlPlane {
     const { addressPlan } = view;
     if (!addressPlan) throw new Error("a server without an address plan");
     const roster = () => view.roster();
-    const removeMember = (name: string) =>
-      distribution.removeMember(name, AbortSignal.timeout(30_000 * this.#options.patience));
+    const inTime = () => AbortSignal.timeout(30_000 * this.#options.patience);
+    const removeMember = (name: string) => distribution.removeMember(name, inTime());
     const holder = nodeName(self);
     const events = new NodeEvents({ kube, instance: holder, clock, rng, logger });
     this.#events = events;
@@ -269,6 +273,7 @@ export class ControlPlane {
       etcdMembers: async () =>
         (await distribution.status(AbortSignal.timeout(4_000 * this.#options.patience))).etcdMembers,
       removeMember,
+      removeVoter: (name) => distribution.removeVoter(name, inTime()),
       rng,
       logger,
     });
@@ -294,6 +299,8 @@ export class ControlPlane {
     // Before anything is done by the settings.
     await this.#configuration.read();
     this.#isLeader = false;
+    this.#isInstalled = false;
+    this.#generation = generation;
     this.#kubeOpenedAt = clock.now();
     this.#kube = kube;
     return kube;

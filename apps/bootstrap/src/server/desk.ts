@@ -26,7 +26,7 @@ export interface Trust {
   /** Of other clusters, whose machines came here. */
   readonly dissolutions: () => readonly DissolutionPayload[];
   readonly ringKey: () => RingKeyStatus | undefined;
-  readonly joinKeySequence: () => number;
+  readonly joinKeyInForce: () => JoinKeyDecision | undefined;
   readonly isMember: (nodeId: NodeId) => boolean;
   readonly admit: (nodeId: NodeId, index: number) => Promise<void>;
   readonly revoke: (decision: RevocationDecision) => Promise<void>;
@@ -42,6 +42,7 @@ export interface DeskOptions {
   readonly events: Pick<NodeEvents, "tell">;
   readonly etcdMembers: () => Promise<readonly EtcdMemberStatus[]>;
   readonly removeMember: (nodeName: string) => Promise<void>;
+  readonly removeVoter: (nodeName: string) => Promise<void>;
   readonly rng: Rng;
   readonly logger: Logger;
 }
@@ -83,7 +84,7 @@ export class Desk {
       kube,
       rng,
       acceptedIds: () => view.joinKeyIds,
-      sequence: trust.joinKeySequence,
+      inForce: trust.joinKeyInForce,
       publish: trust.setJoinKey,
     });
     this.#audit = new AuditLog({

@@ -10,8 +10,8 @@ export interface JoinKeyRotationOptions {
   readonly rng: Rng;
   /** IDs of the keys that admit unattended at present. */
   readonly acceptedIds: () => readonly string[];
-  /** The sequence of the key that this machine knows to be in force; 0 before the first rotation. */
-  readonly sequence: () => number;
+  /** The key that this machine knows to be in force; undefined before the first rotation. */
+  readonly inForce: () => JoinKeyDecision | undefined;
   /** Signs the record and spreads it. */
   readonly publish: (decision: JoinKeyDecision) => Promise<void>;
 }
@@ -26,8 +26,9 @@ export class JoinKeyRotation {
 
   /** At a person's request. */
   async rotate(wallTime: number): Promise<JoinKeyDecision> {
-    const { kube, rng, acceptedIds } = this.#options;
-    const newest = (await this.list()).at(-1);
+    const { kube, rng, acceptedIds, inForce } = this.#options;
+    // An etcd that was made anew from a snapshot may be behind the members.
+    const newest = (await this.#unpublished()) ?? inForce();
     const before = newest ? [...newest.retired, joinKeyId(newest.key)] : [];
     const decision: JoinKeyDecision = {
       sequence: (newest?.sequence ?? 0) + 1,
@@ -44,8 +45,14 @@ export class JoinKeyRotation {
 
   /** By the server that leads: what was decided is in force. */
   async round(): Promise<void> {
+    const decided = await this.#unpublished();
+    if (decided) await this.#options.publish(decided);
+  }
+
+  /** A key that was decided and is not in force yet. */
+  async #unpublished(): Promise<JoinKeyDecision | undefined> {
     const newest = (await this.list()).at(-1);
-    if (newest && newest.sequence > this.#options.sequence()) await this.#options.publish(newest);
+    return newest && newest.sequence > (this.#options.inForce()?.sequence ?? 0) ? newest : undefined;
   }
 
   /** Every key there was, in their order. */

@@ -30,3 +30,10 @@ export function planRevocation({ name, isServer, etcdMembers }: RevocationReques
     `Bring ${dead.join(" and ")} back, or revoke what is gone for good first`
   );
 }
+
+/** Whether etcd has its majority only with this node's vote, as with one of two: once out of the mesh, it could not be voted out. */
+export function isVoteNeeded(name: string, etcdMembers: readonly EtcdMemberStatus[]): boolean {
+  const voters = etcdMembers.filter((member) => !member.isLearner);
+  const living = voters.filter(({ healthy }) => healthy);
+  return living.some((voter) => voter.name === name) && (living.length - 1) * 2 <= voters.length;
+}

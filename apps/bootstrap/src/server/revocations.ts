@@ -16,7 +16,7 @@ import { PeerApiError } from "../peer-api/protocol.ts";
 import type { View } from "../view.ts";
 import { CLUSTER_NODES, createOnce } from "./kube.ts";
 import type { NodeEvents } from "./node-events.ts";
-import { planRevocation } from "./revocation-plan.ts";
+import { isVoteNeeded, planRevocation } from "./revocation-plan.ts";
 import { removeTraces } from "./traces.ts";
 
 export interface RevocationsOptions {
@@ -31,6 +31,8 @@ export interface RevocationsOptions {
   readonly revoke: (decision: RevocationDecision) => Promise<void>;
   /** Takes a machine out of etcd and Kubernetes; safe to repeat. */
   readonly removeMember: (nodeName: string) => Promise<void>;
+  /** The same for etcd alone. */
+  readonly removeVoter: (nodeName: string) => Promise<void>;
   readonly logger: Logger;
 }
 
@@ -182,10 +184,12 @@ export class Revocations {
   }
 
   /** Nothing happens where it is known already. A server leaves its own end to the others, since it ends with it. */
-  async #spread({ nodeId: text, revokedAt, retiredJoinKeys }: Revocation): Promise<void> {
-    const { view, self, revoke } = this.#options;
-    const nodeId = NodeId.parse(text);
+  async #spread(revocation: Revocation): Promise<void> {
+    const { view, self, revoke, etcdMembers, removeVoter } = this.#options;
+    const { nodeName: name, wasServer, revokedAt, retiredJoinKeys } = revocation;
+    const nodeId = NodeId.parse(revocation.nodeId);
     if (nodeId === self || view.isRevoked(nodeId)) return;
+    if (wasServer && isVoteNeeded(name, await etcdMembers())) await removeVoter(name);
     await revoke({ nodeId, revokedAt, retiredJoinKeys });
   }
 

@@ -88,6 +88,10 @@ export class PretendedKubernetes implements Distribution {
     return Promise.resolve();
   }
 
+  registerAnew(): Promise<void> {
+    return Promise.resolve();
+  }
+
   loadImages(): Promise<void> {
     return Promise.resolve();
   }

@@ -51,6 +51,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     kubeletAccess: () => kubeletAccess(context),
     readmit: (request, signal) => readmit(context, request, signal),
     endReadmission: () => endReadmission(context),
+    registerAnew: (signal) => systemctl(context, "restart", UNITS.kubelet, signal),
     loadImages: (signal) => loadImages(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),
     status: async (signal) => readStatus(context, await lookAtMachine(context), signal),

@@ -52,6 +52,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     kubeletAccess: () => Promise.resolve("good"),
     readmit: () => Promise.reject(new KubernetesError("k3s makes its own certificates when it starts")),
     endReadmission: () => Promise.resolve(),
+    registerAnew: (signal) => startK3sUnattended(context, "worker", "restart", signal),
     // k3s takes its images in itself, when it starts.
     loadImages: () => Promise.resolve(),
     upgrade: (part, signal) => upgrade(context, part, signal),
