@@ -158,12 +158,14 @@ function planRedirection(
   return isSameRuleset(redirect, ruleset) ? [] : [{ kind: "write-redirect", ruleset }];
 }
 
-function stopAll({ units, redirect, reservation }: SlurmObserved): readonly SlurmAction[] {
+function stopAll({ units, redirect, reservation, people }: SlurmObserved): readonly SlurmAction[] {
   const stops = (["slurmd.service", "munge.service"] as const)
     .filter((unit) => isUp(units[unit]))
     .map((unit) => ({ kind: "stop-unit", unit }) as const);
   return [
     ...stops,
+    // Nobody would take away the key of a user who is removed later.
+    ...planAccounts(people, []).actions,
     ...(redirect ? [{ kind: "remove-redirect" } as const] : []),
     ...(reservation === undefined ? [] : [{ kind: "release" } as const]),
   ];
