@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { execa } from "execa";
 import {
   hashOfFiles,
@@ -94,7 +95,15 @@ async function readConfig(): Promise<ConfigFiles> {
 async function install(files: ConfigFiles["files"]): Promise<void> {
   const environment = daemonEnvironment(signerOf(files));
   await writeFileIfChanged(SLURM_PATHS.controllerEnvironment, environment, { mode: 0o644 });
+  await forgetOtherName(files);
   await writeTexts(SLURM_PATHS.controller, files);
+}
+
+/** slurmctld notes "name|number" of its cluster in its directory, and ends where it is given another name: that of a SlurmCluster made anew. */
+async function forgetOtherName(files: ConfigFiles["files"]): Promise<void> {
+  const [noted] = (await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8").split("|") ?? [];
+  const isSame = files["slurm.conf"]?.split("\n").includes(`ClusterName=${noted}`);
+  if (noted !== undefined && !isSame) await rm(SLURM_PATHS.clusterName, { force: true });
 }
 
 /**
