@@ -5,6 +5,7 @@ import {
   NAMESPACE,
   readSlurmConfig,
   readSlurmLease,
+  RECOVER_EPOCH_ANNOTATION,
   ROTATE_KEYS_ANNOTATION,
   SLURM_CLUSTER_API_VERSION,
   SLURM_CLUSTER_DEFAULTS,
@@ -41,7 +42,7 @@ import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std"
 import { keepKeys } from "./keep-keys.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
 import { leftBehind } from "./plan/keys.ts";
-import { hasLabels, machineOf, type Machine } from "./plan/machine.ts";
+import { machineOf, takingPart, type Machine } from "./plan/machine.ts";
 import { planStatus } from "./plan/status.ts";
 import { keepRestEndpoints } from "./rest-endpoints.ts";
 import { revocationsDigest } from "./revocations.ts";
@@ -105,13 +106,14 @@ export class SlurmReconciler {
     if (!cluster) return this.#makeDefault(signal);
     const parsed = SlurmClusterSpecSchema.safeParse(cluster.spec ?? {});
     const spec = parsed.data ?? SLURM_CLUSTER_DEFAULTS;
-    const machines = this.#machines().filter((machine) => hasLabels(machine, spec.nodeLabels));
+    const machines = this.#machines(spec);
     const seen: Seen = { cluster, spec, machines, nowMs: Math.floor(clock.wallTime()) };
     // First what nobody can submit a job without; each of these calls may be the one that an API that stumbles keeps waiting.
     const conflictMs = parsed.success ? await this.#keepController(seen, signal) : undefined;
     const config = await this.#configure(seen, signal);
-    const keys = parsed.success ? await this.#keepKeys(seen, signal) : undefined;
-    this.#behind = leftBehind({ ...seen, keys: keys?.keys, patience: this.#options.patience });
+    const ofParts = { ...seen, machines: takingPart(machines, this.#holder) };
+    const keys = parsed.success ? await this.#keepKeys(ofParts, signal) : undefined;
+    this.#behind = leftBehind({ ...ofParts, keys: keys?.keys, patience: this.#options.patience });
     await this.#tell(seen, config, keys?.keys, signal);
     if (parsed.success) await this.#leadRest(seen, signal);
     const looks = [keys?.lookAgainMs, conflictMs, silence.lookAgainMs(clock.now())].filter(
@@ -139,11 +141,15 @@ export class SlurmReconciler {
     return DONE;
   }
 
-  #machines(): readonly Machine[] {
+  get #holder(): string | undefined {
+    return readSlurmLease(this.#options.leases.get(CONTROLLER_LEASE))?.holder;
+  }
+
+  #machines({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
     const { clusterNodes, nodes } = this.#options;
     return clusterNodes
       .list()
-      .map((node) => machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true))
+      .map((node) => machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels))
       .toSorted((one, other) => compareText(one.name, other.name));
   }
 
@@ -156,7 +162,7 @@ export class SlurmReconciler {
     const known = clusterNodes.list().flatMap((node) => slurmNodeOf(node) ?? []);
     let config: SlurmConfig;
     try {
-      config = renderConfig(NAME, cluster.spec, known);
+      config = renderConfig(NAME, cluster.spec, known, this.#holder);
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       return { error: error.message };
@@ -208,7 +214,7 @@ export class SlurmReconciler {
   }
 
   #planController(
-    { spec, machines, nowMs }: Seen,
+    { cluster, spec, machines, nowMs }: Seen,
     present: Lease | undefined,
     silent: typeof NOT_SILENT,
   ): ControllerAction | undefined {
@@ -218,7 +224,15 @@ export class SlurmReconciler {
       const fit = machines.map((machine) =>
         this.#behind.includes(machine.name) ? { ...machine, isCordoned: true } : machine,
       );
-      return planController({ policy: spec.controller, machines: fit, lease, ...silent, nowMs });
+      const recoverEpoch = Number(cluster.metadata.annotations?.[RECOVER_EPOCH_ANNOTATION] ?? 0);
+      return planController({
+        policy: spec.controller,
+        machines: fit,
+        lease,
+        ...silent,
+        recoverEpoch,
+        nowMs,
+      });
     }
     this.#options.logger.warn("the controller's Lease cannot be read: nobody is named", {});
     return undefined;
@@ -251,8 +265,8 @@ export class SlurmReconciler {
 
   /** Pods find SLURM's REST API on the machine that the Lease names, and nowhere while it is off. */
   async #leadRest({ spec, machines }: Seen, signal: AbortSignal): Promise<void> {
-    const { client, leases } = this.#options;
-    const holder = readSlurmLease(leases.get(CONTROLLER_LEASE))?.holder;
+    const { client } = this.#options;
+    const holder = this.#holder;
     const address = spec.rest.enabled ? machines.find(({ name }) => name === holder)?.address : undefined;
     await keepRestEndpoints(client, address, { fieldManager: FIELD_MANAGER, signal });
   }

@@ -12,6 +12,8 @@ export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Parti
     isReady: true,
     since: 0,
     isCordoned: false,
+    isGone: false,
+    isExcluded: false,
     slurm: { keyGenerations: { current: 1 }, ...slurm },
     ...change,
   };
@@ -20,6 +22,11 @@ export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Parti
 /** What a machine reports that has a copy of the state. */
 export function copy(epoch: number, sequence: number, running = false): SlurmNodeStatus {
   return { controller: { epoch, running, replica: { epoch, sequence } } };
+}
+
+/** The same with the replica set that the copy names. */
+export function copyAmong(members: readonly string[], epoch: number, sequence: number): SlurmNodeStatus {
+  return { controller: { epoch, running: false, replica: { epoch, sequence }, members: [...members] } };
 }
 
 export const POLICY: SlurmClusterSpec["controller"] = { preference: [], replicas: 3, leaseSeconds: 8 };

@@ -1,7 +1,7 @@
 import { SlurmClusterStatusSchema } from "@cluster-os/api";
 import { expect } from "chai";
 import { planStatus, type StatusObserved } from "../src/plan/status.ts";
-import { copy, lease, machine } from "./fixtures.ts";
+import { copy, copyAmong, lease, machine } from "./fixtures.ts";
 
 const keys = {
   current: { generation: 1, secret: new Uint8Array(128).fill(65), madeAt: "2026-01-01T00:00:00Z" },
@@ -51,6 +51,11 @@ describe("planStatus", () => {
         ConfigApplied: "True/Applied",
         KeysSynced: "True/Synced",
       },
+    },
+    {
+      name: "copies on machines that the replicas could never take in count for nothing",
+      machines: ["n-a", "n-b", "n-c"].map((name) => machine(name, copyAmong(["n-a", "n-x", "n-y"], 4, 9))),
+      expected: { StateReplicated: "False/NoMajority", FailoverReady: "False/Behind" },
     },
     {
       name: "no machine yet",

@@ -161,6 +161,7 @@ export class Candidate {
   }
 
   #choose(now: Instant): Outcome | undefined {
+    if (this.nomination.isRecovery) return this.#recover();
     const { rules, self, shelf } = this.#context;
     this.#answers.set(self, { report: shelf.report(self), manifest: shelf.newest });
     const reports = [...this.#answers.values()].map(({ report }) => report);
@@ -184,6 +185,14 @@ export class Candidate {
     this.#chosen = { manifest, replicas: manifest.replicas };
     this.#fetch(manifest, now);
     return undefined;
+  }
+
+  #recover(): Outcome | undefined {
+    const { self, shelf } = this.#context;
+    this.#chosen = { manifest: shelf.newest, replicas: [self] };
+    if (shelf.newest) return void this.#restore(shelf.newest);
+    this.#stage = "done";
+    return this.#chosen;
   }
 
   #found(replicas: readonly ReplicaId[]): Outcome | undefined {

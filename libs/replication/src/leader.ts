@@ -89,7 +89,7 @@ export class Leader {
   /** The directory is what this snapshot says: the first of this epoch is the same again, under the new leader's name. */
   beginWith(manifest: Manifest, now: Instant): void {
     this.#readings.start(now);
-    this.#seal(manifest.entries, manifest.replicas, now);
+    this.#seal(manifest.entries, this.#replicas, now);
   }
 
   /** The directory is this leader's already, or the first there is: it is read as it lies there. */

@@ -30,6 +30,11 @@ export interface Nomination {
    * once in the life of a directory: whoever nominates has to remember that there was a leader.
    */
   readonly mayFound: boolean;
+  /**
+   * A person has said that the majority is lost for good. Nobody is asked: this machine goes on from its own snapshot, or from the
+   * directory as it is where it has none, as a set of one. What only the others had acknowledged is given up.
+   */
+  readonly isRecovery?: true;
 }
 
 export type ReplicationInput =

@@ -65,6 +65,35 @@ describe("replication", () => {
     expect(cluster.effects("a", "leading")).to.have.length(1);
   });
 
+  it("a recovery goes on from the one copy that is left, and the lost ones follow when they return", () => {
+    const cluster = new Cluster(SET);
+    cluster.lead("a", { epoch: 1 });
+    cluster.write("a", "job_state", "kept");
+    cluster.pass(200);
+    cluster.away.add("a").add("b");
+    cluster.lead("c", { epoch: 2, mayFound: false, isRecovery: true });
+    cluster.pass(1_000);
+    expect(cluster.effects("c", "leading").map(({ replicas }) => replicas)).to.deep.equal([["c"]]);
+    expect(cluster.of("c").directory.get("job_state")).to.equal("kept");
+    cluster.write("c", "job_state", "later");
+    cluster.give("c", { kind: "wish-replicas", replicas: SET });
+    cluster.away.clear();
+    cluster.pass(10_000);
+    expect(cluster.effects("a", "deposed")).to.have.length(1);
+    cluster.away.add("c");
+    cluster.lead("b", { epoch: 3, mayFound: false });
+    cluster.pass(1_000);
+    expect(cluster.of("b").directory.get("job_state")).to.equal("later");
+  });
+
+  it("a recovery where no copy is left begins with the directory as it is", () => {
+    const cluster = new Cluster(SET);
+    cluster.away.add("a").add("b");
+    cluster.lead("c", { epoch: 2, mayFound: false, isRecovery: true });
+    cluster.pass(1_000);
+    expect(cluster.effects("c", "leading").map(({ replicas }) => replicas)).to.deep.equal([["c"]]);
+  });
+
   it("tells who keeps up only what changed, and who does not the whole", () => {
     const cluster = new Cluster(SET);
     cluster.lead("a", { epoch: 1 });

@@ -43,8 +43,12 @@ export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): Slur
 export function selectNodes(
   nodes: readonly SlurmNode[],
   labels: SlurmClusterSpec["nodeLabels"] = {},
+  staying?: string,
 ): readonly SlurmNode[] {
   return nodes
-    .filter((node) => Object.entries(labels).every(([name, value]) => node.labels[name] === value))
+    .filter(
+      (node) =>
+        node.name === staying || Object.entries(labels).every(([name, value]) => node.labels[name] === value),
+    )
     .toSorted((one, other) => compareText(one.name, other.name));
 }

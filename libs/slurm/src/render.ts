@@ -32,10 +32,17 @@ export class ConfigurationError extends Error {
 /**
  * The files of a SLURM cluster, and how its nodes register. The same for the same spec and nodes, in whatever order they
  * come. Throws a {@link ConfigurationError} that names the field, if a spec got past the API server that is not valid.
+ *
+ * `controller` is the node that runs slurmctld: it takes part whatever its labels are, until it has handed over.
  */
-export function renderConfig(cluster: string, written: unknown, known: readonly SlurmNode[]): SlurmConfig {
+export function renderConfig(
+  cluster: string,
+  written: unknown,
+  known: readonly SlurmNode[],
+  controller?: string,
+): SlurmConfig {
   const spec = checked(written);
-  const nodes = selectNodes(known, spec.nodeLabels);
+  const nodes = selectNodes(known, spec.nodeLabels, controller);
   for (const { name } of nodes) checkWord(name, "the name of a node");
   const files = filesOf(cluster, spec, nodes);
   return {

@@ -81,8 +81,8 @@ export function workLeft(state: StateObserved): number | undefined {
 }
 
 /** Under what terms the holder of a Lease takes over. */
-export function nominationOf({ epoch, replicas, mayFound }: SlurmLease): Nomination {
-  return { epoch, replicas, mayFound };
+export function nominationOf({ epoch, replicas, mayFound, isRecovery }: SlurmLease): Nomination {
+  return { epoch, replicas, mayFound, ...(isRecovery && { isRecovery }) };
 }
 
 /** What stands in the way, in words. */

@@ -11,25 +11,49 @@ export interface Machine {
   readonly since: number;
   /** A person, or Kubernetes, wants no new work on it. */
   readonly isCordoned: boolean;
+  /** It said goodbye, or is being removed: nobody waits for its return. */
+  readonly isGone: boolean;
+  /** It lacks the SlurmCluster's `nodeLabels`. A copy of the state that it has answers all the same. */
+  readonly isExcluded: boolean;
   /** What it reports of SLURM. */
   readonly slurm: SlurmNodeStatus | undefined;
 }
 
-export function machineOf(node: ClusterNodeObject, isCordoned: boolean): Machine {
+export function machineOf(
+  node: ClusterNodeObject,
+  isCordoned: boolean,
+  nodeLabels?: Machine["labels"],
+): Machine {
   const { metadata, spec, status } = node;
+  const labels = spec?.labels ?? {};
   const ready = findCondition(status?.conditions, "Ready");
   const isLeaving = metadata.deletionTimestamp !== undefined || spec?.admission === "Revoked";
   return {
     name: metadata.name,
     address: status?.addresses?.find(({ type }) => type === "Mesh")?.address,
-    labels: spec?.labels ?? {},
+    labels,
     isReady: ready?.status === "True" && !isLeaving,
     since: ready ? Date.parse(ready.lastTransitionTime) : 0,
     isCordoned: isCordoned || spec?.unschedulable === true,
+    isGone: isLeaving || ready?.reason === "Left",
+    isExcluded: !hasLabels({ labels }, nodeLabels),
     slurm: status?.slurm,
   };
 }
 
-export function hasLabels({ labels }: Machine, wanted: Readonly<Record<string, string>> = {}): boolean {
+/** Those that take part in SLURM. The controller's machine does until it has handed over, whatever its labels are. */
+export function takingPart(machines: readonly Machine[], holder: string | undefined): readonly Machine[] {
+  return machines.filter(({ name, isExcluded }) => !isExcluded || name === holder);
+}
+
+/** Machines without the package tell nothing of SLURM: whoever named one of them would name another one soon, for ever. */
+export function hasSlurm({ slurm }: Machine): boolean {
+  return slurm !== undefined;
+}
+
+export function hasLabels(
+  { labels }: Pick<Machine, "labels">,
+  wanted: Readonly<Record<string, string>> = {},
+): boolean {
   return Object.entries(wanted).every(([name, value]) => labels[name] === value);
 }

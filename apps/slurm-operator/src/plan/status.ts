@@ -1,5 +1,7 @@
 import {
+  RECOVER_EPOCH_ANNOTATION,
   setCondition,
+  SLURM_CLUSTER_NAME,
   SLURM_REASON_OWNER,
   type Condition,
   type SlurmClusterCondition,
@@ -8,9 +10,9 @@ import {
   type SlurmKeys,
   type SlurmLease,
 } from "@cluster-os/api";
-import { hasMajority, hasSlurm } from "./controller.ts";
 import { lacking } from "./keys.ts";
-import type { Machine } from "./machine.ts";
+import { hasSlurm, takingPart, type Machine } from "./machine.ts";
+import { agreedReplicas, hasCopyOf, hasMajority } from "./replicas.ts";
 
 export interface StatusObserved {
   readonly before: SlurmClusterStatus | undefined;
@@ -49,13 +51,10 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
   const { nodes, jobs } = isCurrent ? told : {};
   const isSameEpoch = before?.activeController?.epoch === lease?.epoch;
   const since = isSameEpoch ? before?.activeController?.since : nowIso;
-  const drains = machines.flatMap(({ name, isCordoned }) => {
-    const why = isCordoned
-      ? "cordoned in Kubernetes"
-      : observed.behind.includes(name)
-        ? "does not have the newest key"
-        : undefined;
-    return why === undefined ? [] : [{ node: name, reason: `${SLURM_REASON_OWNER} ${why}` }];
+  const parts = takingPart(machines, lease?.holder);
+  const drains = parts.flatMap((machine) => {
+    const why = whyDrained(machine, observed.behind);
+    return why === undefined ? [] : [{ node: machine.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
   });
   return {
     ...(lease && {
@@ -69,7 +68,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
     }),
     ...(nodes && { nodes, nodesText: `${nodes.available}/${nodes.total}` }),
     ...(jobs && { jobs }),
-    ...(keys && { keys: keysStatus(keys, machines) }),
+    ...(keys && { keys: keysStatus(keys, parts) }),
     ...(config && {
       config: {
         hash: config.hash,
@@ -84,6 +83,15 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
     ),
     observedGeneration: generation,
   };
+}
+
+function whyDrained(
+  { name, isCordoned, isExcluded }: Machine,
+  behind: readonly string[],
+): string | undefined {
+  if (isCordoned) return "cordoned in Kubernetes";
+  if (isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
+  return behind.includes(name) ? "does not have the newest key" : undefined;
 }
 
 function replicaOf(name: string, machines: readonly Machine[]) {
@@ -150,34 +158,42 @@ function judgeController(
   if (isCurrent) return verdict("True", "Running", `slurmctld runs on ${lease.holder}, epoch ${lease.epoch}`);
   const isLost = lease.holder === undefined || isSilent;
   const silent = isSilentLong ? undefined : lease.holder;
-  if (isLost && !lease.mayFound && !hasMajority(machines, lease.replicas, silent)) {
-    const message = `more than half of ${lease.replicas.join(", ")} must answer, or saved jobs could be lost; bring one of them back`;
-    return verdict("False", "NoMajority", message);
-  }
+  const replicas = agreedReplicas(machines, lease.replicas);
+  if (isLost && !lease.mayFound && !hasMajority(machines, replicas, silent))
+    return verdict("False", "NoMajority", waysOut(replicas, lease));
   if (isLost) return verdict("False", "Electing", "another machine takes over");
   return verdict("False", "Starting", `slurmctld does not run on ${lease.holder} yet`);
 }
 
-/** Replicas with a copy of this epoch. */
-function copies({ machines, lease }: StatusObserved): readonly string[] {
-  return (lease?.replicas ?? []).filter((name) => {
-    const machine = machines.find((one) => one.name === name);
-    return machine?.isReady === true && machine.slurm?.controller?.replica?.epoch === lease?.epoch;
-  });
+function waysOut(replicas: readonly string[], { epoch }: SlurmLease): string {
+  return (
+    `more than half of ${replicas.join(", ")} must answer, or saved jobs could be lost; bring one of them back, or, if they are lost for good: ` +
+    `kubectl annotate --overwrite slurmcluster ${SLURM_CLUSTER_NAME} ${RECOVER_EPOCH_ANNOTATION}=${epoch}`
+  );
+}
+
+/** The replicas, and those of them that answer with a copy of this epoch. */
+function copies({ machines, lease }: StatusObserved): Record<"all" | "have", readonly string[]> {
+  if (!lease) return { all: [], have: [] };
+  const all = agreedReplicas(machines, lease.replicas);
+  const have = all.filter((name) =>
+    machines.some((one) => one.name === name && one.isReady && hasCopyOf(one, lease.epoch)),
+  );
+  return { all, have };
 }
 
 function judgeReplicas(observed: StatusObserved): Verdict {
-  const all = observed.lease?.replicas ?? [];
-  const have = copies(observed);
+  const { machines, lease } = observed;
+  const { all, have } = copies(observed);
   const text = `${have.length} of ${all.length} replicas have the state of this epoch`;
-  return have.length * 2 > all.length
-    ? verdict("True", "Majority", text)
-    : verdict("False", "NoMajority", text);
+  if (have.length * 2 > all.length) return verdict("True", "Majority", text);
+  const isStuck = lease && !lease.isRecovery && !hasMajority(machines, all, undefined);
+  return verdict("False", "NoMajority", isStuck ? `${text}; ${waysOut(all, lease)}` : text);
 }
 
 function judgeFailover(observed: StatusObserved): Verdict {
-  const all = observed.lease?.replicas ?? [];
-  const others = copies(observed).filter((name) => name !== observed.lease?.holder);
+  const { all, have } = copies(observed);
+  const others = have.filter((name) => name !== observed.lease?.holder);
   if (all.length < 3) {
     return verdict(
       "False",
@@ -204,7 +220,7 @@ function judgeConfig({ config, configError }: StatusObserved, holder: Machine | 
   return verdict("False", "Pending", "slurmctld does not run with it yet");
 }
 
-function judgeKeys({ keys, machines, behind }: StatusObserved): Verdict {
+function judgeKeys({ keys, machines, lease, behind }: StatusObserved): Verdict {
   if (keys === undefined) return verdict("False", "NoKeys", "there are no keys, or they cannot be read");
   const { current, next, switchAt } = keys;
   if (behind.length > 0) {
@@ -214,7 +230,7 @@ function judgeKeys({ keys, machines, behind }: StatusObserved): Verdict {
   }
   const signing = [current.generation, ...(next && switchAt !== undefined ? [next.generation] : [])];
   const missing = lacking(
-    machines,
+    takingPart(machines, lease?.holder),
     (found) => found.current !== undefined && signing.includes(found.current),
   );
   if (missing.length > 0) return verdict("False", "Missing", `${missing.join(", ")} do not have the key`);

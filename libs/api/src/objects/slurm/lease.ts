@@ -9,7 +9,7 @@ import { slurmLeaseName } from "./names.ts";
  * it is named. SlurmCluster's status shows the same for people.
  */
 export interface SlurmLease {
-  /** Grows by one with every election. */
+  /** Grows with every election. */
   readonly epoch: number;
   /** ClusterNode that may run slurmctld in this epoch, for `leaseSeconds` after each renewal. None: an election. */
   readonly holder?: string;
@@ -22,11 +22,14 @@ export interface SlurmLease {
   readonly mayFound: boolean;
   /** The holder is to save everything, to wait until the replicas have it, to stop slurmctld and to give the lease back. */
   readonly isReleaseWanted: boolean;
+  /** A person gave the other copies up: the holder goes on from its own. Only until it has saved anything in this epoch. */
+  readonly isRecovery?: true;
 }
 
 const REPLICAS_ANNOTATION = "cluster-os.dev/slurm-replicas";
 const FOUND_ANNOTATION = "cluster-os.dev/slurm-may-found";
 const RELEASE_ANNOTATION = "cluster-os.dev/slurm-release";
+const RECOVERY_ANNOTATION = "cluster-os.dev/slurm-recovery";
 
 /** The Lease. With the `resourceVersion` of the one that it follows on, it is taken only if nobody else wrote meanwhile. */
 export function slurmLeaseObject(cluster: string, lease: SlurmLease, resourceVersion?: string) {
@@ -42,6 +45,7 @@ export function slurmLeaseObject(cluster: string, lease: SlurmLease, resourceVer
         [REPLICAS_ANNOTATION]: [...replicas].sort().join(","),
         ...(mayFound && { [FOUND_ANNOTATION]: "true" }),
         ...(isReleaseWanted && { [RELEASE_ANNOTATION]: "true" }),
+        ...(lease.isRecovery && { [RECOVERY_ANNOTATION]: "true" }),
       },
       ...(resourceVersion !== undefined && { resourceVersion }),
     },
@@ -78,5 +82,6 @@ export function readSlurmLease(object: unknown): SlurmLease | undefined {
     replicas: (annotations[REPLICAS_ANNOTATION] ?? "").split(",").filter((name) => name !== ""),
     mayFound: annotations[FOUND_ANNOTATION] === "true",
     isReleaseWanted: annotations[RELEASE_ANNOTATION] === "true",
+    ...(annotations[RECOVERY_ANNOTATION] === "true" && { isRecovery: true }),
   };
 }

@@ -32,6 +32,9 @@ export const SLURM_STATE_PORT = 8688;
 /** Annotation of a SlurmCluster: another value has its keys replaced at once. */
 export const ROTATE_KEYS_ANNOTATION = "cluster-os.dev/rotate-keys";
 
+/** Annotation of a SlurmCluster: the epoch that it names ends, and the next one begins even without a majority of the copies. */
+export const RECOVER_EPOCH_ANNOTATION = "cluster-os.dev/recover-epoch";
+
 /** What slurm.conf calls the controller's machine, for ever. */
 export const SLURM_CONTROLLER_ALIAS = "slurmctl";
 
