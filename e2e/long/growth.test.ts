@@ -1,6 +1,7 @@
 import type { AutopilotStatus, ClusterStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
+import { isFailoverReady } from "../resilience/slurm-copies.part.ts";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady } from "../src/nodes.ts";
 import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
@@ -59,6 +60,8 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
     const names = (await clusterNodes()).filter(isReady).map(({ metadata }) => metadata.name);
     expect(names).to.have.length(3);
   });
+
+  it("SLURM's state has followed to the three that are left", () => timed("three copies", isFailoverReady));
 
   it("what was written at each size is there", async () => {
     for (const name of written)

@@ -5,9 +5,9 @@ import { findParts } from "../src/machines.ts";
 import { clusterNodes, etcdVoters, isReady, nodeNameOf } from "../src/nodes.ts";
 import { signalProgram } from "../src/programs.ts";
 import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
+import { SNAPSHOTS, takeSnapshot } from "../src/snapshots.ts";
 import { statusOf } from "../src/well.ts";
 
-const FOLDER = "/var/lib/cluster-os/snapshots";
 const ETCD_DATA = "/var/lib/etcd/member/snap/db";
 
 describe("a control plane that begins anew from a snapshot that only a worker keeps", function () {
@@ -78,21 +78,14 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
     [survivor, ...lost] = parts.servers as [Machine, ...Machine[]];
     clusterId = (await statusOf(survivor)).clusterId;
     await must(["kubectl", "create", "configmap", "before-the-snapshot"]);
-    // Where there is none, one is due.
-    const forget = (machine: Machine) => machine.run(["rm", "--recursive", "--force", FOLDER]);
-    await Promise.all((await lab.machines()).map(forget));
-    await timed("a copy of a snapshot", async () => {
-      const { exitCode, stdout } = await survivor.exec(["ls", FOLDER]);
-      snapshot = /^([0-9TZ]+)\.snapshot$/m.exec(stdout)?.[1] ?? "";
-      return exitCode === 0 && snapshot !== "";
-    });
+    snapshot = await takeSnapshot(lab, survivor);
     await must(["kubectl", "create", "configmap", "after-the-snapshot"]);
-    const file = `${FOLDER}/${snapshot}.snapshot`;
+    const file = `${SNAPSHOTS}/${snapshot}.snapshot`;
     const content = Buffer.from((await survivor.run(["base64", "--wrap=0", file])).trim(), "base64");
-    await worker.run(["mkdir", "--parents", "--mode=0700", FOLDER]);
+    await worker.run(["mkdir", "--parents", "--mode=0700", SNAPSHOTS]);
     await worker.run(["dd", `of=${file}`, "status=none"], { stdin: content });
     for (const { name } of lost) await must(["kill", name]);
-    await survivor.run(["rm", "--recursive", FOLDER]);
+    await survivor.run(["rm", "--recursive", SNAPSHOTS]);
   }
 
   async function recover(): Promise<void> {
@@ -108,7 +101,7 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
     expect(later.stderr).to.include("NotFound");
     expect((await statusOf(survivor)).clusterId).to.equal(clusterId);
     expect(await etcdVoters(survivor.number)).to.have.length(1);
-    expect(await survivor.run(["ls", FOLDER])).to.include(snapshot);
+    expect(await survivor.run(["ls", SNAPSHOTS])).to.include(snapshot);
   }
 
   async function becomeWhole(): Promise<void> {
