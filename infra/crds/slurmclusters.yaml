@@ -520,7 +520,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - node
-                  maxItems: 7
+                  maxItems: 9
                   type: array
                   items:
                     type: object

@@ -55,7 +55,7 @@ describe("the machines that keep the controller's state", () => {
 
 describe("a majority of the copies that is lost for good", () => {
   const machines = [machine("n-0"), WELL[0]!];
-  const recovery = lease({ epoch: 5, replicas: ["n-a"], isRecovery: true });
+  const recovery = lease({ epoch: 10_004, replicas: ["n-a"], isRecovery: true });
 
   it("is waited for, also where a person once ended another epoch", () => {
     expect(plan({ machines, isSilent: true, recoverEpoch: 3 })).to.equal(undefined);
@@ -72,7 +72,9 @@ describe("a majority of the copies that is lost for good", () => {
 
   it("is followed by an epoch like any other, once the holder has saved anything", () => {
     expect(plan({ machines, lease: recovery })).to.equal(undefined);
-    const saved = [machine("n-a", copyAmong(["n-a"], 5, 10))];
-    expect(plan({ machines: saved, lease: recovery })).to.deep.equal(lease({ epoch: 5, replicas: ["n-a"] }));
+    const saved = [machine("n-a", copyAmong(["n-a"], 10_004, 10))];
+    expect(plan({ machines: saved, lease: recovery })).to.deep.equal(
+      lease({ epoch: 10_004, replicas: ["n-a"] }),
+    );
   });
 });

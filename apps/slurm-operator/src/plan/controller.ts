@@ -12,6 +12,9 @@ import {
   wishReplicas,
 } from "./replicas.ts";
 
+/** A recovery skips so many epochs: the lost machines may have had some that nobody here knows of, and must be older should they return. */
+const RECOVERY_EPOCHS = 10_000;
+
 export type ControllerAction =
   /** Writes the Lease at the version that was seen; with an epoch that is new, that names a controller. */
   { readonly kind: "write-lease"; readonly lease: SlurmLease; readonly reason: string };
@@ -79,7 +82,7 @@ function nominate(
   reason: string,
 ): ControllerAction {
   const known = machines.map(({ slurm }) => slurm?.controller?.epoch ?? 0);
-  const epoch = Math.max(before?.epoch ?? 0, ...known) + 1;
+  const epoch = Math.max(before?.epoch ?? 0, ...known) + (terms.isRecovery ? RECOVERY_EPOCHS : 1);
   return { kind: "write-lease", lease: { ...terms, epoch, leaseSeconds, isReleaseWanted: false }, reason };
 }
 

@@ -59,7 +59,7 @@ export const SlurmClusterStatusSchema = z
     activeController: ActiveController.optional().describe(
       "Who runs slurmctld. The Lease `slurm-NAME-controller` decides; this shows it.",
     ),
-    replicas: listMap(Replica, ["node"], 7, "Nodes that are to keep the controller's state."),
+    replicas: listMap(Replica, ["node"], 9, "Nodes that are to keep the controller's state."),
     nodes: z
       .object({
         total: count("Nodes that take part."),
