@@ -86,9 +86,10 @@ export class KeyRing {
 
   /**
    * With keys that were handed, and records. A record that is not the authority's throws; a key of which there is no
-   * record, or another one, is left out.
+   * record, or another one, is left out. Where none of it is news, it is this very ring.
    */
   with({ keys = [], records = [] }: Partial<RingContents>): KeyRing {
+    if (keys.every(({ id }) => this.holds(id)) && !records.some((bytes) => this.#isNews(bytes))) return this;
     return new KeyRing(this.#authority, {
       keys: [...this.#keys, ...keys.filter(({ id }) => id !== GENESIS_RING_KEY_ID)],
       records: [...this.contents.records, ...records],
@@ -107,6 +108,13 @@ export class KeyRing {
   /** Whether there are keys that {@link retired} drops. */
   get hasOldKeys(): boolean {
     return this.#keys[0] !== this.sealing;
+  }
+
+  #isNews(bytes: Uint8Array): boolean {
+    if (this.#records.some((known) => equalBytes(known.bytes, bytes))) return false;
+    const record = openRingKey(bytes, this.#authority);
+    const known = this.recordOf(record.payload.id);
+    return known === undefined || compareRecords(record, known) > 0;
   }
 
   #isKeyOf({ payload }: OpenRecord<RingKeyPayload>, key: RingKey): boolean {

@@ -43,6 +43,8 @@ export class RingBook {
   }
 
   #keep(ring: KeyRing): void {
+    // Gossip repeats both stages of a key for a while, and no ping is answered while the disk is written.
+    if (ring === this.#ring) return;
     this.#ring = ring;
     const { keys, records } = ring.contents;
     this.#store.change({ ringKeys: [...keys], ringRecords: [...records] });

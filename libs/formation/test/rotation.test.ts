@@ -46,6 +46,21 @@ describe("ring key rotation", () => {
     expect(lan.latePersists, "on disk before it is used").to.equal(0);
   });
 
+  it("writes nothing twice to a member's disk, however often it is told", () => {
+    const { lan, nodes, server } = formed(8);
+    lan.run(30_000);
+    const before = nodes.map((node) => node.of("persist").length);
+    lan.feed(server, { kind: "rotate-ring-key" });
+    lan.run(10_000);
+    for (const [at, node] of nodes.entries()) {
+      const written = node
+        .of("persist")
+        .slice(before[at])
+        .map(({ state }) => state.join());
+      expect(new Set(written).size).to.be.at.least(2).and.equal(written.length);
+    }
+  });
+
   it("shows who holds the newest key", () => {
     const { lan, nodes, server } = formed(3);
     lan.feed(server, { kind: "rotate-ring-key" });
