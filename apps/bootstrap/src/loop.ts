@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { backoffMs, describeError, type BackoffPolicy, type Logger, type Rng } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 
@@ -75,4 +76,15 @@ export class Loop implements AsyncDisposable {
     await delay(ms, woken.signal).catch(() => {});
     this.#wake = () => {};
   }
+}
+
+/** A round that calls `act` when `look` gives something else than in the round before: it stands between frequent news and a dear loop. */
+export function whenChanged(look: () => unknown, act: () => void): () => Promise<void> {
+  let before: unknown;
+  return () => {
+    const now = look();
+    if (!isDeepStrictEqual(now, before)) act();
+    before = now;
+    return Promise.resolve();
+  };
 }

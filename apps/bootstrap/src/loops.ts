@@ -4,7 +4,7 @@ import type { DaemonOptions } from "./daemon-options.ts";
 import { DEFAULT_WIREGUARD_PORT } from "./description.ts";
 import type { FirewallController } from "./firewall/firewall-controller.ts";
 import type { KubernetesPart } from "./kubernetes/part.ts";
-import { Loop } from "./loop.ts";
+import { Loop, whenChanged } from "./loop.ts";
 import { underlayAddresses } from "./machine.ts";
 import { MeshController } from "./mesh-controller.ts";
 import type { MeshKeys } from "./mesh-keys.ts";
@@ -39,10 +39,11 @@ export class Loops implements AsyncDisposable {
   readonly snapshots: Loop;
   readonly upgrade: Loop;
   readonly time: Loop;
+  readonly #peers: Loop;
   readonly #pathWatch: PathWatch;
 
   constructor(options: LoopsOptions) {
-    const { machine, meshKeys, firewall, kubernetes } = options;
+    const { machine, view, meshKeys, firewall, kubernetes } = options;
     const { rng, logger, config } = machine;
     // On slow machines each round takes long; without longer pauses there would be time for nothing else.
     const patience = config.patience ?? 1;
@@ -57,6 +58,14 @@ export class Loops implements AsyncDisposable {
     ): Loop =>
       new Loop({ name, everyMs: everyMs * patience, round, rng, logger: logger.child({ part: name }) });
     this.mesh = loop("mesh", 10_000, (signal) => mesh.round(signal));
+    // Most news of members is nothing to the mesh, whose round starts programs: at a new ring key every member has some.
+    const self = machine.keys.identity.nodeId;
+    const peers = () => [meshView(view, self), meshPeers(view, self)];
+    this.#peers = loop(
+      "peers",
+      60_000,
+      whenChanged(peers, () => this.mesh.poke()),
+    );
     this.underlay = loop("underlay", 1_500, () => underlay.round());
     this.paths = loop("paths", 15_000, (signal) => this.#pathWatch.round(signal));
     this.meshKeys = loop("mesh-keys", 15_000, () => meshKeys.round());
@@ -80,7 +89,7 @@ export class Loops implements AsyncDisposable {
 
   /** Who the members are, or what they do, has changed. */
   pokeMembers(): void {
-    this.mesh.poke();
+    this.#peers.poke();
     this.kubernetes.poke();
   }
 
@@ -89,6 +98,7 @@ export class Loops implements AsyncDisposable {
     const { mesh, underlay, paths, meshKeys, firewall, time } = this;
     const { kubernetes, controlPlane, snapshots, upgrade } = this;
     const all = [
+      this.#peers,
       mesh,
       underlay,
       paths,

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
-import { Loop } from "../src/loop.ts";
+import { Loop, whenChanged } from "../src/loop.ts";
 
 const common = { name: "test", rng: seededRng(1), logger: silentLogger };
 
@@ -57,5 +57,18 @@ describe("Loop", () => {
     });
     await loop[Symbol.asyncDispose]();
     expect(reason).to.be.instanceOf(Error);
+  });
+});
+
+describe("whenChanged", () => {
+  it("acts on the first sight and on each other one, and not on an equal copy", async () => {
+    let key = 0;
+    const acted: number[] = [];
+    const round = whenChanged(
+      () => [{ key: Uint8Array.of(key) }],
+      () => acted.push(key),
+    );
+    for (key of [1, 1, 2, 2, 1]) await round();
+    expect(acted).to.deep.equal([1, 2, 1]);
   });
 });

@@ -118,12 +118,14 @@ function nothing(): Promise<void> {
   return Promise.resolve();
 }
 
-/** What this machine sees, each time that it is something else. */
-async function look(name: string): Promise<never> {
+/** What this machine sees, each time that it is something else, until it is told to stop. */
+async function look(name: string): Promise<void> {
+  let isWanted = true;
+  process.once("message", () => (isWanted = false));
   const api = new LocalApiClient({ socketPath: settings.sockets.group, timeoutMs: 60_000 });
   let last = "";
   let isReady = false;
-  for (;;) {
+  while (isWanted) {
     const listed = (await api.members()).filter(({ status }) => status !== "removed");
     const members = listed.map((member) => member.name).sort();
     isReady ||= (await api.status()).kubernetes.state === "ready";

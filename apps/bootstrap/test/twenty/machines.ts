@@ -56,6 +56,11 @@ export class Machine {
     return this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
+  /** `sight` stays as it is from now on: twenty that keep looking take most of two processors. */
+  stopLooking(): void {
+    this.#process.send("stop looking");
+  }
+
   /** Bootstrap alone does nothing until it is thawed; its mesh stays. */
   freeze(): void {
     this.#process.kill("SIGSTOP");

@@ -16,6 +16,7 @@ async function rotate(machines: readonly Machine[]): Promise<void> {
   const [server] = machines;
   const away = machines.at(-1);
   if (!server || !away || server === away) throw new Error("two machines at least");
+  for (const machine of machines) machine.stopLooking();
   const before = await counted(machines);
   const times: number[] = [];
   for (let round = 0; round < Number(rotations); round += 1) times.push(await changeKey(server, machines));
@@ -41,7 +42,7 @@ async function rotate(machines: readonly Machine[]): Promise<void> {
   await waitFor(() => sealWithNewest(machines), {
     what: "the member that was away to have the key",
     timeoutMs: 300_000,
-    everyMs: 50,
+    everyMs: 500,
   });
   say("it runs again, and has it", performance.now() - startedAt);
 }
@@ -53,7 +54,7 @@ async function changeKey(server: Machine, machines: readonly Machine[]): Promise
   await waitFor(() => sealWithNewest(machines, number), {
     what: `all ${machines.length} members to seal with the new key`,
     timeoutMs: 300_000,
-    everyMs: 50,
+    everyMs: 500,
   });
   return performance.now() - startedAt;
 }
