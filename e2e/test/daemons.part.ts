@@ -43,7 +43,8 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   // It asks each pod anew whether it is ready.
   "kubelet.service": [new RegExp(`^/${COUNTS} `)],
   "munge.service": [],
-  "slurmd.service": [],
+  // Where node-agent looks in the second without it, the ClusterNode says so, and then that it is back.
+  "slurmd.service": [/^\/\d+\/metadata\/resourceVersion:/],
 };
 
 const OPERATORS = ["clusternode-operator", "slurm-operator"];
