@@ -78,6 +78,7 @@ async function compare(
     for (const [at, contender] of contenders.entries()) {
       await using group = await Group.start({ contender, size, seed: size * 1_000 + run, root });
       const agreeMs = await group.join();
+      await group.settle();
       if (run === 1) rests[at] = await group.rest(Number(values.rest));
       // Not the one that all joined.
       const deathKnownMs = await group.kill(2 + (run % (size - 1)));

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { delay } from "@cluster-os/std/drivers";
+import { delay, waitFor } from "@cluster-os/std/drivers";
 import { NO_USAGE, addUsage, parseUsage, type Usage } from "../daemons.ts";
 import { addressOf, type Contender, type Seat, type Told } from "./contender.ts";
 
@@ -30,6 +30,8 @@ interface Member extends Told {
 }
 
 const GIVE_UP_MS = 180_000;
+/** Less than this from each member, in bytes a second, is probes and no news: twice what either contender sends for those. */
+const QUIET_BYTES = 1_000;
 
 /** The namespace of a member, and its cable's outer end. */
 export function namespaceOf(number: number): string {
@@ -69,6 +71,15 @@ export class Group implements AsyncDisposable {
     const whole = this.#members.length - 1;
     await this.#until("all to agree", () => this.#members.every(({ alive }) => alive.size === whole));
     return performance.now() - startedAt;
+  }
+
+  /** Until the news of the join has been told to its end: what is measured next is not to have a share of that. */
+  async settle(): Promise<void> {
+    const isQuiet = async (): Promise<boolean> => {
+      const { sent, seconds } = await this.rest(2);
+      return sent / seconds / this.#members.length < QUIET_BYTES;
+    };
+    await waitFor(isQuiet, { what: `${this.#contender.name} to come to rest`, timeoutMs: GIVE_UP_MS });
   }
 
   /** Kills one (SIGKILL). From there until no other holds it alive, in milliseconds. */
