@@ -80,6 +80,11 @@ const pureFolders = Object.entries(nodes)
 /** Programs in such a folder: nothing imports them. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   "libs/simulator/src/explore.ts": "runs many simulations, reads its seed and tells how long they took",
+  "libs/simulator/src/explore-autopilot.ts": "the same of autopilot",
+  "libs/simulator/src/explore-fencing.ts": "the same of fencing",
+  "libs/simulator/src/explore-merger.ts": "the same of two clusters that meet",
+  "libs/simulator/src/explore-replication.ts": "the same of replication",
+  "libs/simulator/src/explore-rotation.ts": "the same of ring keys",
 };
 const pureSources = files
   .filter((file) => !(file in PROGRAMS))
