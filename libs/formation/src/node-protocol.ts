@@ -310,6 +310,8 @@ export class NodeProtocol {
       index: ledger.roster.indexOf(identity.nodeId) ?? 0,
       isFounder: ledger.roster.isFounder(identity.nodeId),
     });
+    const { ring } = ledger.ring;
+    if (ring.newestRecord) this.#effects.push({ kind: "ring-key", ringKey: ringKeyStatus(ring) });
   }
 
   #useRing(): void {
