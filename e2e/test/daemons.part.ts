@@ -140,7 +140,7 @@ export function describeDaemons(parts: () => Parts, some?: readonly string[]): v
         `of units, links and acts: ${unexpected.length} changed, and ${seen.length - unexpected.length} by nature)`,
     );
     rest = now;
-    expect(unexpected).to.deep.equal([]);
+    expect(unexpected, unexpected.join("\n")).to.deep.equal([]);
   }
 
   async function look(): Promise<Kept> {
@@ -202,12 +202,11 @@ async function changesSince(
 }
 
 /**
- * All ClusterNodes once nothing of them changes any more: all is well, clocks too, which takes chrony a minute after a
- * start, SLURM's controller and its copies are of one epoch and every node knows of them, and after two rounds of every
- * loop that is all the same.
+ * Waits until nothing changes any more: all is well, clocks too, which takes chrony a minute after a start, SLURM's
+ * controller and its copies are of one epoch and every node knows of them, and after two rounds of every loop that is all
+ * the same, as is every other object.
  */
-async function settled(): Promise<readonly ClusterNodeObject[]> {
-  let rest: readonly ClusterNodeObject[] = [];
+async function settled(): Promise<void> {
   let restless: readonly string[] = ["nothing was seen"];
   await timed(
     "all is well, and stays as it is",
@@ -215,16 +214,20 @@ async function settled(): Promise<readonly ClusterNodeObject[]> {
       const before = await clusterNodes();
       restless = unwell(before);
       if (restless.length > 0) return false;
+      const objects = await tracesOfObjects();
       await delay(ROUNDS_MS);
-      rest = await clusterNodes();
-      restless = [...unwell(rest), ...differencesOfNodes(before, rest)];
+      const after = await clusterNodes();
+      restless = [
+        ...unwell(after),
+        ...differencesOfNodes(before, after),
+        ...differences(objects, await tracesOfObjects()),
+      ];
       return restless.length === 0;
     },
     4 * MINUTE_MS,
   ).catch((cause: unknown) => {
     throw new Error(`it does not settle: ${restless.join("; ")}`, { cause });
   });
-  return rest;
 }
 
 /** What is not as it should be. */

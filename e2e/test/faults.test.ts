@@ -115,6 +115,8 @@ describe("a cluster of three servers and a worker", function () {
     it("it heals", async () => {
       await must(["heal"]);
       await timed("all Ready", async () => (await clusterNodes()).every(isReady));
+      // A node is Ready by way of any API server: that says nothing of its own.
+      await timed("pods reach all three API servers", async () => (await apiEndpoints()) === 3);
     });
   });
 
@@ -188,4 +190,10 @@ async function nodes(): Promise<readonly string[]> {
     "nodes",
   );
   return items.map(({ metadata }) => metadata.name);
+}
+
+/** How many API servers stand behind the Service `kubernetes`. */
+async function apiEndpoints(): Promise<number> {
+  const get = ["get", "endpointslice", "kubernetes", "--namespace=default"];
+  return (await kubectlJson<{ readonly endpoints: readonly unknown[] }>(...get)).endpoints.length;
 }
