@@ -140,7 +140,7 @@ export function describeDaemons(parts: () => Parts, some?: readonly string[]): v
         `of units, links and acts: ${unexpected.length} changed, and ${seen.length - unexpected.length} by nature)`,
     );
     rest = now;
-    expect(unexpected, unexpected.join("\n")).to.deep.equal([]);
+    expect(unexpected).to.deep.equal([]);
   }
 
   async function look(): Promise<Kept> {

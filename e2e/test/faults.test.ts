@@ -116,7 +116,7 @@ describe("a cluster of three servers and a worker", function () {
       await must(["heal"]);
       await timed("all Ready", async () => (await clusterNodes()).every(isReady));
       // A node is Ready by way of any API server: that says nothing of its own.
-      await timed("pods reach all three API servers", async () => (await apiEndpoints()) === 3);
+      await timed("three API servers in their Service", async () => (await apiEndpoints()) === 3);
     });
   });
 
