@@ -96,6 +96,17 @@ describe("SLURM's messages signed by auth/slurm", function () {
     expect(result.jobs.completed).to.equal(result.jobs.submitted);
   });
 
+  it("slurmd and sackd may each be killed, and neither takes the other's files along", async () => {
+    for (const unit of ["slurmd", "sackd"]) {
+      const pid = () => onMachine(2, "systemctl", "show", "--property=MainPID", "--value", unit);
+      const killed = await pid();
+      await onMachine(2, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", unit);
+      await timed(`another ${unit}`, async () => ![killed, "0"].includes(await pid()));
+      await allIdle();
+      await asUser(2, "srun", "--chdir=/tmp", `--nodes=${NODES}`, "true");
+    }
+  });
+
   describeSecrets([1, 2, 3]);
 
   it("the controller moves when its machine is lost, and a machine that was away has the key when it is back", async () => {

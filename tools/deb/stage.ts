@@ -100,6 +100,7 @@ export async function stageSlurm(root: string, units: Units): Promise<void> {
   const sources = join(REPOSITORY, "infra/deb/cluster-os-slurm");
   await place(join(sources, "slurm-completions"), join(root, "usr/bin/slurm-completions"), 0o755);
   await place(join(sources, "tmpfiles.conf"), join(root, "usr/lib/tmpfiles.d/cluster-os-slurm.conf"), 0o644);
+  await place(join(sources, "sackd.conf"), join(root, LIB, "sackd.conf"), 0o644);
   const preset = join(root, "usr/lib/systemd/system-preset/20-cluster-os-slurm.preset");
   await place(join(sources, "preset.conf"), preset, 0o644);
   const sshd = join(root, "etc/ssh/sshd_config.d/60-cluster-os-slurm.conf");

@@ -32,6 +32,7 @@ const OWNERS: Readonly<Record<string, PackageName>> = {
   "cluster-os-slurmrestd.service": "cluster-os-slurm",
   "cluster-os-node-agent.service.d": "cluster-os-slurm",
   "munge.service.d": "cluster-os-slurm",
+  "sackd.service.d": "cluster-os-slurm",
   "slurmd.service.d": "cluster-os-slurm",
   "k3s.service": "cluster-os-k3s",
   "k3s-agent.service": "cluster-os-k3s",

@@ -82,7 +82,7 @@ for settings in 10-coredump-debian.conf 50-pid-max.conf; do ln -sf /dev/null "$r
 for unit in $(lines "$recipe/masked-units"); do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
 # Debian starts what it installs. Of SLURM nothing runs before node-agent says so, nor where there is none; SSH is for the one scenario that
 # logs in.
-systemctl --quiet --root="$root" disable munge.service slurmctld.service slurmd.service slurmdbd.service slurmrestd.service ssh.service
+systemctl --quiet --root="$root" disable munge.service sackd.service slurmctld.service slurmd.service slurmdbd.service slurmrestd.service ssh.service
 mkdir -p "$root/etc/systemd/system/sysinit.target.wants"
 ln -sf ../lab-cgroups.service "$root/etc/systemd/system/sysinit.target.wants/lab-cgroups.service"
 # Mount points of what a lab machine keeps on a real disk: an overlay cannot be the upper side of another overlay.

@@ -84,7 +84,7 @@ if [ "$1" != tools ]; then
   systemctl --quiet --root="$root" enable systemd-networkd.service ssh.service >&2 9>&-
   if [ "$1" = slurm-machine ]; then
     # Debian starts what it installs. Of SLURM nothing runs before node-agent says so; a database is a site's.
-    systemctl --quiet --root="$root" disable munge.service slurmctld.service slurmd.service slurmdbd.service slurmrestd.service mariadb.service >&2 9>&-
+    systemctl --quiet --root="$root" disable munge.service sackd.service slurmctld.service slurmd.service slurmdbd.service slurmrestd.service mariadb.service >&2 9>&-
   fi
   mkdir -p "$root/var/log/journal"
 fi

@@ -21,7 +21,8 @@ const MAX_NODES = 4096;
 
 export const AUTH = {
   munge: { type: "auth/munge", credentials: "cred/munge", info: undefined },
-  slurm: { type: "auth/slurm", credentials: "auth/slurm", info: "use_client_ids" },
+  // sackd signs for programs, not slurmd: as that reloads it waits for their messages, and signs none (docs/adr/0041).
+  slurm: { type: "auth/slurm", credentials: "auth/slurm", info: "use_client_ids,disable_sack" },
 } as const;
 
 /** A spec that cannot become a configuration. The API server refuses such specs; this is the second gate. */

@@ -16,13 +16,14 @@ take 1 && cp "$folder/munge"/*.conf "$root$controller/"
 controller >"$seen/mixed" 2>&1 && echo accepted >>"$seen/mixed"
 rm -rf "$root/var/lib/slurm/slurmctld/"*
 
+begin_sackd
 cp "$folder/slurm"/*.conf "$root$controller/"
 install "$(dirname "$0")/../../../infra/systemd/libexec/try-slurmctld" "$root/usr/bin/"
 inside env SLURM_SACK_JWKS=$jwks timeout --signal=KILL 60 try-slurmctld $controller >"$seen/tried" 2>&1 && echo accepted >>"$seen/tried"
 controller >"$seen/slurmctld.log" 2>&1 &
 patiently answers
 # As under systemd: it takes over from itself in another process when it reloads. Nobody hears what it notifies.
-env -u SLURM_CONF SLURM_SACK_JWKS=$jwks NOTIFY_SOCKET=/run/nobody chroot "$root" slurmd --systemd -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
+env -u SLURM_CONF SLURM_SACK_JWKS=$jwks NOTIFY_SOCKET=/run/nobody chroot "$root" slurmd -v --systemd -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 unset SLURM_CONF
 patiently idle
 as_ada() { inside setpriv --reuid=ada --regid=ada --clear-groups --reset-env "$@"; }
@@ -30,17 +31,32 @@ as_ada srun --chdir=/tmp id --user --name >"$seen/user"
 inside sbatch --chdir=/tmp --output=/dev/null --wrap "until [ -e /tmp/last ]; do srun true || exit 1; sleep 0.2; done" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
 patiently runs
-takeovers() { grep --count "Relinquishing control to new slurmd process" "$seen/slurmd.log" || true; }
+takeovers() { grep --count "Relinquishing control to new" "$seen/$1.log" || true; }
+has_reloaded() { [ "$(takeovers "$1")" -gt "$2" ]; }
+# Of these namespaces' processes, by what their own /proc says.
+reload() { kill -HUP "$(inside pidof -s "$1")"; }
 for step in 2 3 4; do
   take $step
-  before=$(takeovers)
+  of_slurmd=$(takeovers slurmd) of_sackd=$(takeovers sackd)
   inside scontrol reconfigure
-  anew() { [ "$(takeovers)" -gt "$before" ]; }
-  patiently anew
+  reload sackd
+  patiently has_reloaded slurmd "$of_slurmd"
+  patiently has_reloaded sackd "$of_sackd"
   as_ada srun --chdir=/tmp true && echo $step >>"$seen/steps"
 done
 touch "$root/tmp/last"
 ended() { ! runs; }
 patiently ended
 inside scontrol show job 2 >"$seen/job"
+
+# As srun does, somebody has connected to slurmd and has yet to have its message signed. Just then slurmd reloads, and waits for that message.
+patiently idle
+of_slurmd=$(takeovers slurmd) lines=$(wc -l <"$seen/slurmd.log")
+exec 3<>/dev/tcp/10.99.0.1/6818
+# Connections are accepted in their order: when this is answered, slurmd has the one before.
+inside scontrol show slurmd >/dev/null
+reload slurmd
+waits() { tail -n "+$((lines + 1))" "$seen/slurmd.log" | grep "waiting on .* active threads"; }
+patiently waits
+if as_ada sinfo >/dev/null && ! has_reloaded slurmd "$of_slurmd"; then echo meanwhile; else echo "not before it gave up"; fi >"$seen/signed"
 exit 0

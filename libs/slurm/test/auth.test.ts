@@ -61,7 +61,7 @@ describe("the real SLURM with auth/slurm", function () {
     expect((await seen("user")).trim()).to.equal("ada");
   });
 
-  it("reads each step of an exchange while it runs, in another process of slurmd", async () => {
+  it("reads each step of an exchange while it runs, in other processes of slurmd and sackd", async () => {
     expect((await seen("steps")).trim().split("\n")).to.deep.equal(["2", "3", "4"]);
   });
 
@@ -69,6 +69,10 @@ describe("the real SLURM with auth/slurm", function () {
     expect(await seen("job"))
       .to.contain("JobState=COMPLETED")
       .and.contain("ExitCode=0:0");
+  });
+
+  it("signs for a program while a slurmd that reloads waits for a message", async () => {
+    expect((await seen("signed")).trim()).to.equal("meanwhile");
   });
 
   it("with munge in its configuration must not hear of keys of auth/slurm", async () => {

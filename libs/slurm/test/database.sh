@@ -12,6 +12,7 @@ inside chown -R mysql:mysql /run/mysqld /var/lib/mysql
 if grep -q "^AuthType=auth/slurm" "$folder/slurmdbd.conf"; then
   install --owner="$(inside id -u slurm)" --mode=0400 "$folder/keys" "$root/etc/slurm/slurm.jwks"
   export SLURM_SACK_JWKS=/etc/slurm/slurm.jwks
+  begin_sackd
 else
   install --owner="$(inside id -u munge)" --mode=0400 "$folder/keys" "$root/etc/munge/munge.key"
   inside setpriv --reuid=munge --regid=munge --clear-groups munged

@@ -36,3 +36,11 @@ begin_slurmctld() {
   inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >"$seen/slurmctld.log" 2>&1 &
   patiently answers
 }
+# sackd as under systemd, with the package's configuration and the keys in /etc/slurm. Nobody hears what it notifies.
+begin_sackd() {
+  cp "$(dirname "${BASH_SOURCE[0]}")/../../../infra/deb/cluster-os-slurm/sackd.conf" "$root/etc/"
+  inside chown slurm:slurm /run/slurm
+  inside setpriv --reuid=slurm --regid=slurm --clear-groups \
+    env SLURM_CONF=/etc/sackd.conf SLURM_SACK_JWKS=/etc/slurm/slurm.jwks NOTIFY_SOCKET=/run/nobody /usr/sbin/sackd --systemd >"$seen/sackd.log" 2>&1 &
+  patiently test -S "$root/run/slurm/sack.socket"
+}

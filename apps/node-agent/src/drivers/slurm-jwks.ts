@@ -8,8 +8,7 @@ import { haveSecretsRead } from "./slurm-controller.ts";
 import { SLURM_PATHS, writeSecret } from "./slurm-files.ts";
 import { actUnit, mainPid, unitStates } from "./slurm-units.ts";
 
-const SLURMD = "slurmd.service";
-/** It begins anew within a second; what takes longer is looked at again in the next round. */
+/** A daemon begins anew within a second; what takes longer is looked at again in the next round. */
 const RELOAD_MS = 3000;
 /** Of the kernel's clock in /proc (proc_pid_stat(5)) on every machine that Debian knows, and of {@link bootTimeMs}. */
 const MS_PER_TICK = 10;
@@ -25,29 +24,33 @@ export async function writeJwks(text: string): Promise<void> {
   await writeSecret(SLURM_PATHS.jwks, utf8(text), "slurm");
 }
 
-/** Returns when slurmctld and slurmd, where they run, have read the keys that lie there; throws if one does not. */
+/** Returns when slurmctld, sackd and slurmd, where they run, have read the keys that lie there; throws if one does not. */
 export async function loadJwks({ signing = "", others }: KeysAtWork, signal: AbortSignal): Promise<void> {
-  await haveSecretsRead("the keys of auth/slurm", signal);
-  await haveSlurmdRead(signal);
+  try {
+    await haveSecretsRead("the keys of auth/slurm", signal);
+  } finally {
+    // Where a step was missed, slurmctld's answer is signed by a key that sackd has yet to read.
+    await haveRead("sackd.service", signal);
+  }
+  await haveRead("slurmd.service", signal);
   await writeFileAtomic(SLURM_PATHS.jwksAtWork, `${[signing, ...others].join("\n")}\n`, { mode: 0o600 });
 }
 
 /**
- * slurmd takes over from itself in another process when it is told to reload, also when slurmctld tells it. So one that began after
+ * Each takes over from itself in another process when it is told to reload, slurmd also by slurmctld. So one that began after
  * the keys were written has read them, and no other is known to. Jobs' processes are not its own, and go on.
  */
-async function haveSlurmdRead(signal: AbortSignal): Promise<void> {
+async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortSignal): Promise<void> {
   const { ctimeMs } = await stat(SLURM_PATHS.jwks);
   const hasRead = async (): Promise<boolean> => {
-    const pid = await mainPid(SLURMD, signal);
+    const pid = await mainPid(unit, signal);
     return pid === 0 || ((await beganAt(pid)) ?? 0) > ctimeMs;
   };
   if (await hasRead()) return;
-  const { [SLURMD]: state } = await unitStates([SLURMD], signal);
+  const { [unit]: state } = await unitStates([unit], signal);
   // One that still begins, with the keys before, cannot be told.
-  await actUnit(state === "active" ? "reload" : "restart", SLURMD, signal);
-  const what =
-    "slurmd with the new keys of auth/slurm (it is told again; /var/log/slurm/slurmd.log has its reasons)";
+  await actUnit(state === "active" ? "reload" : "restart", unit, signal);
+  const what = `${unit} with the new keys of auth/slurm (it is told again; its journal has its reasons)`;
   await waitFor(hasRead, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
 }
 

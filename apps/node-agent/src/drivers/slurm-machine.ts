@@ -3,7 +3,7 @@ import type { Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { rm, stat } from "node:fs/promises";
 import { cpus } from "node:os";
-import type { SlurmAction, SlurmObserved, SlurmUnit } from "../slurm/plan.ts";
+import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../slurm/plan.ts";
 import type { SlurmMachine } from "../slurm/role.ts";
 import { actAccount, readAccounts } from "./slurm-accounts.ts";
 import { applyConfig, noteConfig, putInPlace } from "./slurm-configuration.ts";
@@ -21,7 +21,6 @@ import { actUnit, limitUnit, statesAndLimits, staysUp } from "./slurm-units.ts";
 
 /** What the package cluster-os-slurm brings: without it a machine takes no part in SLURM. */
 const FENCER_PROGRAM = "/usr/lib/cluster-os/bin/fencer";
-const UNITS = ["munge.service", "slurmd.service"] as const satisfies readonly SlurmUnit[];
 
 export async function hasSlurm(): Promise<boolean> {
   return stat(FENCER_PROGRAM).then(
@@ -90,7 +89,7 @@ async function observe(signal: AbortSignal): Promise<SlurmObserved> {
     jwks: await observeJwks(),
     hosts: hosts?.toString("utf8") ?? "",
     environment: environment?.toString("utf8"),
-    ...(await statesAndLimits(UNITS, "slurmd.service", signal)),
+    ...(await statesAndLimits(SLURM_UNITS, "slurmd.service", signal)),
     reservation: await observeReservation(await localKubelet()),
     processors: cpus().length,
     people: await readAccounts(),
@@ -127,10 +126,10 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     case "remove-redirect":
       return removeRedirect();
     case "start-unit":
-      // munged must run before slurmd signs anything; slurmd itself may wait for its controller.
-      return actUnit("start", action.unit, signal, action.unit === "munge.service");
+      // munged or sackd must run before anything is to be signed; slurmd itself may wait for its controller.
+      return actUnit("start", action.unit, signal, action.unit !== "slurmd.service");
     case "restart-unit":
-      return actUnit("restart", action.unit, signal, action.unit === "munge.service");
+      return actUnit("restart", action.unit, signal, action.unit !== "slurmd.service");
     case "reload-unit":
       return actUnit("reload", action.unit, signal);
     case "stop-unit":

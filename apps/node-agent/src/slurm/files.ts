@@ -2,7 +2,7 @@ import { SLURM_CONTROLLER_ALIAS, type SlurmClusterSpec, type SlurmNodeSettings }
 
 const MARK = "# cluster-os: slurm";
 
-/** Keys of auth/slurm, for slurmd and slurmctld; users' programs ask one of the two over its socket, and read no key. */
+/** Keys of auth/slurm, for SLURM's daemons; users' programs ask sackd over its socket, and read no key. */
 export const JWKS_PATH = "/etc/slurm/slurm.jwks";
 
 export type Signer = SlurmClusterSpec["auth"];

@@ -12,8 +12,9 @@ import type { SlurmWish } from "./wish.ts";
 /** systemd's words, as far as they matter here. */
 export type UnitState = "active" | "activating" | "deactivating" | "inactive" | "failed";
 
-/** Debian's units that node-agent starts and stops. */
-export type SlurmUnit = "munge.service" | "slurmd.service";
+/** Debian's units that node-agent starts and stops, in the order in which they stop. */
+export const SLURM_UNITS = ["slurmd.service", "munge.service", "sackd.service"] as const;
+export type SlurmUnit = (typeof SLURM_UNITS)[number];
 
 /** This machine, as far as it takes part in SLURM as every other does. */
 export interface SlurmObserved {
@@ -92,27 +93,40 @@ export function planSlurm(
   };
 }
 
-/** What signs SLURM's messages: before slurmd starts, and once it and slurmctld can be talked to. */
+/**
+ * What signs SLURM's messages: before slurmd starts, and once it and slurmctld can be talked to. The other signer may be left from a
+ * SlurmCluster that was deleted.
+ */
 function planSigner(
-  { keyFiles, jwks, units: { "munge.service": munge } }: SlurmObserved,
+  { keyFiles, jwks, units }: SlurmObserved,
   { auth, keys }: SlurmWish,
   wallTimeMs: number,
 ): { readonly before: readonly SlurmAction[]; readonly after: readonly SlurmAction[] } {
   if (auth === "munge") {
     const actions = planKeys(keyFiles, keys, wallTimeMs);
-    return { before: [...actions, ...planMunge(munge, actions)], after: [] };
+    return { before: [...actions, ...planMunge(units, actions)], after: planStop(units, "sackd.service") };
   }
   const { write, load } = planJwks(jwks, keys, wallTimeMs);
-  // It ran for a SlurmCluster that was deleted.
-  const stop = isUp(munge) ? [{ kind: "stop-unit", unit: "munge.service" } as const] : [];
-  return { before: write, after: [...load, ...stop] };
+  return {
+    before: [...write, ...planStart(units, "sackd.service")],
+    after: [...load, ...planStop(units, "munge.service")],
+  };
 }
 
 /** munged reads its key when it starts. */
-function planMunge(state: UnitState, keys: readonly KeyAction[]): readonly SlurmAction[] {
+function planMunge(units: SlurmObserved["units"], keys: readonly KeyAction[]): readonly SlurmAction[] {
   const unit = "munge.service";
-  if (keys.some(({ kind }) => kind === "use-key")) return [{ kind: "restart-unit", unit }];
-  return isUp(state) ? [] : [{ kind: "start-unit", unit }];
+  return keys.some(({ kind }) => kind === "use-key")
+    ? [{ kind: "restart-unit", unit }]
+    : planStart(units, unit);
+}
+
+function planStart(units: SlurmObserved["units"], unit: SlurmUnit): readonly SlurmAction[] {
+  return isUp(units[unit]) ? [] : [{ kind: "start-unit", unit }];
+}
+
+function planStop(units: SlurmObserved["units"], unit: SlurmUnit): readonly SlurmAction[] {
+  return isUp(units[unit]) ? [{ kind: "stop-unit", unit }] : [];
 }
 
 /** Before slurmd starts; and those of jobs that run change while they run. */
@@ -159,11 +173,8 @@ function planRedirection(
 }
 
 function stopAll({ units, redirect, reservation, people }: SlurmObserved): readonly SlurmAction[] {
-  const stops = (["slurmd.service", "munge.service"] as const)
-    .filter((unit) => isUp(units[unit]))
-    .map((unit) => ({ kind: "stop-unit", unit }) as const);
   return [
-    ...stops,
+    ...SLURM_UNITS.flatMap((unit) => planStop(units, unit)),
     // Nobody would take away the key of a user who is removed later.
     ...planAccounts(people, []).actions,
     ...(redirect ? [{ kind: "remove-redirect" } as const] : []),

@@ -104,7 +104,7 @@ export const BARE: SlurmObserved = {
   keyFiles: {},
   jwks: {},
   hosts: "127.0.0.1 localhost\n",
-  units: { "munge.service": "inactive", "slurmd.service": "inactive" },
+  units: { "munge.service": "inactive", "sackd.service": "inactive", "slurmd.service": "inactive" },
   limits: { MemoryMax: "infinity", AllowedCPUs: "" },
   processors: 4,
   people: { accounts: [], groups: [] },
@@ -144,3 +144,6 @@ export function copy(standing: Standing, changes: Partial<ReplicationStatus> = {
   const report = { replica: ME.name, promised, position, replicas: [ME.name, OTHER.name, THIRD.name] };
   return { kind: "open", status: { role, report, ...changes }, wished: report.replicas };
 }
+
+/** The units of a machine that takes part, with munge. */
+export const RUNNING = { ...BARE.units, "munge.service": "active", "slurmd.service": "active" } as const;

@@ -7,7 +7,7 @@ import { describeAction, planSlurm, type SlurmObserved } from "../../src/slurm/p
 import { slurmReport } from "../../src/slurm/report.ts";
 import { NO_PART, wishOf, type SlurmWish } from "../../src/slurm/wish.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
-import { BARE, copy, keys, ME, NEXT_KEY, NOW_MS, seen, secret } from "./fixtures.ts";
+import { BARE, copy, keys, ME, NEXT_KEY, NOW_MS, seen, secret, RUNNING } from "./fixtures.ts";
 
 const STAGED = keys({ next: NEXT_KEY });
 const SWITCHED = keys({ next: NEXT_KEY, switchAt: new Date(NOW_MS).toISOString() });
@@ -127,6 +127,7 @@ describe("slurm: a machine with auth/slurm", () => {
   it("needs no munge: its keys are there before slurmd starts, and are known to be read after", () => {
     expect(kinds(planSlurm(BARE, wish, NOW_MS).actions)).to.deep.equal([
       "write-jwks",
+      "start-unit sackd.service",
       "write-hosts",
       "write-redirect",
       "write-environment",
@@ -149,16 +150,22 @@ describe("slurm: a machine with auth/slurm", () => {
   it("that had munge begins slurmd anew, which is told where its keys are, and stops munged", () => {
     const before = {
       ...settled(BARE),
-      units: { "munge.service": "active", "slurmd.service": "active" },
+      units: RUNNING,
     } as const;
     const { actions } = planSlurm({ ...before, environment: "of munge" }, wish, NOW_MS);
     expect(kinds(actions)).to.deep.equal([
+      "start-unit sackd.service",
       "write-environment",
       "restart-unit slurmd.service",
       "stop-unit munge.service",
     ]);
     const text = actions.find((action) => action.kind === "write-environment")?.text;
     expect(text).to.match(/^SLURM_SACK_JWKS=\/etc\/slurm\/slurm\.jwks$/m);
+  });
+
+  it("stops sackd when munge is to sign, and when SLURM goes", () => {
+    for (const next of [wishOf(seen(), ME), undefined])
+      expect(kinds(planSlurm(settled(BARE), next, NOW_MS).actions)).to.include("stop-unit sackd.service");
   });
 
   it("reports them as it does munge's", () => {

@@ -22,6 +22,7 @@ import {
   seen,
   secret,
   THIRD,
+  RUNNING,
 } from "./fixtures.ts";
 
 /** In so many milliseconds another key signs. */
@@ -88,7 +89,7 @@ class World implements SlurmMachine, SlurmKube {
     if (action.kind === "write-environment") this.machine = { ...this.machine, environment: action.text };
     if (action.kind === "restart-unit" && action.unit === "slurmd.service") this.slurmdRestarts += 1;
     if (action.kind === "start-unit" && action.unit === "slurmd.service")
-      this.machine = { ...this.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+      this.machine = { ...this.machine, units: RUNNING };
   }
   async pauseMessages(network: string): Promise<AsyncDisposable> {
     if (this.hasNoFilter) throw new Error("there is no nft on this machine");
@@ -240,7 +241,7 @@ describe("slurm: the role", () => {
   it("stops nothing where the API does not say", async () => {
     const world = new World();
     world.api = { ...seen(), config: undefined };
-    world.machine = { ...BARE, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     await world.round();
     await world.vouch();
@@ -323,7 +324,7 @@ describe("slurm: the role", () => {
       [Infinity, 21_000],
     ] as const) {
       const world = new World();
-      world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+      world.machine = { ...world.machine, units: RUNNING };
       world.view = async () => (world.now >= answersAt ? { states: ["IDLE"] } : "silence");
       for (; world.now < reportedAt; world.now += 3000) {
         await world.round();
@@ -336,7 +337,7 @@ describe("slurm: the role", () => {
 
   it("has slurmd register anew where slurmctld answers and does not know this node", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "unknown";
     const rounds = async (untilMs: number) => {
       for (; world.now < untilMs; world.now += 3000) await world.round();
@@ -356,7 +357,7 @@ describe("slurm: the role", () => {
 
   it("has slurmd register anew where slurmctld has given this node up", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     const restartsWhile = async (states: string[]): Promise<number> => {
       world.view = async () => ({ states });
       const [before, until] = [world.slurmdRestarts, world.now + 45_000];
@@ -374,7 +375,7 @@ describe("slurm: the role", () => {
 
   it("has slurmd tell another controller of its jobs, without a restart", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => ({ states: ["ALLOCATED"] });
     const rounds = async (forMs: number) => {
       for (const until = world.now + forMs; world.now < until; world.now += 3000) await world.round();
@@ -390,7 +391,7 @@ describe("slurm: the role", () => {
 
   it("does so ever more seldom where it does not help", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "unknown";
     const before = world.slurmdRestarts;
     for (; world.now < 3_600_000; world.now += 3000) await world.round();
@@ -425,7 +426,7 @@ describe("slurm: the role", () => {
 
   it("leaves slurmd alone where slurmctld is silent", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "silence";
     for (; world.now < 90_000; world.now += 3000) await world.round();
     // Its environment was new to this machine.
@@ -434,7 +435,7 @@ describe("slurm: the role", () => {
 
   it("says nothing of a slurmctld that is silent for a moment, and that nobody answers after a minute", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: { "munge.service": "active", "slurmd.service": "active" } };
+    world.machine = { ...world.machine, units: RUNNING };
     const viewAfter = async (ms: number) => {
       for (const until = world.now + ms; world.now < until; world.now += 3000) await world.round();
       return world.role.report()?.view;

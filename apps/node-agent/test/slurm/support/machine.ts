@@ -12,7 +12,7 @@ import { tokenKeyDigest } from "../../../src/slurm/controller.ts";
 import type { MachineAction, SlurmKube } from "../../../src/slurm/controller-role.ts";
 import type { SlurmObserved } from "../../../src/slurm/plan.ts";
 import { SlurmRole, type SlurmMachine } from "../../../src/slurm/role.ts";
-import { fencer } from "../fixtures.ts";
+import { fencer, RUNNING } from "../fixtures.ts";
 import { Slurmctld } from "./slurmctld.ts";
 
 const RECORD = basename(SLURM_PATHS.configRecord);
@@ -74,7 +74,7 @@ export class Machine implements SlurmMachine {
   }
 
   async observe(): Promise<SlurmObserved> {
-    const units = { "munge.service": "active", "slurmd.service": "active" } as const;
+    const units = RUNNING;
     const limits = { MemoryMax: "infinity", AllowedCPUs: "" };
     return {
       keyFiles: {},
