@@ -5,15 +5,18 @@ import { expect } from "chai";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { machineOf } from "../src/machines.ts";
 import { nodeNameOf } from "../src/nodes.ts";
+import { signalProgram, thaw } from "../src/programs.ts";
 import { bootAnew, endLab, MINUTE_MS, timed } from "../src/scenario.ts";
 import { exchange, haveKey } from "../src/slurm-keys.ts";
 import { describeLoad, startLoad } from "../src/slurm-load.ts";
+import { SlurmUse } from "../src/slurm-use.ts";
 import { describeSecrets } from "../test/secrets.part.ts";
 import { asUser, jobState, nodeStates, onMachine, slurmCluster, submit, USER } from "../src/slurm.ts";
 
 const NODES = 3;
 const EXAMPLE = join(import.meta.dirname, "../../docs/examples/slurmcluster.yaml");
 const JWKS = "/etc/slurm/slurm.jwks";
+const TWO_LEASES_MS = 12_000;
 /** Jobs begin as quickly as slurmctld can, so that a load does not become a queue (slurm.conf(5)). */
 const QUICKLY = "batch_sched_delay=0,sched_min_interval=0,bf_interval=1";
 
@@ -94,6 +97,23 @@ describe("SLURM's messages signed by auth/slurm", function () {
     console.log(`        (auth/slurm: ${describeLoad(result)})`);
     expect(result.failed).to.deep.equal({});
     expect(result.jobs.completed).to.equal(result.jobs.submitted);
+  });
+
+  it("the controller of a SlurmCluster that was applied anew goes on without the API, as any other", async () => {
+    const slurm = await SlurmUse.begin(lab);
+    const frozen = await Promise.all(
+      machines.map((machine) => signalProgram(machine, "kube-apiserver", "STOP")),
+    );
+    try {
+      await slurm.goOn(TWO_LEASES_MS);
+    } finally {
+      await Promise.all(machines.map((machine, at) => thaw(machine, frozen[at] ?? [])));
+    }
+    await timed(
+      "the API answers",
+      async () => (await clusterOs(["kubectl", "get", "slurmclusters"])).exitCode === 0,
+    );
+    await slurm.expectUnmoved();
   });
 
   it("slurmd and sackd may each be killed, and neither takes the other's files along", async () => {

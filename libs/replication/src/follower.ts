@@ -13,6 +13,8 @@ type HoldRequest = Extract<Message, { kind: "hold" }>;
 export class Follower {
   readonly #context: Context;
   readonly #collector: Collector;
+  /** The latest request to hold that was granted; `at` is by the leader's clock. */
+  #granted: Pick<HoldRequest, "epoch" | "at"> | undefined;
 
   constructor(context: Context) {
     this.#context = context;
@@ -70,8 +72,11 @@ export class Follower {
   /** Never for longer than this machine would remember after a restart, and not while another one waits to lead. */
   #hold(leader: ReplicaId, { epoch, at, ms }: HoldRequest, now: Instant): void {
     const { hold, config } = this.#context;
-    if (ms === 0) return hold.end();
+    const isOvertaken = this.#granted?.epoch === epoch && at < this.#granted.at;
+    // A leader may let go and ask anew. It counts on the answer, also where the first word comes last, by a connection that broke.
+    if (ms === 0) return isOvertaken ? undefined : hold.end();
     if (ms > config.holdMs || hold.isSought) return;
+    if (!isOvertaken) this.#granted = { epoch, at };
     hold.renew(leader, now + ms);
     send(this.#context, leader, { kind: "held", epoch, at });
   }

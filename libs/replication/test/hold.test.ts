@@ -120,6 +120,22 @@ describe("a majority that holds to its leader", () => {
     expect(cluster.of("a").replication.status()).to.not.have.property("isReleased");
   });
 
+  it("is not let go by a word that comes late, after it was asked anew", () => {
+    const cluster = led();
+    const message = { kind: "hold", epoch: 1, at: cluster.now, ms: 0 } as const;
+    cluster.give("a", { kind: "release" });
+    cluster.lead("a", { epoch: 1, replicas: SET });
+    cluster.pass(1000);
+    const until = heldUntil(cluster) ?? expect.fail("nobody holds to it");
+    cluster.away.add("a");
+    for (const id of ["b", "c"]) cluster.give(id, { kind: "message", from: "a", message });
+    cluster.lead("b", { epoch: 2, mayFound: false });
+    cluster.pass(until - cluster.now - MARGIN_MS);
+    expect(leads(cluster, "b")).to.equal(false);
+    cluster.pass(1000);
+    expect(leads(cluster, "b")).to.equal(true);
+  });
+
   it("nor by the leader itself in its next epoch", () => {
     const cluster = led();
     cluster.lead("a", { epoch: 2, mayFound: false });

@@ -74,6 +74,16 @@ describe("a replica", function () {
     expect(first.signal.reason).to.be.instanceOf(NotLeadingError);
   });
 
+  it("that has let go and leads on in the same epoch takes that back", async () => {
+    await using machines = await Machines.open();
+    const first = await machines.lead("a", 1, true);
+    machines.of("a").release();
+    expect(machines.of("a").status().isReleased).to.equal(true);
+    await machines.lead("a", 1);
+    expect(machines.of("a").status()).to.not.have.property("isReleased");
+    expect(first.signal.aborted).to.equal(false);
+  });
+
   it("notices changes by itself", async () => {
     await using machines = await Machines.open();
     await machines.lead("a", 1, true);

@@ -105,7 +105,11 @@ export class Replica implements AsyncDisposable {
    */
   async lead(nomination: Nomination, signal: AbortSignal): Promise<Leadership> {
     signal.throwIfAborted();
-    if (this.#epoch === nomination.epoch && this.#end) return this.#leadership();
+    if (this.#epoch === nomination.epoch && this.#end) {
+      // It may have let go since: then the others are asked to hold to it again.
+      this.#step({ kind: "lead", nomination });
+      return this.#leadership();
+    }
     this.#nominated?.settle.reject(new NotLeadingError(`nominated again, for epoch ${nomination.epoch}`));
     const settle = Promise.withResolvers<Leadership>();
     this.#nominated = { epoch: nomination.epoch, settle };
@@ -124,7 +128,7 @@ export class Replica implements AsyncDisposable {
   }
 
   /**
-   * Another machine may lead at once: what works on the directory has ended, and does not begin again in this epoch. Until another one
+   * Another machine may lead at once: what works on the directory has ended, and does not begin again before `lead`. Until another one
    * does, what lies in the directory is kept on.
    */
   release(): void {
