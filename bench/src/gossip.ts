@@ -16,7 +16,7 @@ import { readArguments } from "@cluster-os/std/drivers";
 import { serf } from "@cluster-os/tools/parts";
 import { addressOf, type Contender } from "./gossip/contender.ts";
 import { Group, namespaceOf, type Rest } from "./gossip/group.ts";
-import { ours } from "./gossip/ours.ts";
+import { buildMember, ours } from "./gossip/ours.ts";
 import { COST_HEADERS, costRows, TIME_HEADERS, timeRows, type Score } from "./gossip/rows.ts";
 import { Serf } from "./gossip/serf.ts";
 import { markdownTable } from "./markdown.ts";
@@ -36,12 +36,13 @@ if (values.serf === undefined) {
   const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   process.exitCode = await runAlone([...self, "--serf", await serf()]);
 } else {
-  await measure(values.sizes.split(",").map(Number), [ours, new Serf(values.serf)]);
+  await measure(values.sizes.split(",").map(Number), values.serf);
 }
 
-async function measure(sizes: readonly number[], contenders: readonly Contender[]): Promise<void> {
+async function measure(sizes: readonly number[], serfProgram: string): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), "bench-gossip-"));
   try {
+    const contenders = [ours(await buildMember(root)), new Serf(serfProgram)];
     await layGround(Math.max(...sizes));
     const scores: Score[] = [];
     for (const size of sizes) scores.push(...(await compare(size, contenders, root)));

@@ -41,7 +41,7 @@ describe("gossip beside serf", () => {
       { subject: 12, isAlive: false },
       undefined,
     ]);
-    expect(["alive 12", "failed 12", "ready"].map((line) => ours.read(line))).to.deep.equal([
+    expect(["alive 12", "failed 12", "ready"].map((line) => ours([]).read(line))).to.deep.equal([
       { subject: 12, isAlive: true },
       { subject: 12, isAlive: false },
       undefined,

@@ -22,8 +22,16 @@ export async function bundle(apps: string, programs: readonly string[], out: str
       return { in: source, out: app };
     }),
   );
+  await bundleEntries(entryPoints, out);
+}
+
+/** The same of any programs: each source `in` becomes the file `out`.js in the folder. */
+export async function bundleEntries(
+  entryPoints: readonly { readonly in: string; readonly out: string }[],
+  out: string,
+): Promise<void> {
   await build({
-    entryPoints,
+    entryPoints: [...entryPoints],
     outdir: out,
     bundle: true,
     splitting: true,
