@@ -164,7 +164,7 @@ describe("slurm: a machine with auth/slurm", () => {
   });
 
   it("stops sackd when munge is to sign, and when SLURM goes", () => {
-    for (const next of [wishOf(seen(), ME), undefined])
+    for (const next of [{ ...wish, auth: "munge" } as const, undefined])
       expect(kinds(planSlurm(settled(BARE), next, NOW_MS).actions)).to.include("stop-unit sackd.service");
   });
 
