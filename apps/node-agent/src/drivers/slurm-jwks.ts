@@ -29,7 +29,7 @@ export async function loadJwks({ signing = "", others }: KeysAtWork, signal: Abo
   try {
     await haveSecretsRead("the keys of auth/slurm", signal);
   } finally {
-    // Where a step was missed, slurmctld's answer is signed by a key that sackd has yet to read.
+    // A slurmctld that has newer keys already may refuse scontrol until sackd, which signs for that, has them too.
     await haveRead("sackd.service", signal);
   }
   await haveRead("slurmd.service", signal);
