@@ -29,7 +29,8 @@ interface Member extends Told {
   readonly alive: Set<number>;
 }
 
-const GIVE_UP_MS = 180_000;
+/** Whom serf's gossip has missed waits for its next exchange of everything, which comes once a minute among fifty, and may miss it too. */
+const GIVE_UP_MS = 600_000;
 /** Less than this from each member, in bytes a second, is probes and no news: twice what either contender sends for those. */
 const QUIET_BYTES = 1_000;
 

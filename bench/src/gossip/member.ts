@@ -37,17 +37,19 @@ createInterface(process.stdin).on("line", (line) => step({ kind: "join", seeds: 
 console.log("ready");
 
 function step(input: MembershipInput): void {
+  let lines = "";
   for (const effect of self.step(input, systemClock.now())) {
     if (effect.kind === "send") network.send(effect.to, effect.bytes, effect);
-    if (effect.kind === "member-changed") tell(effect.member);
+    if (effect.kind === "member-changed") lines += lineOf(effect.member);
   }
+  if (lines !== "") process.stdout.write(lines);
   clearTimeout(timer);
   timer = setTimeout(() => step({ kind: "wake" }), Math.max(0, self.wakeAt - systemClock.now()));
 }
 
 /** Who is suspect is alive still. */
-function tell({ nodeId, status }: Member): void {
+function lineOf({ nodeId, status }: Member): string {
   const subject = numbers.get(nodeId);
-  if (status === "suspect" || subject === undefined) return;
-  console.log(`${status === "alive" ? "alive" : "failed"} ${subject}`);
+  if (status === "suspect" || subject === undefined) return "";
+  return `${status === "alive" ? "alive" : "failed"} ${subject}\n`;
 }
