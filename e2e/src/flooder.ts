@@ -15,7 +15,7 @@ import { setTimeout as delay } from "node:timers/promises";
 const GROUP = "ff02::c05";
 const LISTEN_MS = 7_000;
 /** Kind and version of a member's message, and to anybody (libs/membership/src/sealing.ts). */
-const BEGINNING = Buffer.from([0x02, 0x03, 0x00]);
+const BEGINNING = Buffer.from([0x02, 0x04, 0x00]);
 const TICK_MS = 5;
 
 const [address = "", port = "", rate = "", seconds = ""] = process.argv.slice(2);

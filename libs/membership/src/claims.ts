@@ -3,6 +3,7 @@ import { equalBytes, shuffled, type Instant } from "@cluster-os/std";
 import { asHeardFrom } from "./address.ts";
 import { accusationsAgainst, receiverOf, sendTo, statementNews, type Core } from "./core.ts";
 import type { Exchange } from "./exchange.ts";
+import { DIRECT_FANOUT } from "./introductions.ts";
 import type { Address } from "./member.ts";
 import { encodeNews, type Accusation, type News } from "./news.ts";
 import { StatementReader, type Statement } from "./records.ts";
@@ -16,6 +17,8 @@ export interface Teller {
   readonly isExchange: boolean;
   /** This node has just come: whatever it is told now, others know already, and need not be told by it. */
   readonly isFirst: boolean;
+  /** One node tells all others of who is new in this message. */
+  readonly isIntroduction: boolean;
 }
 
 export type Claim = Exclude<News, { kind: "fact" }>;
@@ -23,10 +26,8 @@ type StatementClaim = Extract<News, { readonly record: Uint8Array }>;
 
 const reader = new StatementReader();
 
-/** A node that comes or leaves tells so many others itself, at once; they tell the rest. */
-const OWN_FANOUT = 64;
-/** What a newcomer told all others itself is passed on so many times: some came at the same moment, and it did not know them yet. */
-const REPEATS_OF_INTRODUCED = 2;
+/** Who is new and spoke for itself calls on others too, as a rule: it is passed on so many times, for those that it did not know. */
+const REPEATS_OF_CALLERS = 2;
 
 /** Two machines with one key (a cloned disk) would otherwise overtake each other at each round of gossip. */
 const OVERTAKE_EVERY_MS = 10_000;
@@ -111,11 +112,11 @@ export class Claims {
     this.#core.outbox.spread(`member ${this.#core.self.identity.nodeId}`, this.selfNews());
   }
 
-  /** Tells others what this node says of itself, apart from `teller`, who knows. */
-  tellOfSelf(teller?: NodeId): void {
+  /** Tells others at once what this node says of itself. */
+  tellOfSelf(): void {
     const { rng, table, outbox } = this.#core;
-    for (const { nodeId, address } of shuffled(rng, table.reachable()).slice(0, OWN_FANOUT))
-      if (nodeId !== teller) outbox.send({ nodeId, address }, { kind: "gossip" }, [this.selfNews()]);
+    for (const { nodeId, address } of shuffled(rng, table.reachable()).slice(0, DIRECT_FANOUT))
+      outbox.send({ nodeId, address }, { kind: "gossip" }, [this.selfNews()]);
   }
 
   selfNews(): Uint8Array {
@@ -166,13 +167,14 @@ export class Claims {
     return [];
   }
 
-  /** After a power cut dozens come at once: each tells the others itself, and what all repeat of all would keep them busy for longer. */
-  #passOn(statement: Statement, { previous }: Change, { nodeId }: Teller): void {
+  /** After a power cut dozens come at once, and what all repeat of all would keep them busy for longer. */
+  #passOn(statement: Statement, { previous }: Change, teller: Teller): void {
     const { table, outbox } = this.#core;
-    const isIntroduced =
-      nodeId === statement.nodeId && previous === undefined && table.liveCount <= OWN_FANOUT;
+    const isNewAmongFew = previous === undefined && table.liveCount <= DIRECT_FANOUT;
+    if (isNewAmongFew && teller.isIntroduction) return;
+    const isCaller = isNewAmongFew && teller.nodeId === statement.nodeId;
     const news = statementNews(this.#core, statement);
-    outbox.spread(`member ${statement.nodeId}`, news, isIntroduced ? REPEATS_OF_INTRODUCED : Infinity);
+    outbox.spread(`member ${statement.nodeId}`, news, isCaller ? REPEATS_OF_CALLERS : Infinity);
   }
 
   /** What others hold of this node is older, the same, or, if it is news, was said by someone else with this node's key. */

@@ -6,6 +6,7 @@ import type { Conduct } from "./conduct.ts";
 import type { MembershipConfig } from "./config.ts";
 import type { MembershipCounters } from "./counters.ts";
 import type { FactStore } from "./facts.ts";
+import type { Lateness } from "./lateness.ts";
 import type { Address } from "./member.ts";
 import type { Body } from "./message.ts";
 import { encodeNews } from "./news.ts";
@@ -24,6 +25,7 @@ export interface Core {
   readonly facts: FactStore;
   readonly outbox: Outbox;
   readonly awareness: Awareness;
+  readonly lateness: Lateness;
   readonly conduct: Conduct;
   readonly counters: MembershipCounters;
   readonly rules: MembershipRules;

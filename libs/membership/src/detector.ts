@@ -9,6 +9,8 @@ import { Relays } from "./relays.ts";
 
 /** Of the probe timeout, how much one who was asked to ping waits before it says that it has no answer (Lifeguard). */
 const NACK_SHARE = 0.8;
+/** So many pings are waited for, long after their probe is over: how late an answer is tells how busy both are. */
+const TIMED_PINGS = 8;
 
 /**
  * Notices who does not answer: pings in turn, has others ping, and pings for others. Where no answer comes in time the target is pinged by
@@ -18,6 +20,7 @@ export class Detector {
   readonly #core: Core;
   readonly #prober: Prober;
   readonly #relays = new Relays();
+  #pings: readonly { readonly target: NodeId; readonly sequence: number; readonly at: Instant }[] = [];
   readonly #onUnanswered: (nodeId: NodeId, now: Instant) => void;
 
   constructor(core: Core, onUnanswered: (nodeId: NodeId, now: Instant) => void, now: Instant) {
@@ -53,6 +56,15 @@ export class Detector {
     if (relay) this.#send(relay.origin, { kind: "ack", sequence: relay.originSequence }, relay.originAddress);
   }
 
+  /**
+   * An answer came as a datagram. Only the target's own is timed: by others or by a stream it answers a later ping, and tells of loss,
+   * not of queues (Karn's algorithm, RFC 6298 section 3).
+   */
+  time(sender: NodeId, sequence: number, now: Instant): void {
+    const ping = this.#pings.find((sent) => sent.sequence === sequence && sent.target === sender);
+    if (ping) this.#core.lateness.noteAnswer(now - ping.at);
+  }
+
   nacked(sequence: number): void {
     this.#prober.nacked(sequence);
   }
@@ -79,6 +91,7 @@ export class Detector {
   #act(action: ProbeAction, now: Instant): void {
     switch (action.kind) {
       case "ping":
+        this.#pings = [...this.#pings, { ...action, at: now }].slice(-TIMED_PINGS);
         return this.#send(action.target, { kind: "ping", sequence: action.sequence });
       case "ask-others":
         return this.#askOthers(action.target, action.sequence);

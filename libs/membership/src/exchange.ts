@@ -2,6 +2,8 @@ import type { NodeId } from "@cluster-os/identity";
 import { equalBytes, randomInteger, type Instant } from "@cluster-os/std";
 import { redialPolicy } from "./config.ts";
 import { accusationsAgainst, receiverOf, sendTo, statementNews, type Core } from "./core.ts";
+import { INTRODUCTION, Introductions } from "./introductions.ts";
+import { GLIMPSE_BYTES, Lag } from "./lag.ts";
 import type { Address } from "./member.ts";
 import type { Body, MemberDigest } from "./message.ts";
 import { encodeNews } from "./news.ts";
@@ -19,7 +21,7 @@ const JOIN_FACTS_BYTES = 262_144;
 const OFFERS_TO_SEED = 5;
 
 /** Gives and asks for nothing more: what goes with it counts. */
-const MORE_DATA: Body = { kind: "sync-data", members: [], facts: [] };
+const MORE_DATA = { kind: "sync-data", members: [], facts: [] } satisfies Body;
 /** Has nothing, and so is given everything. */
 const NOTHING: Body = { kind: "sync-offer", members: [], facts: [] };
 
@@ -32,7 +34,11 @@ export class Exchange {
   readonly #core: Core;
   readonly #seeds: Seeds;
   readonly #failed: Redialler<NodeId>;
+  readonly #introductions: Introductions;
+  readonly #lag = new Lag();
   #regularAt: Instant;
+  /** Until then a seed that was asked to introduce this node has time to answer, and no other is asked. */
+  #asksAgainAt: Instant = -Infinity;
   #extraAt: Instant | undefined;
   /** The last hash, and what it was made of: with thousands of members it takes long, and is asked for often. */
   #hashed: { readonly parts: readonly unknown[]; readonly hash: Uint8Array } | undefined;
@@ -41,17 +47,25 @@ export class Exchange {
     this.#core = core;
     this.#seeds = new Seeds(core);
     this.#failed = new Redialler(redialPolicy(core.config), core.rng);
+    this.#introductions = new Introductions(core);
     this.#regularAt = now + this.#intervalMs();
   }
 
   get wakeAt(): Instant {
     if (this.#core.self.hasLeft) return Infinity;
-    return Math.min(this.#regularAt, this.#extraAt ?? Infinity, this.#seeds.wakeAt, this.#failed.wakeAt);
+    return Math.min(
+      this.#regularAt,
+      this.#extraAt ?? Infinity,
+      this.#seeds.wakeAt,
+      this.#failed.wakeAt,
+      this.#introductions.wakeAt,
+    );
   }
 
   wake(now: Instant): void {
     if (this.#core.self.hasLeft) return;
-    for (const seed of this.#seeds.due(now)) this.#dialSeed(seed);
+    for (const seed of this.#seeds.due(now)) this.#dialSeed(seed, now);
+    this.#introductions.wake(now);
     for (const nodeId of this.#failed.due(now)) this.#compareWith(nodeId);
     if (now >= this.#regularAt) {
       this.#regularAt = now + this.#intervalMs();
@@ -105,6 +119,16 @@ export class Exchange {
     this.#core.outbox.sendAll(stranger, body, [this.#selfNews()], MORE_DATA);
   }
 
+  /** Enough of the hash of all that is known here to see, as a rule, whether another knows the same. */
+  glimpse(): Uint8Array {
+    return this.#hash().subarray(0, GLIMPSE_BYTES);
+  }
+
+  /** A member answered a ping with its glimpse. */
+  onGlimpse(sender: NodeId, glimpse: Uint8Array): void {
+    if (this.#lag.isWorthComparing(this.glimpse(), glimpse)) this.#compareWith(sender);
+  }
+
   /** If the other's hash differs, offers it everything; says whether it did. */
   onHash(sender: Receiver, hash: Uint8Array, answers: readonly Uint8Array[]): boolean {
     if (equalBytes(hash, this.#hash())) return false;
@@ -114,9 +138,10 @@ export class Exchange {
 
   /** Gives the other what it lacks and asks for what is lacking here. `answers` goes along. */
   onOffer(
-    sender: Receiver,
+    sender: KnownReceiver,
     offer: Body & { readonly kind: "sync-offer" },
     answers: readonly Uint8Array[],
+    now: Instant,
   ): void {
     const { facts, outbox, self } = this.#core;
     const members = compareMembers(this.#digests(), offer.members);
@@ -127,7 +152,9 @@ export class Exchange {
       ...this.#factNews(compared.give),
       ...members.give.flatMap((id) => this.#memberNews(id)),
     ];
-    outbox.sendAll(sender, { kind: "sync-data", members: want, facts: compared.want }, news, MORE_DATA);
+    const rest = offer.isNewcomer ? INTRODUCTION : MORE_DATA;
+    outbox.sendAll(sender, { ...rest, members: want, facts: compared.want }, news, rest);
+    if (offer.isNewcomer) this.#introductions.add(sender.nodeId, now);
   }
 
   /** A node that is not admitted here, as far as this one knows, may hold the fact that admits it: ask for facts only. */
@@ -161,8 +188,8 @@ export class Exchange {
     this.#core.outbox.sendAll(to, this.#offerBody(), [...answers, this.#selfNews()], MORE_DATA);
   }
 
-  #dialSeed({ address, tries }: Dial): void {
-    const { outbox } = this.#core;
+  #dialSeed({ address, tries }: Dial, now: Instant): void {
+    const { outbox, table, config } = this.#core;
     if (tries >= OFFERS_TO_SEED) {
       const body: Body = { kind: "sync-hash", hash: this.#hash() };
       return outbox.tell({ address }, body, [this.#selfNews()]);
@@ -171,7 +198,9 @@ export class Exchange {
     const factNews = this.#factNews(facts);
     const size = factNews.reduce((sum, news) => sum + news.length, 0);
     const news = size <= JOIN_FACTS_BYTES ? [...factNews, this.#selfNews()] : [this.#selfNews()];
-    outbox.sendAll({ address }, this.#offerBody(), news, MORE_DATA);
+    const isNewcomer = table.members().length === 0 && now >= this.#asksAgainAt;
+    if (isNewcomer) this.#asksAgainAt = now + config.probeTimeoutMs;
+    outbox.sendAll({ address }, { ...this.#offerBody(), ...(isNewcomer && { isNewcomer }) }, news, MORE_DATA);
   }
 
   #compareWithAnyone(): void {
@@ -185,7 +214,7 @@ export class Exchange {
     if (receiver) sendTo(this.#core, receiver, { kind: "sync-hash", hash: this.#hash() });
   }
 
-  #offerBody(): Body {
+  #offerBody(): Body & { readonly kind: "sync-offer" } {
     return { kind: "sync-offer", members: this.#digests(), facts: this.#core.facts.digests() };
   }
 

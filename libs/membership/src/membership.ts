@@ -12,7 +12,7 @@ import { FactStore, type FactOutcome } from "./facts.ts";
 import { Gate, type Passed } from "./gate.ts";
 import { Lateness } from "./lateness.ts";
 import type { Address, Member } from "./member.ts";
-import type { Body } from "./message.ts";
+import { isOfIntroduction, type Body } from "./message.ts";
 import { decodeNews, encodeNews, type News } from "./news.ts";
 import { Outbox, type KnownReceiver } from "./outbox.ts";
 import type { Datagram, Fact, MembershipEffect, MembershipInput, MembershipOptions } from "./protocol.ts";
@@ -42,7 +42,6 @@ export class Membership {
   #members:
     | { readonly others: readonly Member[]; readonly statement: Statement; readonly all: readonly Member[] }
     | undefined;
-  readonly #lateness = new Lateness();
   #gossipAt: Instant;
   #newsAt: Instant;
   #hasStepped = false;
@@ -64,6 +63,7 @@ export class Membership {
       outbox,
       conduct: new Conduct((misdeed) => outbox.emit(misdeed)),
       awareness: new Awareness(config.awarenessLimit),
+      lateness: new Lateness(),
       counters: zeroCounters(),
       rules,
       isAdmitted: (nodeId) => options.isAdmitted(nodeId),
@@ -200,19 +200,20 @@ export class Membership {
     const isExchange = body.kind === "sync-data";
     const isFirst = isExchange && this.#isNew;
     if (body.kind.startsWith("sync-")) this.#isNew = false;
-    const teller = { nodeId: sender, from, isExchange, isFirst };
+    const teller = { nodeId: sender, from, isExchange, isFirst, isIntroduction: isOfIntroduction(body) };
     const isKnown = this.#core.table.has(sender);
     if (isKnown) this.#claims.hear(sender, from, now);
     const corrections = news.flatMap((item) =>
       item.kind === "fact" ? [] : this.#claims.apply(item, teller, now),
     );
     if (!isKnown) this.#claims.hear(sender, from, now);
-    if (isFirst) this.#claims.tellOfSelf(sender);
     const isByStream = byStream && body.kind === "ping";
     const receiver = { nodeId: sender, address: from, ...(isByStream && { byStream }) };
     const answers = [...accusationsAgainst(this.#core, sender), ...corrections];
+    if (body.kind === "ack" && !byStream) this.#detector.time(sender, body.sequence, now);
     const isAnswered = this.#respond(receiver, body, answers, now);
-    if (!isAnswered && answers.length > 0) this.#core.outbox.send(receiver, { kind: "gossip" }, answers);
+    // With nothing else: that might be corrected in turn, and among members that lag each message would bring another.
+    if (!isAnswered && answers.length > 0) this.#core.outbox.tell(receiver, { kind: "gossip" }, answers);
     // An exchange makes known by itself; greeting there could go back and forth without end.
     const isStranger = !this.#core.table.has(sender) && !body.kind.startsWith("sync-");
     if (isStranger) this.#exchange.greet(receiver);
@@ -222,10 +223,15 @@ export class Membership {
   #respond(sender: KnownReceiver, body: Body, answers: readonly Uint8Array[], now: Instant): boolean {
     switch (body.kind) {
       case "ping":
-        this.#core.outbox.send(sender, { kind: "ack", sequence: body.sequence }, answers);
+        this.#core.outbox.send(
+          sender,
+          { kind: "ack", sequence: body.sequence, glimpse: this.#exchange.glimpse() },
+          answers,
+        );
         return true;
       case "ack":
         this.#detector.acknowledged(body.sequence);
+        if (body.glimpse) this.#exchange.onGlimpse(sender.nodeId, body.glimpse);
         return false;
       case "nack":
         this.#detector.nacked(body.sequence);
@@ -238,7 +244,7 @@ export class Membership {
       case "sync-hash":
         return this.#exchange.onHash(sender, body.hash, answers);
       case "sync-offer":
-        this.#exchange.onOffer(sender, body, answers);
+        this.#exchange.onOffer(sender, body, answers, now);
         return true;
       case "sync-data":
         return this.#exchange.onData(sender, body, answers);
@@ -332,7 +338,7 @@ export class Membership {
       if (status === "alive") outbox.gossip({ nodeId, address });
       else outbox.gossipInVain({ nodeId, address }, accusationsAgainst(this.#core, nodeId));
     }
-    const { pauseMs } = this.#lateness;
+    const { pauseMs } = this.#core.lateness;
     this.#newsAt = now + config.newsIntervalMs + pauseMs;
     // Alone, there is nobody to tell, and no need to look often whether there is.
     const again = receivers.length > 0 ? config.gossipIntervalMs : config.probeIntervalMs;
@@ -353,7 +359,7 @@ export class Membership {
     const isFirst = !this.#hasStepped;
     this.#hasStepped = true;
     if (isFirst || late < 0) return;
-    this.#lateness.note(late);
+    this.#core.lateness.noteStep(late);
     if (late < this.#core.config.stallMs) return;
     this.#core.counters.stalls += 1;
     this.#core.awareness.apply(1);

@@ -7,7 +7,8 @@ import { Incarnation } from "./records.ts";
 /** What a message is for. News travels with any of them. */
 export type Body =
   | { readonly kind: "ping"; readonly sequence: number }
-  | { readonly kind: "ack"; readonly sequence: number }
+  /** `glimpse`: the first bytes of the hash of all I know; not where I answer for another. */
+  | { readonly kind: "ack"; readonly sequence: number; readonly glimpse?: Uint8Array }
   /** Ping `target` for me; `address` is where I know it, without zone. */
   | {
       readonly kind: "ping-request";
@@ -26,9 +27,17 @@ export type Body =
       readonly kind: "sync-offer";
       readonly members: readonly MemberDigest[];
       readonly facts: readonly FactDigest[];
+      /** I know nobody yet: tell the others of me. */
+      readonly isNewcomer?: true;
     }
   /** The news is what you lacked; these I lack. */
-  | { readonly kind: "sync-data"; readonly members: readonly NodeId[]; readonly facts: readonly string[] }
+  | {
+      readonly kind: "sync-data";
+      readonly members: readonly NodeId[];
+      readonly facts: readonly string[];
+      /** I tell the others of these members myself, or they know them. */
+      readonly isIntroduction?: true;
+    }
   | { readonly kind: "user"; readonly topic: string; readonly body: Uint8Array };
 
 export interface Message {
@@ -67,6 +76,8 @@ const STATUSES = ["alive", "failed", "left"] as const satisfies readonly MemberD
 
 const Bytes = z.instanceof(Uint8Array);
 const Sequence = z.int().min(0);
+/** The last part of a body: true, or not there. */
+const Flag = z.literal(true).optional();
 const WireMemberDigest = z
   .tuple([WireNodeId, Incarnation, z.literal([0, 1, 2])])
   .transform(([nodeId, incarnation, status]): MemberDigest => ({
@@ -79,15 +90,22 @@ const WireFactDigest = z
   .transform(([key, version, hash]): FactDigest => ({ key, version, hash }));
 
 const WireBody = z.union([
-  z.tuple([z.literal([CODES.ping, CODES.ack, CODES.nack]), Sequence]),
+  z.tuple([z.literal([CODES.ping, CODES.nack]), Sequence]),
+  z.tuple([z.literal(CODES.ack), Sequence, Bytes.optional()]),
   z.tuple([z.literal(CODES["ping-request"]), Sequence, WireNodeId, z.string().max(100)]),
   z.tuple([z.literal(CODES.gossip)]),
   z.tuple([z.literal(CODES["sync-hash"]), Bytes]),
-  z.tuple([z.literal(CODES["sync-offer"]), z.array(WireMemberDigest), z.array(WireFactDigest)]),
-  z.tuple([z.literal(CODES["sync-data"]), z.array(WireNodeId), z.array(FactKey)]),
+  z.tuple([z.literal(CODES["sync-offer"]), z.array(WireMemberDigest), z.array(WireFactDigest), Flag]),
+  z.tuple([z.literal(CODES["sync-data"]), z.array(WireNodeId), z.array(FactKey), Flag]),
   z.tuple([z.literal(CODES.user), z.string().max(200), Bytes]),
 ]);
 const WireMessage = z.tuple([WireBody, z.array(Bytes)]);
+
+/** Whether all members hear of who is named with this message from one node: its receiver, if it asks for that, or its sender. */
+export function isOfIntroduction(body: Body): boolean {
+  if (body.kind === "sync-offer") return body.isNewcomer === true;
+  return body.kind === "sync-data" && body.isIntroduction === true;
+}
 
 /** CBOR: [[kind's number, its parts...], [news...]]. */
 export function encodeMessage({ body, news }: Message): Uint8Array {
@@ -103,9 +121,10 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 function parts(body: Body): readonly unknown[] {
   switch (body.kind) {
     case "ping":
-    case "ack":
     case "nack":
       return [body.sequence];
+    case "ack":
+      return [body.sequence, ...(body.glimpse ? [body.glimpse] : [])];
     case "ping-request":
       return [body.sequence, publicKeyOf(body.target), body.address];
     case "gossip":
@@ -116,9 +135,10 @@ function parts(body: Body): readonly unknown[] {
       return [
         body.members.map((m) => [publicKeyOf(m.nodeId), m.incarnation, STATUSES.indexOf(m.status)]),
         body.facts.map((fact) => [fact.key, fact.version, fact.hash]),
+        ...(body.isNewcomer ? [true] : []),
       ];
     case "sync-data":
-      return [body.members.map(publicKeyOf), body.facts];
+      return [body.members.map(publicKeyOf), body.facts, ...(body.isIntroduction ? [true] : [])];
     case "user":
       return [body.topic, body.body];
     default:
@@ -131,7 +151,7 @@ function bodyOf(wire: z.output<typeof WireBody>): Body {
     case CODES.ping:
       return { kind: "ping", sequence: wire[1] };
     case CODES.ack:
-      return { kind: "ack", sequence: wire[1] };
+      return { kind: "ack", sequence: wire[1], ...(wire[2] && { glimpse: wire[2] }) };
     case CODES.nack:
       return { kind: "nack", sequence: wire[1] };
     case CODES["ping-request"]:
@@ -141,9 +161,14 @@ function bodyOf(wire: z.output<typeof WireBody>): Body {
     case CODES["sync-hash"]:
       return { kind: "sync-hash", hash: wire[1] };
     case CODES["sync-offer"]:
-      return { kind: "sync-offer", members: wire[1], facts: wire[2] };
+      return { kind: "sync-offer", members: wire[1], facts: wire[2], ...(wire[3] && { isNewcomer: true }) };
     case CODES["sync-data"]:
-      return { kind: "sync-data", members: wire[1], facts: wire[2] };
+      return {
+        kind: "sync-data",
+        members: wire[1],
+        facts: wire[2],
+        ...(wire[3] && { isIntroduction: true }),
+      };
     case CODES.user:
       return { kind: "user", topic: wire[1], body: wire[2] };
     default:

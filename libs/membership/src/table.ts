@@ -74,7 +74,9 @@ export class MemberTable {
 
   /** How many nodes live, this one included. */
   get liveCount(): number {
-    this.#liveCount ??= 1 + this.members().filter(({ status }) => isLive(status)).length;
+    // Not by `members`: this is asked after each of the hundreds that one message may name, and that sorts them.
+    this.#liveCount ??=
+      1 + [...this.#entries.values()].filter(({ standing }) => isLive(statusOf(standing))).length;
     return this.#liveCount;
   }
 

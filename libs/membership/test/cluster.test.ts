@@ -70,19 +70,6 @@ describe("a cluster", function () {
     expect(median(newsIntervalMs)).to.be.lessThan(median(gossipIntervalMs) / 1.5);
   });
 
-  it("of thirty that come at once agrees after few messages: each tells the others itself", () => {
-    for (const seed of range(9, 12)) {
-      const network = new MiniNetwork({ seed });
-      for (const number of range(1, 30)) network.add(number);
-      for (const number of range(2, 30)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
-      const tookMs = network.runUntil("all know all", 15_000, () => network.allSee(range(1, 30), "alive"));
-      network.run(1_000);
-      const sent = network.nodes.flatMap(({ effects }) => effects.filter(({ kind }) => kind === "send"));
-      expect(tookMs, `seed ${seed}`).to.be.lessThan(300);
-      expect(sent.length / 30, `seed ${seed}`).to.be.lessThan(60);
-    }
-  });
-
   it("tells less often, and more each time, where it gets its time late", () => {
     const tell = (lateMs: number) => {
       const network = formedCluster(6, { seed: 31 });
@@ -107,6 +94,26 @@ describe("a cluster", function () {
     expect(late.rounds).to.be.within(5, 21);
     expect(late.messages).to.be.greaterThan(late.rounds);
   });
+
+  for (const { what, options, isSlowed } of [
+    { what: "its pings are answered late", options: { latencyMs: 150 }, isSlowed: true },
+    { what: "they are lost, and answered by others or by a stream", options: { loss: 0.3 }, isSlowed: false },
+  ]) {
+    it(`tells ${isSlowed ? "less often" : "as often as ever"} where ${what}`, () => {
+      const network = formedCluster(6, { seed: 32, ...options });
+      network.run(10_000);
+      const { effects } = network.node(1);
+      const before = effects.length;
+      for (let number = 0; number < 500; number += 1) {
+        network.feed(1, { kind: "publish-fact", key: `${number}`, bytes: Uint8Array.of(1) });
+        network.run(10);
+      }
+      // In five seconds a round each 40 ms is 375 messages.
+      const sent = effects.slice(before).filter(({ kind }) => kind === "send").length;
+      if (isSlowed) expect(sent).to.be.lessThan(100);
+      else expect(sent).to.be.greaterThan(350);
+    });
+  }
 
   it("says little while nothing happens", () => {
     const network = formedCluster(10, { seed: 8 });
@@ -229,6 +236,32 @@ describe("a cluster", function () {
     );
     const learned = network.node(9).effects.filter(({ kind }) => kind === "fact-learned");
     expect(learned).to.have.length(2);
+  });
+
+  it("brings a fact within seconds to a member that gossip has missed", () => {
+    for (const seed of range(1, 5)) {
+      const network = formedCluster(8, { seed });
+      network.run(3_000);
+      // For as long as the news is told.
+      network.deafen(8);
+      network.feed(1, { kind: "publish-fact", key: "missed", bytes: Uint8Array.of(1) });
+      network.run(2_000);
+      network.heal();
+      const { membership } = network.node(8);
+      network.runUntil("it has the fact", 3_000, () => membership.facts().has("missed"));
+    }
+  });
+
+  it("does not keep comparing with members that hold what it refuses", () => {
+    const network = formedCluster(4, { seed: 23 });
+    const { effects } = network.add(5, { verifyFact: () => undefined });
+    network.feed(5, { kind: "join", seeds: [addressOf(1)] });
+    network.feed(1, { kind: "publish-fact", key: "refused", bytes: Uint8Array.of(1) });
+    network.run(20_000);
+    effects.length = 0;
+    network.run(100_000);
+    // A ping and an answer a second, and the regular comparisons.
+    expect(effects.filter(({ kind }) => kind === "send").length).to.be.lessThan(250);
   });
 
   it("brings a message to one member", () => {

@@ -2,6 +2,7 @@ import { expect } from "chai";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fromHex, toHex } from "@cluster-os/std";
+import { INTRODUCTION } from "../src/introductions.ts";
 import { decodeMessage, encodeMessage, type Message } from "../src/message.ts";
 import { encodeNews } from "../src/news.ts";
 import { signAlive, signLeft } from "../src/records.ts";
@@ -16,6 +17,11 @@ const { bytes: record } = signAlive(one, incarnation, descriptionNumber(1));
 /** Messages whose bytes nodes of all versions have to agree on. */
 const messages: { name: string; message: Message; to: typeof two | undefined }[] = [
   { name: "ping", message: { body: { kind: "ping", sequence: 7 }, news: [] }, to: two },
+  {
+    name: "ack",
+    message: { body: { kind: "ack", sequence: 7, glimpse: new Uint8Array([1, 2, 3, 4]) }, news: [] },
+    to: two,
+  },
   {
     name: "gossip",
     message: {
@@ -40,6 +46,16 @@ const messages: { name: string; message: Message; to: typeof two | undefined }[]
       news: [],
     },
     to: undefined,
+  },
+  {
+    name: "newcomer",
+    message: { body: { kind: "sync-offer", members: [], facts: [], isNewcomer: true }, news: [] },
+    to: undefined,
+  },
+  {
+    name: "introduction",
+    message: { body: INTRODUCTION, news: [encodeNews({ kind: "alive", record, address: "[fe80::1]:8686" })] },
+    to: two,
   },
 ];
 

@@ -155,7 +155,9 @@ export class MiniNetwork {
     this.#canPass = (from, to) => sides.some((side) => side.includes(from) && side.includes(to));
   }
 
+  /** Ends partitions and deafness. */
   heal(): void {
+    this.#deaf.clear();
     this.#canPass = () => true;
   }
 

@@ -41,24 +41,33 @@ const bodyOfAnyKind: fc.Arbitrary<Body> = fc.oneof(
     target: nodeIds,
     address: fc.string({ maxLength: 50 }),
   }),
+  fc.record({ kind: fc.constant("ack" as const), sequence: incarnations, glimpse: byteStrings }),
   fc.constant({ kind: "gossip" as const }),
   fc.record({ kind: fc.constant("sync-hash" as const), hash: byteStrings }),
-  fc.record({
-    kind: fc.constant("sync-offer" as const),
-    members: fc.array(
-      fc.record({
-        nodeId: nodeIds,
-        incarnation: incarnations,
-        status: fc.constantFrom("alive" as const, "failed" as const, "left" as const),
-      }),
-    ),
-    facts: fc.array(fc.record({ key: factKeys, version: incarnations, hash: byteStrings })),
-  }),
-  fc.record({
-    kind: fc.constant("sync-data" as const),
-    members: fc.array(nodeIds),
-    facts: fc.array(factKeys),
-  }),
+  fc.record(
+    {
+      kind: fc.constant("sync-offer" as const),
+      members: fc.array(
+        fc.record({
+          nodeId: nodeIds,
+          incarnation: incarnations,
+          status: fc.constantFrom("alive" as const, "failed" as const, "left" as const),
+        }),
+      ),
+      facts: fc.array(fc.record({ key: factKeys, version: incarnations, hash: byteStrings })),
+      isNewcomer: fc.constant(true as const),
+    },
+    { requiredKeys: ["kind", "members", "facts"] },
+  ),
+  fc.record(
+    {
+      kind: fc.constant("sync-data" as const),
+      members: fc.array(nodeIds),
+      facts: fc.array(factKeys),
+      isIntroduction: fc.constant(true as const),
+    },
+    { requiredKeys: ["kind", "members", "facts"] },
+  ),
   fc.record({ kind: fc.constant("user" as const), topic: fc.string({ maxLength: 50 }), body: byteStrings }),
 );
 
