@@ -1,5 +1,6 @@
 import type { ClusterNodeStatus, NodeStatus, SlurmNodeStatus } from "@cluster-os/api";
 import { silentLogger } from "@cluster-os/std";
+import type { ClockObserved } from "@cluster-os/time";
 import { expect } from "chai";
 import { KubeError } from "@cluster-os/kube";
 import type { AgentKube } from "../src/kube.ts";
@@ -52,6 +53,7 @@ describe("reporter", () => {
   let now: number;
   let node: NodeStatus | undefined;
   let slurm: SlurmNodeStatus | undefined;
+  let chrony: ClockObserved;
   let reporter: Reporter;
 
   beforeEach(() => {
@@ -59,6 +61,7 @@ describe("reporter", () => {
     now = 0;
     node = nodeStatus();
     slurm = undefined;
+    chrony = CLOCK;
     reporter = start();
   });
 
@@ -69,7 +72,7 @@ describe("reporter", () => {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
         isKubeletHealthy: async () => true,
-        clock: async () => CLOCK,
+        clock: async () => chrony,
       },
       bootstrapStatus: async () => {
         if (!node) throw new Error("bootstrap is not running");
@@ -94,6 +97,24 @@ describe("reporter", () => {
     await rounds(24);
     expect({ writes: kube.writes, reads: kube.reads }).to.deep.equal({ writes: 1, reads: 4 });
   });
+
+  for (const { what, tracking } of [
+    { what: "is silent", tracking: undefined },
+    { what: "has no source", tracking: { source: undefined, isOwnClock: false, stratum: 0, offsetMs: 0 } },
+  ]) {
+    it(`tells of a chrony that ${what} at two looks, and not of one that begins anew`, async () => {
+      // Seven rounds have one look.
+      await rounds(7);
+      chrony = { ...CLOCK, tracking };
+      await rounds(7);
+      chrony = CLOCK;
+      await rounds(7);
+      expect(kube.writes).to.equal(1);
+      chrony = { ...CLOCK, tracking };
+      await rounds(14);
+      expect(kube.writes).to.equal(2);
+    });
+  }
 
   it("keeps what was reported of SLURM until it has looked at it anew", async () => {
     slurm = { slurmd: { state: "Running" } };

@@ -50,6 +50,8 @@ export class Reporter {
   readonly #node: Kept<SeenNode>;
   #bootstrap: { readonly status: NodeStatus; readonly at: Instant } | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
+  /** What chrony said at the last look, if it kept time then. */
+  #keptTime: ClockObserved | undefined;
   #kubeletHealthyAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReporterOptions) {
@@ -84,7 +86,7 @@ export class Reporter {
       versions: await this.#versions.get(now, machine.versions),
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
       isStale: now - at > STALE_MS * this.#options.patience,
-      clock: await this.#clock.get(now, () => machine.clock(signal)),
+      clock: await this.#clock.get(now, () => this.#askChrony(signal)),
       // Until it was looked at, nothing newer is known than what was reported: to take that back would be two writes.
       slurm: this.#options.slurm && (this.#options.slurm() ?? seen.status?.slurm),
       kubelet: { isHealthy, unhealthyForMs: now - this.#kubeletHealthyAt },
@@ -118,6 +120,15 @@ export class Reporter {
       logger.warn("bootstrap is silent", { error: describeError(error) });
     }
     return this.#bootstrap;
+  }
+
+  /** A chrony that begins anew is silent for a second, and has no source for some more. Only the second look in a row tells that. */
+  async #askChrony(signal: AbortSignal): Promise<ClockObserved> {
+    const before = this.#keptTime;
+    const seen = await this.#options.machine.clock(signal);
+    const keepsTime = seen.tracking?.isOwnClock === true || seen.tracking?.source !== undefined;
+    this.#keptTime = keepsTime ? seen : undefined;
+    return keepsTime ? seen : (before ?? seen);
   }
 
   /** A bootstrap that has just started answers before it has looked at the mesh, which meanwhile is as it was. */
