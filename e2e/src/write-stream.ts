@@ -52,11 +52,14 @@ export class WriteStream {
     return new WriteStream(options, from.run(command, { stdin: Buffer.from(access ?? "") }));
   }
 
-  /** Whether it has got as far as this write. */
-  async has(number: number): Promise<boolean> {
+  /** Whether so many were written. Not whether a certain one was: while others have no answer, none is begun. */
+  async has(count: number): Promise<boolean> {
     const { server, namespace } = this.#options;
-    const asked = ["get", "configmap", `write-${number}`, `--namespace=${namespace}`];
-    return (await kubectlOn(server, asked)) !== undefined;
+    const list = await kubectlOn(server, [
+      "get",
+      `--raw=/api/v1/namespaces/${namespace}/configmaps?limit=${count}`,
+    ]);
+    return list !== undefined && (JSON.parse(list) as { readonly items: unknown[] }).items.length >= count;
   }
 
   async stop(): Promise<Written> {
