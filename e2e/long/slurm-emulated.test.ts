@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { must } from "../src/cluster-os.ts";
 import { eventually, on, succeedsOn } from "../src/emulated.ts";
-import { MINUTE_MS } from "../src/scenario.ts";
+import { endLab, MINUTE_MS } from "../src/scenario.ts";
 import { nodeStates } from "../src/slurm.ts";
 
 const GIB = 2 ** 30;
@@ -32,9 +32,7 @@ describe("SLURM on a machine with a kernel of its own", function () {
     await must(["up", "--driver", "qemu", "--nodes", "1", "--max-servers", "1", "--no-wait"]);
   });
 
-  after(async () => {
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   it("takes jobs, as a cluster of one", async () => {
     const isIdle = async (): Promise<boolean> => (await nodeStates(1))?.["idle"] === 1;

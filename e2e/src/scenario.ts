@@ -1,7 +1,13 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { Lab } from "@cluster-os/lab";
+import { describeError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
-import { must } from "./cluster-os.ts";
+import { LAB, must } from "./cluster-os.ts";
 
 export const MINUTE_MS = 60_000;
+
+const LOGS = join(import.meta.dirname, "../../dist/logs");
 
 /**
  * Leaves a file's machines and tests out where the time for beginning some is over, and says so. `CLUSTER_OS_BEGIN_UNTIL` is that time, in
@@ -20,10 +26,35 @@ export async function bootAnew(machines: number, ...options: readonly string[]):
   return must(["up", "--nodes", String(machines), "--timeout", "780", ...options]);
 }
 
-/** For a scenario's `after`: ends its machines, unless `CLUSTER_OS_KEEP_LAB` keeps them to be looked at. */
+/**
+ * For a scenario's `after`: ends its machines, unless `CLUSTER_OS_KEEP_LAB` keeps them to be looked at. Where a test has failed, their
+ * journals are kept in `dist/logs`: what fails seldom has to be understood from that one time.
+ */
 export async function endLab(this: Mocha.Context): Promise<void> {
   this.timeout(2 * MINUTE_MS);
+  const suite = this.test?.parent;
+  if (suite && hasFailure(suite)) await keepJournals(basename(suite.file ?? "scenario", ".test.ts"));
   if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
+}
+
+function hasFailure({ tests, suites }: Mocha.Suite): boolean {
+  return tests.some((test) => test.isFailed()) || suites.some(hasFailure);
+}
+
+/** Never fails: the machines are to be ended in any case. */
+async function keepJournals(scenario: string): Promise<void> {
+  const folder = join(LOGS, `${scenario}-${Math.round(Date.now() / 1000)}`);
+  try {
+    await mkdir(folder, { recursive: true });
+    for (const machine of await new Lab({ name: LAB }).machines())
+      await writeFile(
+        join(folder, `${machine.name}.log`),
+        (await machine.logs({ stdout: "capture" })).stdout,
+      );
+    console.log(`    the machines' journals are in ${folder}`);
+  } catch (error) {
+    console.log(`    not all journals could be kept in ${folder}: ${describeError(error)}`);
+  }
 }
 
 /** Waits for a condition of the cluster, and prints how long that took. */

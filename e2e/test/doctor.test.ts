@@ -9,7 +9,7 @@ import { expect } from "chai";
 import { addCard, actAsRouter, keepApart } from "../src/cable.ts";
 import { clusterOs, LAB, must } from "../src/cluster-os.ts";
 import { cableAddressOf } from "../src/firewall.ts";
-import { beginInTime } from "../src/scenario.ts";
+import { beginInTime, endLab } from "../src/scenario.ts";
 
 const MINUTE_MS = 60_000;
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
@@ -38,9 +38,7 @@ describe("doctor names the cause", function () {
     await begin(2, keys[1]);
   });
 
-  after(async () => {
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-  });
+  after(endLab);
 
   /** Makes it a machine that has no cluster yet and is given this key. */
   async function begin(number: number, key: string): Promise<Machine> {
