@@ -64,7 +64,8 @@ export class EpochBallot {
     this.#now = now;
     for (const server of this.#servers) this.#seenAliveAt.set(server, now);
     if (!this.#state.current) this.#adopt({ epoch: 0, initialiser: this.#servers[0] as NodeId });
-    else if (this.#isServer) context.emit({ kind: "epoch", ...this.#state.current });
+    // Who slept through the established epoch still has an older one on its disk.
+    else if (this.#isServer && !this.#isSettled) context.emit({ kind: "epoch", ...this.#state.current });
   }
 
   get current(): Epoch | undefined {

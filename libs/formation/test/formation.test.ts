@@ -455,6 +455,27 @@ describe("epochs", () => {
     expect(first.of("established")[0]!.established).to.deep.include({ epoch: 1, initialiser: second.nodeId });
   });
 
+  it("that were superseded are not told again to a server that slept until the next was established", () => {
+    const { world, servers } = founded();
+    const [first, second, third] = servers as [Machine, Machine, Machine];
+    world.stop(first);
+    world.runUntil(() => second.formation.epoch?.epoch === 1 && third.formation.epoch?.epoch === 1, 30_000);
+    for (const server of [second, third]) world.feed(server, { kind: "joined", epoch: 1 });
+    world.runUntil(() => isEstablished(second) && isEstablished(third), 10_000);
+    world.start(first);
+    // What gossip brings it: servers of an established cluster speak of epochs no more.
+    for (const statement of [...second.of("publish"), ...third.of("publish")])
+      first.formation.ledger!.learn(statement, world.now);
+    world.feed(first, { kind: "wake" });
+    const told = first.of("epoch").length;
+
+    world.stop(first);
+    world.start(first);
+    world.run(1_000);
+    expect(first.of("epoch").slice(told)).to.deep.equal([]);
+    expect(first.of("established").at(-1)?.established).to.deep.include({ epoch: 1 });
+  });
+
   it("are refused by a server that joined, which names what is the matter", () => {
     const { world, servers } = founded();
     const [first, second, third] = servers as [Machine, Machine, Machine];
