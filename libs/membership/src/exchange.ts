@@ -126,7 +126,8 @@ export class Exchange {
 
   /** A member answered a ping with its glimpse. */
   onGlimpse(sender: NodeId, glimpse: Uint8Array): void {
-    if (this.#lag.isWorthComparing(this.glimpse(), glimpse)) this.#compareWith(sender);
+    const isLagging = this.#lag.isWorthComparing(this.glimpse(), glimpse);
+    if (this.#core.rules.mayCatchUp(isLagging)) this.#compareWith(sender);
   }
 
   /** If the other's hash differs, offers it everything; says whether it did. */

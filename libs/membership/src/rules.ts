@@ -9,6 +9,8 @@ export interface MembershipRules {
   readonly nextIncarnation: (incarnation: number) => number;
   /** Whether an accusation that is new is passed on. */
   readonly isPassedOn: (kind: AccusationKind) => boolean;
+  /** Whether everything is compared with a member, by whether gossip seems to have missed this node. */
+  readonly mayCatchUp: (isLagging: boolean) => boolean;
   /** Whether an address that never answers is forgotten once others have: one that was only heard, not one that was given or remembered. */
   readonly mayGiveUp: (seed: { readonly isHearsay: boolean }) => boolean;
   /** Whether a message may be acted on, by what the sender's replay window says. */
@@ -18,6 +20,7 @@ export interface MembershipRules {
 export const SOUND_RULES: MembershipRules = {
   nextIncarnation: (incarnation) => incarnation + 1,
   isPassedOn: () => true,
+  mayCatchUp: (isLagging) => isLagging,
   mayGiveUp: ({ isHearsay }) => isHearsay,
   mayAct: (isFresh) => isFresh,
 };

@@ -28,7 +28,7 @@ export const admissionMutants: readonly Mutant[] = [
       },
     },
     violation: /index .* belongs to|is no member/,
-    seed: 74,
+    seed: 40,
   },
   {
     name: "a revocation that is known, and heeded by nobody",

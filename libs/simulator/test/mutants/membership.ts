@@ -24,7 +24,7 @@ export const membershipMutants: readonly Mutant[] = [
     focus: "all",
     variation: { membershipRules: { isPassedOn: () => false } },
     violation: /suspected .* before they held it failed|does not know in time/,
-    seed: 16,
+    seed: 21,
   },
   {
     name: "a member that is dead at once",
@@ -35,12 +35,13 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 3,
   },
   {
-    name: "news that is never passed on",
-    machines: 12,
+    // Either alone is enough: who is told nothing asks within seconds.
+    name: "news that is neither passed on nor asked for",
+    machines: 24,
     focus: "all",
-    variation: { membershipConfig: { retransmitFactor: 0 } },
+    variation: { membershipConfig: { retransmitFactor: 0 }, membershipRules: { mayCatchUp: () => false } },
     violation: /does not know in time|suspected .* before they held it failed|does not see/,
-    seed: 54,
+    seed: 3,
   },
   {
     name: "remembered and given addresses that are given up",
@@ -48,7 +49,7 @@ export const membershipMutants: readonly Mutant[] = [
     focus: "all",
     variation: { membershipRules: { mayGiveUp: () => true } },
     violation: /does not see/,
-    seed: 67,
+    seed: 75,
   },
   {
     name: "a replay window that is open",
@@ -56,6 +57,6 @@ export const membershipMutants: readonly Mutant[] = [
     focus: "all",
     variation: { membershipRules: { mayAct: () => true } },
     violation: /acts twice/,
-    seed: 9,
+    seed: 3,
   },
 ];
