@@ -56,6 +56,18 @@ describe("handshakes by a clock that nobody sets", () => {
       expect(scene.report).to.deep.equal(report);
     });
 
+  it("an interface that is made anew knows of no handshake: who was heard on the former one is silent three minutes after that", () => {
+    const scene = new Scene();
+    scene.look(0, 0, -10);
+    const { report } = scene;
+    scene.look(5, 0, undefined);
+    expect(scene.report).to.deep.equal(report);
+    scene.look(169, 0, undefined);
+    expect(scene.isSilent).to.equal(false);
+    scene.look(171, 0, undefined);
+    expect(scene.isSilent).to.equal(true);
+  });
+
   it("what was old at the first look is old, and who was never heard is silent", () => {
     const scene = new Scene();
     scene.look(0, 0, -200);

@@ -157,13 +157,21 @@ describe("reporter", () => {
     expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", status: "Unknown" });
   });
 
-  it("a mesh that is lost is told at once", async () => {
-    await rounds(1);
-    const { mesh: _, ...starting } = nodeStatus();
-    node = { ...starting, problems: [{ kind: "mesh-down", message: "the mesh is not there" }] };
-    await rounds(1);
-    expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", status: "Unknown" });
-  });
+  const { mesh = expect.fail("no mesh"), ...meshless } = nodeStatus();
+  for (const [what, without, reason] of [
+    [
+      "is lost",
+      { ...meshless, problems: [{ kind: "mesh-down", message: "it is not there" }] },
+      "MeshUnknown",
+    ],
+    ["has no peers any more", { ...meshless, mesh: { ...mesh, peers: [] } }, "NoPeers"],
+  ] satisfies [string, NodeStatus, string][])
+    it(`a mesh that ${what} is told at the second look in a row, and a WireGuard that begins anew not at all`, async () => {
+      for (node of [nodeStatus(), without, nodeStatus(), without]) await rounds(1);
+      expect(kube.writes).to.equal(1);
+      await rounds(1);
+      expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", reason });
+    });
 
   it("a bootstrap that restarts changes nothing, one that stays away does", async () => {
     await rounds(1);

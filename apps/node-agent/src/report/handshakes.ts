@@ -13,8 +13,9 @@ export class Handshakes {
   correct(mesh: MeshStatus, now: Instant, wallTimeMs: number): MeshStatus {
     this.#heard = new Map(
       mesh.peers.flatMap(({ name, lastHandshakeMs: toldMs }) => {
-        if (toldMs === undefined) return [];
         const before = this.#heard.get(name);
+        // An interface that was made anew knows nothing of the handshakes of the former one.
+        if (toldMs === undefined) return before ? [[name, before]] : [];
         if (before?.toldMs === toldMs) return [[name, before]];
         // One that is new since the last look is no older than that. Of the first one, only the wall clock tells.
         const at = before ? now : now - Math.max(0, wallTimeMs - toldMs);

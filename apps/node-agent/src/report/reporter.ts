@@ -50,6 +50,8 @@ export class Reporter {
   readonly #node: Kept<SeenNode>;
   #bootstrap: { readonly status: NodeStatus; readonly at: Instant } | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
+  /** Whether the mesh's interface was gone, or without any peer, at the last look. */
+  #wasMeshBare = false;
   /** What chrony said at the last look, if it kept time then. */
   #keptTime: ClockObserved | undefined;
   #kubeletHealthyAt = Number.NEGATIVE_INFINITY;
@@ -131,16 +133,21 @@ export class Reporter {
     return keepsTime ? seen : (before ?? seen);
   }
 
-  /** A bootstrap that has just started answers before it has looked at the mesh, which meanwhile is as it was. */
+  /**
+   * The mesh is as it was while a bootstrap that has just started has not looked at it yet. And a WireGuard that begins anew has no
+   * interface for a moment, and then one without peers: only the second look in a row tells that.
+   */
   #withMesh(status: NodeStatus): NodeStatus {
     const now = this.#options.clock.now();
-    if (status.mesh) {
-      this.#mesh = { status: status.mesh, at: now };
-      return status;
-    }
-    const isLost = status.problems.some(({ kind }) => kind === "mesh-down");
-    const isRecent = this.#mesh && now - this.#mesh.at <= STALE_MS * this.#options.patience;
-    return this.#mesh && isRecent && !isLost ? { ...status, mesh: this.#mesh.status } : status;
+    const isBare =
+      status.mesh?.peers.length === 0 || status.problems.some(({ kind }) => kind === "mesh-down");
+    const isTold = isBare ? this.#wasMeshBare : status.mesh !== undefined;
+    this.#wasMeshBare = isBare;
+    const last = this.#mesh;
+    if (!isTold && last && now - last.at <= STALE_MS * this.#options.patience)
+      return { ...status, mesh: last.status };
+    this.#mesh = status.mesh && { status: status.mesh, at: now };
+    return status;
   }
 }
 
