@@ -22,6 +22,12 @@ const JOURNALS = ["cluster-os-bootstrap", "cluster-os-node-agent"].map((unit) =>
 /** Objects in which Kubernetes counts the pods that are ready. */
 const COUNTS = "(DaemonSet|Deployment|ReplicaSet|Endpoints|EndpointSlice|PodDisruptionBudget)";
 
+/**
+ * A ClusterNode that was written, and is as it was, the times of its conditions too. Where node-agent asks SLURM in the second in which that
+ * cannot answer, the ClusterNode says so, and then that it is back: an old answer is never passed off as a new one.
+ */
+const SLURM_WAS_SILENT = /^\/\d+\/metadata\/resourceVersion:/;
+
 /** Every daemon of Cluster-OS that runs on a machine, and what is another by nature once it has begun anew, besides its own run. */
 const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   "cluster-os-bootstrap.service": [
@@ -34,17 +40,16 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   "cluster-os-node-agent.service": [/"action":"take-over"/],
   "cluster-os-balancer.service": [],
   // Its interface is another one, which bootstrap gives addresses and peers again.
-  "cluster-os-wireguard.service": [/"changedPart":"mesh"/, /links\/cos0/],
+  "cluster-os-wireguard.service": [/"changedPart":"mesh"/, /links\/cos0/, SLURM_WAS_SILENT],
   // systemd binds the one to the other.
-  "cluster-os-slurmctld.service": [/units\/cluster-os-completions\.socket/],
+  "cluster-os-slurmctld.service": [/units\/cluster-os-completions\.socket/, SLURM_WAS_SILENT],
   "chrony.service": [],
   // What needs it is begun anew by systemd.
   "containerd.service": [/units\/(kubelet|cluster-os-images)\.service/, new RegExp(`^/${COUNTS} `)],
   // It asks each pod anew whether it is ready.
   "kubelet.service": [new RegExp(`^/${COUNTS} `)],
-  "munge.service": [],
-  // Where node-agent looks in the second without it, the ClusterNode says so, and then that it is back.
-  "slurmd.service": [/^\/\d+\/metadata\/resourceVersion:/],
+  "munge.service": [SLURM_WAS_SILENT],
+  "slurmd.service": [SLURM_WAS_SILENT],
 };
 
 const OPERATORS = ["clusternode-operator", "slurm-operator"];
