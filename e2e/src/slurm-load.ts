@@ -5,7 +5,6 @@ import { jobState, onMachine, submit, USER } from "./slurm.ts";
 
 const PROGRAM = "/run/slurm-load.py";
 const STOP = "/run/slurm-load.stop";
-const UNIT = "slurm-load";
 /** What was submitted is done by then, though keys were exchanged for minutes. */
 const QUEUE_MS = 4 * MINUTE_MS;
 /** Each job takes a moment: a queue that is the same for so long stays so. */
@@ -76,7 +75,7 @@ export async function startLoad(machines: readonly Machine[], tag: string): Prom
     `--wrap=python3 ${PROGRAM} '${JSON.stringify(steps)}'`,
   );
   const wait = `while [ ! -e ${STOP} ]; do sleep 0.2; done`;
-  await unit(controlled, `${UNIT}-srun`, ["srun", "--chdir=/tmp", "--nodes=1", "sh", "-c", wait]);
+  await unit(controlled, unitOf("srun", through), ["srun", "--chdir=/tmp", "--nodes=1", "sh", "-c", wait]);
   await timed("both run", async () => {
     const running = await onMachine(
       controlled.number,
@@ -101,7 +100,8 @@ export async function startLoad(machines: readonly Machine[], tag: string): Prom
     ...questions,
   ];
   const order: Order = { result: results.machine, everyMs: 500, commands };
-  for (const machine of machines) await unit(machine, UNIT, ["python3", PROGRAM, JSON.stringify(order)]);
+  for (const machine of machines)
+    await unit(machine, unitOf("commands", through), ["python3", PROGRAM, JSON.stringify(order)]);
   return { stop: () => stopLoad(machines, { name, through, results }) };
 }
 
@@ -129,7 +129,7 @@ async function stopLoad(
       "systemctl",
       "show",
       "--property=ActiveState,Result",
-      `${UNIT}-srun`,
+      unitOf("srun", through),
     ]);
     return stdout.includes("ActiveState=inactive") && stdout.includes("Result=success");
   });
@@ -191,6 +191,11 @@ export function describeLoad({ ok, failed, errors, jobs }: LoadResult): string {
   const counts = `${total(Object.values(ok))} commands succeeded, ${total(Object.values(failed))} failed`;
   const ended = `${jobs.completed} of ${jobs.submitted} jobs completed, ${jobs.unfinished} never ended`;
   return [`${counts}; ${ended}`, ...errors].join("\n          ");
+}
+
+/** Each load has units of its own: on a lab machine, systemd may keep the name of one that has ended, not having heard that it is empty. */
+function unitOf(part: "srun" | "commands", through: string): string {
+  return `slurm-load-${through}-${part}`;
 }
 
 async function unit(machine: Machine, name: string, command: readonly string[]): Promise<void> {
