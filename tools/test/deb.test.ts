@@ -72,6 +72,15 @@ describe("deb: units", () => {
     expect(new Set(packed).size).to.equal(packed.length);
   });
 
+  it("what keeps slurmctld alive gets a processor before it", async () => {
+    const niceOf = async (name: string): Promise<number> => {
+      const unit = await readFile(join(REPOSITORY, `infra/systemd/cluster-os-${name}.service`), "utf8");
+      return Number(/^Nice=(.+)$/m.exec(unit)?.[1] ?? 0);
+    };
+    for (const name of ["node-agent", "wireguard"])
+      expect(await niceOf(name), name).to.be.below(await niceOf("slurmctld"));
+  });
+
   for (const [packageName, names] of [
     ["cluster-os-kubernetes", ["kubelet.service"]],
     ["cluster-os-k3s", ["k3s.service", "k3s-agent.service"]],

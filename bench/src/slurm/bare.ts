@@ -21,7 +21,7 @@ export async function goBare(machines: readonly Machine[], controller: Machine):
     await machine.run(["systemctl", "restart", AGENT_UNIT]);
   }
   await controller.run(["systemctl", "stop", KEPT_UNIT]);
-  const properties = ["Nice=-10", "LimitNOFILE=65536", "LimitMEMLOCK=infinity", "TasksMax=infinity"];
+  const properties = ["LimitNOFILE=65536", "LimitMEMLOCK=infinity", "TasksMax=infinity"];
   await controller.run([
     "systemd-run",
     `--unit=${BARE_UNIT}`,
