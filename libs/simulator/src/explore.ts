@@ -30,6 +30,8 @@ type Report =
 
 /** Messages are short-lived: with room for many of them they are cleared away seldom. */
 const ROOM = { maxYoungGenerationSizeMb: 128 };
+/** A long run says how far it is, after each so many histories. */
+const TOLD_EVERY = 50;
 const FOCUSES: readonly Focus[] = ["all", "genesis", "epochs"];
 
 if (isMainThread) await explore();
@@ -77,6 +79,10 @@ async function explore(): Promise<void> {
   const take = (report: Report): void => {
     reports.push(report);
     if ("failure" in report) tellFailure(report, machines, focus);
+    if (reports.length % TOLD_EVERY === 0 && reports.length < count)
+      console.error(
+        `${reports.length} of ${count}, ${reports.filter((one) => "failure" in one).length} failed`,
+      );
   };
   const seeds = Array.from({ length: count }, (_, at) => from + at);
   const shares = Array.from({ length: jobs }, (_, job) => seeds.filter((_, at) => at % jobs === job));
