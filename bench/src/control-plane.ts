@@ -3,6 +3,7 @@
  *
  *     make bench-control-plane     or: node --conditions=@cluster-os/source bench/src/control-plane.ts
  *       [--runs 5] of everything   [--only ours|kubeadm]   [--grace 20] seconds after which a lost server is replaced
+ *       [--parts up,loss,cycle] which of the three below; the rows of the others stay empty
  *
  * Three machines become servers, anew in each run. Four (a worker beside) lose, in each run, the server that leads Kubernetes' controllers
  * and etcd. Five lose their power together. Machines of labs of its own, as root. Prints Markdown on standard output and progress on
@@ -20,16 +21,21 @@ import { markdownTable } from "./markdown.ts";
 const NAME = "bench";
 const SERVERS = 3;
 const CYCLED = 5;
+const PARTS = ["up", "loss", "cycle"];
 
 const { values } = readArguments({
   options: {
     runs: { type: "string", default: "5" },
     grace: { type: "string", default: "20" },
     only: { type: "string" },
+    parts: { type: "string", default: PARTS.join() },
   },
 });
 const runs = whole("runs");
 const graceS = whole("grace");
+const parts = values.parts.split(",");
+if (!parts.every((part) => PARTS.includes(part)))
+  throw new Error(`--parts ${values.parts}: some of ${PARTS.join(", ")}, with commas between`);
 
 type Up = (nodes: number) => Promise<{ readonly subject: Subject; readonly upS: number }>;
 
@@ -48,11 +54,15 @@ console.log(
 );
 
 async function measure(subject: string, up: Up, lossNodes: number): Promise<Measured> {
-  const upS = await times(subject, "up", () => inLab(up, SERVERS, async (_, seconds) => seconds));
-  const losses = await inLab(up, lossNodes, (cluster) =>
-    times<Loss>(subject, "loss", () => loseLeader(cluster)),
-  );
-  const cyclesMs = await inLab(up, CYCLED, (cluster) => times(subject, "cycle", () => cyclePower(cluster)));
+  const upS = parts.includes("up")
+    ? await times(subject, "up", () => inLab(up, SERVERS, async (_, seconds) => seconds))
+    : [];
+  const losses = parts.includes("loss")
+    ? await inLab(up, lossNodes, (cluster) => times<Loss>(subject, "loss", () => loseLeader(cluster)))
+    : [];
+  const cyclesMs = parts.includes("cycle")
+    ? await inLab(up, CYCLED, (cluster) => times(subject, "cycle", () => cyclePower(cluster)))
+    : [];
   return { subject, upS, losses, cyclesMs };
 }
 
