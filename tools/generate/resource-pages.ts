@@ -103,7 +103,7 @@ export function clusterNodePage(): string {
         [
           "MeshConnected",
           "node-agent",
-          "a handshake within three minutes with at least half of the living peers",
+          "a handshake within three minutes with at least half of the living peers; an interface that is gone is told at the second look in a row",
         ],
         ["KubernetesReady", "node-agent", "the kubelet answers its health check"],
         [
