@@ -31,7 +31,8 @@ export async function bootAnew(machines: number, ...options: readonly string[]):
  * journals are kept in `dist/logs`: what fails seldom has to be understood from that one time.
  */
 export async function endLab(this: Mocha.Context): Promise<void> {
-  this.timeout(2 * MINUTE_MS);
+  // Thousands of jobs leave 60,000 files: two minutes of removing on a busy host whose disk discards each block as it is freed.
+  this.timeout(5 * MINUTE_MS);
   const suite = this.test?.parent;
   if (suite && hasFailure(suite)) await keepJournals(basename(suite.file ?? "scenario", ".test.ts"));
   if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
