@@ -27,7 +27,7 @@ export async function bootAnew(machines: number, ...options: readonly string[]):
 }
 
 /**
- * For a scenario's `after`: ends its machines, unless `CLUSTER_OS_KEEP_LAB` keeps them to be looked at. Where a test has failed, their
+ * For a scenario's `after`: ends its machines, unless `CLUSTER_OS_KEEP_LAB` keeps them to be looked at. Where a test or a `before` has failed, their
  * journals are kept in `dist/logs`: what fails seldom has to be understood from that one time.
  */
 export async function endLab(this: Mocha.Context): Promise<void> {
@@ -39,7 +39,9 @@ export async function endLab(this: Mocha.Context): Promise<void> {
 }
 
 function hasFailure({ tests, suites }: Mocha.Suite): boolean {
-  return tests.some((test) => test.isFailed()) || suites.some(hasFailure);
+  // A test whose `before` has failed never begins, and has no state; one that is skipped is pending.
+  const hasNotPassed = (test: Mocha.Test): boolean => !test.isPassed() && !test.isPending();
+  return tests.some(hasNotPassed) || suites.some(hasFailure);
 }
 
 /** Never fails: the machines are to be ended in any case. */
