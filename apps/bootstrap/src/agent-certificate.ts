@@ -7,7 +7,7 @@ import {
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { API_URL } from "@cluster-os/kubernetes";
 import type { PeerApiClient } from "./peer-api/client.ts";
-import { PeerApiError } from "./peer-api/protocol.ts";
+import { askInTurn } from "./peer-api/in-turn.ts";
 import { CERTIFICATE_TOPIC, issueFor, type CertificateIssuer } from "./server/certificate-handler.ts";
 import type { View } from "./view.ts";
 
@@ -21,8 +21,8 @@ export interface AgentCertificateOptions {
 }
 
 /**
- * A client certificate for this machine's node-agent. On a ready server it is had from the cluster directly; elsewhere a
- * ready server is asked, which believes this machine's signature and nothing else.
+ * A client certificate for this machine's node-agent. On a ready server it is had from the cluster directly; elsewhere the
+ * ready servers are asked, which believe this machine's signature and nothing else.
  */
 export async function certificateOfAgent(options: AgentCertificateOptions): Promise<AgentCertificateAnswer> {
   const { self } = options;
@@ -38,11 +38,11 @@ export async function certificateOfAgent(options: AgentCertificateOptions): Prom
 async function issue(options: AgentCertificateOptions): Promise<IssuedAgentCertificate> {
   const { self, view, issuer, peers, csrPem, signal } = options;
   if (issuer.kube()) return issueFor(issuer, self, csrPem, signal);
-  const to = view.readyServers(view.epoch.epoch)[0];
-  const address = to && view.find(to)?.meshAddress;
-  if (to === undefined || address === undefined) throw new PeerApiError(503, "no server answers yet");
+  const servers = view.readyServers(view.epoch.epoch).flatMap((to) => {
+    const address = view.find(to)?.meshAddress;
+    return address === undefined ? [] : [{ to, address }];
+  });
   const body = encodeCbor(AgentCertificateRequest.parse({ csrPem }));
-  return IssuedAgentCertificate.parse(
-    decodeCbor(await peers.ask({ to, address, topic: CERTIFICATE_TOPIC, body, signal })),
-  );
+  const answer = await askInTurn(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
+  return IssuedAgentCertificate.parse(decodeCbor(answer));
 }
