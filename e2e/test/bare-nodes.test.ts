@@ -179,7 +179,7 @@ describe("bare nodes become a cluster", function () {
         everyMs: 1000,
       });
       expect(await nodeNameOf(1)).to.equal(lost);
-      expect(await etcdVoters(1)).to.have.length(3);
+      // Ready is said of its kubelet, which starts its etcd only then.
       await waitFor(
         async () =>
           ClusterStatus.parse(JSON.parse(await must(["status", "-o", "json"]))).controlPlane.voters.every(
@@ -187,6 +187,7 @@ describe("bare nodes become a cluster", function () {
           ),
         { what: "three healthy voters", timeoutMs: 2 * MINUTE_MS, everyMs: 1000 },
       );
+      expect(await etcdVoters(1)).to.have.length(3);
       expect(await must(["kubectl", "get", "configmap", "from-after", "--output=name"])).to.equal(
         "configmap/from-after\n",
       );
