@@ -1,18 +1,18 @@
 import { networkInterfaces } from "node:os";
 import { lookAtPath } from "@cluster-os/mesh";
+import { Loop, whenChanged } from "@cluster-os/reconcile/drivers";
 import type { DaemonOptions } from "./daemon-options.ts";
-import { DEFAULT_WIREGUARD_PORT } from "./description.ts";
+import { DEFAULT_WIREGUARD_PORT } from "./protocol/description.ts";
 import type { FirewallController } from "./firewall/firewall-controller.ts";
-import type { KubernetesPart } from "./kubernetes/part.ts";
-import { Loop, whenChanged } from "./loop.ts";
-import { underlayAddresses } from "./machine.ts";
-import { MeshController } from "./mesh-controller.ts";
-import type { MeshKeys } from "./mesh-keys.ts";
-import { MESH_INTERFACE } from "./mesh-interface.ts";
-import { meshPeers, meshView } from "./mesh-view.ts";
+import type { KubernetesPart } from "./kubernetes-part.ts";
+import { underlayAddresses } from "./host/machine.ts";
+import { MeshController } from "./mesh/controller.ts";
+import type { MeshKeys } from "./mesh/keys.ts";
+import { MESH_INTERFACE } from "./mesh/interface.ts";
+import { meshPeers, meshView } from "./mesh/view.ts";
 import { TimeController } from "./time/time-controller.ts";
-import { UnderlayWatch } from "./underlay-watch.ts";
-import { PathWatch } from "./path-watch.ts";
+import { UnderlayWatch } from "./mesh/underlay-watch.ts";
+import { PathWatch } from "./mesh/path-watch.ts";
 import type { View } from "./view.ts";
 
 export interface LoopsOptions {
@@ -44,7 +44,7 @@ export class Loops implements AsyncDisposable {
 
   constructor(options: LoopsOptions) {
     const { machine, view, meshKeys, firewall, kubernetes } = options;
-    const { rng, logger, config } = machine;
+    const { clock, rng, logger, config } = machine;
     // On slow machines each round takes long; without longer pauses there would be time for nothing else.
     const patience = config.patience ?? 1;
     this.#pathWatch = pathWatch(options, () => this.mesh.poke());
@@ -56,7 +56,14 @@ export class Loops implements AsyncDisposable {
       everyMs: number,
       round: (signal: AbortSignal) => Promise<number | void>,
     ): Loop =>
-      new Loop({ name, everyMs: everyMs * patience, round, rng, logger: logger.child({ part: name }) });
+      new Loop({
+        name,
+        everyMs: everyMs * patience,
+        round,
+        clock,
+        rng,
+        logger: logger.child({ part: name }),
+      });
     this.mesh = loop("mesh", 10_000, (signal) => mesh.round(signal));
     // Most news of members is nothing to the mesh, whose round starts programs: at a new ring key every member has some.
     const self = machine.keys.identity.nodeId;

@@ -22,13 +22,13 @@ import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { ClusterSettings } from "./cluster-settings.ts";
 import { Daemon } from "./daemon.ts";
-import { setHostName } from "./host-name.ts";
-import { readCapabilities } from "./machine.ts";
-import { MESH_INTERFACE, openMeshInterface } from "./mesh-interface.ts";
+import { setHostName } from "./host/host-name.ts";
+import { readCapabilities } from "./host/machine.ts";
+import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
 import { SYSTEM_SETTINGS as settings } from "./settings.ts";
 import { Steps } from "./steps.ts";
-import { startUnit, stopUnit } from "./units.ts";
-import { wireGuardUnit } from "./wireguard-unit.ts";
+import { startUnit, stopUnit } from "./host/units.ts";
+import { wireGuardUnit } from "./mesh/wireguard-unit.ts";
 
 const EXIT_DEPARTED = 10; // RestartPreventExitStatus of the unit: this machine left its cluster.
 const EXIT_REFUSED = 78; // EX_CONFIG of sysexits.h: what was given cannot be used as it is.

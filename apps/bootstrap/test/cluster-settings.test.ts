@@ -9,8 +9,8 @@ import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { ClusterSettings } from "../src/cluster-settings.ts";
-import { Applications } from "../src/server/applications.ts";
-import { autopilotPolicy } from "../src/server/autopilot-policy.ts";
+import { Applications } from "../src/server/admission/applications.ts";
+import { autopilotPolicy } from "../src/server/autopilot/policy.ts";
 import { ConfigurationObject, judgeServers } from "../src/server/cluster-configuration.ts";
 import { CLUSTER_CONFIGURATIONS } from "../src/server/kube.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock, Rng } from "@cluster-os/std";
-import type { LabControl, Machine } from "./site.ts";
+import type { LabControl, Machine } from "./machines.ts";
 
 /** Where a command writes. */
 export interface Output {

@@ -1,5 +1,5 @@
 import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
-import type { Observation } from "./site.ts";
+import type { Observation } from "./machines.ts";
 
 /** What happened on the machines between two looks, a line each. */
 export function whatHappened(

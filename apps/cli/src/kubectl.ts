@@ -1,6 +1,7 @@
 import type { ClusterNodeObject } from "@cluster-os/api";
 import { CommandError, type Context } from "./command.ts";
-import { observe, type Machine, type Observation } from "./site.ts";
+import { observe } from "./site.ts";
+import type { Machine, Observation } from "./machines.ts";
 import { isMember } from "./witness.ts";
 
 /** Where kubeadm keeps the administrator's access; servers only. */

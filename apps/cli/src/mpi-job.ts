@@ -1,6 +1,6 @@
 import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "./command.ts";
-import type { LabMachine } from "./site.ts";
+import type { LabMachine } from "./machines.ts";
 
 /** Each process says where it runs, and all of them add up their ranks: 0 + 1 + 2 of three. */
 const MPI_PROGRAM = `from mpi4py import MPI

@@ -1,6 +1,6 @@
 import type { AutopilotStatus, ClusterStatus, MemberList, MeshStatus } from "@cluster-os/api";
 import { renderTable } from "./output/table.ts";
-import type { Observation } from "./site.ts";
+import type { Observation } from "./machines.ts";
 
 /** A machine, what it is, and the node name it had if it does not answer. */
 export interface Seen extends Observation {

@@ -1,5 +1,5 @@
 import type { NodeStatus } from "@cluster-os/api";
-import type { Machine, Observation } from "./site.ts";
+import type { Machine, Observation } from "./machines.ts";
 
 /** Problems of machines that are in the cluster no longer and go on seeing it as it was. */
 const SHUT_OUT: readonly string[] = ["revoked", "identity-yielded"];

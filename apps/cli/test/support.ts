@@ -20,7 +20,7 @@ import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Context, Output } from "../src/command.ts";
 import { runCommandLine } from "../src/run-command-line.ts";
-import type { Captured, LabControl, LabMachine, LabUpOptions, LogChoice, Machine } from "../src/site.ts";
+import type { Captured, LabControl, LabMachine, LabUpOptions, LogChoice, Machine } from "../src/machines.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;

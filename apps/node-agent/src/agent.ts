@@ -1,13 +1,13 @@
+import { repeat } from "@cluster-os/reconcile/drivers";
 import type { AgentCertificateAnswer, NodeStatus } from "@cluster-os/api";
 import type { Credentials as TlsCredentials } from "@cluster-os/replication/drivers";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { Access, type Credentials } from "./access.ts";
 import type { AgentKube } from "./kube.ts";
-import { repeat } from "./repeat.ts";
 import { Reporter, type MachineReader } from "./report/reporter.ts";
-import { SlurmRole, type SlurmMachine } from "./slurm/role.ts";
-import type { SlurmState } from "./slurm/state.ts";
-import type { Self } from "./slurm/wish.ts";
+import { SlurmRole, type SlurmMachine } from "./roles/slurm/role.ts";
+import type { SlurmState } from "./roles/slurm/state.ts";
+import type { Self } from "./roles/slurm/wish.ts";
 
 /** This machine's bootstrap, as far as node-agent asks it. */
 export interface Bootstrap {
@@ -114,11 +114,13 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
     repeat({ name, everyMs: everyMs * patience, round, clock, rng, logger }, signal);
   const heartbeat = (until: AbortSignal) => access.use((kube) => kube.renewLease(clock.wallTime(), until));
   const report = (until: AbortSignal) => access.use((kube) => reporter.round(kube, until));
-  const often = (name: string, round: (until: AbortSignal) => Promise<void>) =>
+  const often = (name: string, round: (until: AbortSignal) => Promise<number | void>) =>
     repeat({ name, everyMs: pace.slurmMs, round, clock, rng, logger }, signal);
-  const hurryMs = () => (role?.isTakingOver ? pace.takeOverMs : undefined);
   const hurried = (name: string, round: (until: AbortSignal) => Promise<void>) =>
-    repeat({ name, everyMs: pace.slurmMs, hurryMs, round, clock, rng, logger }, signal);
+    often(name, async (until) => {
+      await round(until);
+      return role?.isTakingOver ? Math.min(pace.slurmMs, pace.takeOverMs) : undefined;
+    });
   const slurmLoops = (of: SlurmRole) => [
     hurried("slurm", (until) => access.use((kube) => of.round(kube.slurm(), until))),
     hurried("slurm controller", (until) => access.use((kube) => of.vouch(kube.slurm(), until))),

@@ -1,5 +1,5 @@
 import type { ClusterNodeStatus } from "@cluster-os/api";
-import type { SlurmKube } from "./slurm/controller-role.ts";
+import type { SlurmKube } from "./roles/slurm/controller-role.ts";
 
 /** This machine's ClusterNode as the API has it. */
 export interface SeenNode {

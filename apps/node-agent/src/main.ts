@@ -7,8 +7,8 @@ import { runAgent } from "./agent.ts";
 import { openKube } from "./drivers/kube.ts";
 import { isKubeletHealthy, KUBELET_HEALTH_URL } from "./drivers/kubelet.ts";
 import { askPatience } from "./drivers/patience.ts";
-import { openSlurmState } from "./drivers/slurm-state.ts";
-import { hasSlurm, slurmMachine } from "./drivers/slurm-machine.ts";
+import { openSlurmState } from "./roles/slurm/drivers/state.ts";
+import { hasSlurm, slurmMachine } from "./roles/slurm/drivers/machine.ts";
 
 const logger = createLogger({ level: process.env["CLUSTER_OS_LOG_LEVEL"] ?? "info" });
 

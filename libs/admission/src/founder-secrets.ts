@@ -10,7 +10,6 @@ import type { Rng } from "@cluster-os/std";
 import { z } from "zod";
 import { AdmissionError } from "./errors.ts";
 import { Bytes32 } from "./fields.ts";
-import type { Genesis } from "./genesis.ts";
 import { RingKey } from "./ring-key-record.ts";
 
 /** What a founder is handed in the genesis record. */
@@ -35,7 +34,11 @@ export function sealFounderSecrets(
  * Opens the secrets that a genesis record holds for `nodeId`. Throws a SealError when the sealing key is another than
  * the founder had, and an AdmissionError when the node is no founder.
  */
-export function openFounderSecrets(genesis: Genesis, nodeId: NodeId, sealing: AgreementKey): FounderSecrets {
+export function openFounderSecrets(
+  genesis: { readonly payload: { readonly secrets: Readonly<Record<string, Uint8Array>> } },
+  nodeId: NodeId,
+  sealing: AgreementKey,
+): FounderSecrets {
   const box = genesis.payload.secrets[nodeId];
   if (!box) throw new AdmissionError(`the genesis record holds no secrets for ${nodeId}: it is no founder`);
   return FounderSecrets.parse(decodeCbor(openSealed(sealing, box, PURPOSE)));

@@ -4,11 +4,11 @@ import type { Instant, Rng } from "@cluster-os/std";
 import type { FormationConfig } from "./config.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import type { Diagnostics } from "./diagnostics.ts";
-import type { DissolutionBook } from "./dissolution-book.ts";
+import type { DissolutionBook } from "./merge/dissolution-book.ts";
 import type { FormationEffect } from "./effect.ts";
-import type { JoinKey } from "./join-key.ts";
-import type { JoinKeys } from "./join-keys.ts";
-import type { Neighbours } from "./neighbours.ts";
+import type { JoinKey } from "./admission/join-key.ts";
+import type { JoinKeys } from "./admission/join-keys.ts";
+import type { Neighbours } from "./discovery/neighbours.ts";
 import type { FormationRules } from "./rules.ts";
 import type { NodeStore } from "./state.ts";
 

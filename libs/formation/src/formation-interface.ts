@@ -2,8 +2,8 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import type { FormationContext } from "./context.ts";
-import type { OwnStanding } from "./meetings.ts";
-import type { MissingKey } from "./ring-keeper.ts";
+import type { OwnStanding } from "./merge/meetings.ts";
+import type { MissingKey } from "./keyring/ring-keeper.ts";
 import type { FormationTopic } from "./topic.ts";
 
 export type FormationOptions = Omit<

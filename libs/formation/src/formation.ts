@@ -1,13 +1,13 @@
 import type { Genesis } from "@cluster-os/admission";
 import type { Address } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
-import { openBeacon, type HeardBeacon } from "./beacon.ts";
-import { BeaconSender } from "./beacon-sender.ts";
+import { openBeacon, type HeardBeacon } from "./discovery/beacon.ts";
+import { BeaconSender } from "./discovery/beacon-sender.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import { diagnose, type FormationContext } from "./context.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import { Diagnostics } from "./diagnostics.ts";
-import { DissolutionBook } from "./dissolution-book.ts";
+import { DissolutionBook } from "./merge/dissolution-book.ts";
 import type { FormationEffect } from "./effect.ts";
 import type {
   Discovery,
@@ -15,15 +15,15 @@ import type {
   FormationInput,
   FormationOptions,
 } from "./formation-interface.ts";
-import { recordName, unframe } from "./frame.ts";
-import { Joiner } from "./joiner.ts";
-import { JoinKeys } from "./join-keys.ts";
-import { Ledger } from "./ledger.ts";
-import type { OtherCluster } from "./meetings.ts";
-import { Neighbours } from "./neighbours.ts";
-import type { JoinStage } from "./node-protocol-interface.ts";
-import { OwnCopy } from "./own-copy.ts";
-import { isRefusal } from "./refusal.ts";
+import { recordName, unframe } from "./records/frame.ts";
+import { Joiner } from "./admission/joiner.ts";
+import { JoinKeys } from "./admission/join-keys.ts";
+import { Ledger } from "./records/ledger.ts";
+import type { OtherCluster } from "./merge/meetings.ts";
+import { Neighbours } from "./discovery/neighbours.ts";
+import type { JoinStage } from "./node-protocol/node-protocol-interface.ts";
+import { OwnCopy } from "./discovery/own-copy.ts";
+import { isRefusal } from "./records/refusal.ts";
 import type { Epoch } from "./state.ts";
 
 /**

@@ -6,12 +6,12 @@ export { DEFAULT_FORMATION_CONFIG, patientFormation, type FormationConfig } from
 export { describeDiagnostic, type Diagnostic } from "./diagnostic.ts";
 export type { ApplicantView } from "./effect.ts";
 export type { Discovery, RevocationDecision } from "./formation-interface.ts";
-export { FORMATION_BYTE } from "./frame.ts";
-export { joinKeyId } from "./join-key.ts";
-export { AUDIT_HEAD_KEY } from "./ledger.ts";
-export type { OtherCluster, OwnStanding } from "./meetings.ts";
-export * from "./merger.ts";
-export { NodeProtocol } from "./node-protocol.ts";
+export { FORMATION_BYTE } from "./records/frame.ts";
+export { joinKeyId } from "./admission/join-key.ts";
+export { AUDIT_HEAD_KEY } from "./records/ledger.ts";
+export type { OtherCluster, OwnStanding } from "./merge/meetings.ts";
+export * from "./merge/merger.ts";
+export { NodeProtocol } from "./node-protocol/node-protocol.ts";
 export type {
   JoinStage,
   Lifecycle,
@@ -21,6 +21,6 @@ export type {
   NodeProtocolStatus,
   OwnDescription,
   RingKeyStatus,
-} from "./node-protocol-interface.ts";
+} from "./node-protocol/node-protocol-interface.ts";
 export { SAFE_RULES, type FormationRules } from "./rules.ts";
 export { decodeNodeState, encodeNodeState, NodeStateError, type NodeState } from "./state.ts";

@@ -1,5 +1,5 @@
 import { compareText } from "@cluster-os/std";
-import type { Accepted, AcceptorState, Ballot } from "./ballot-message.ts";
+import type { Accepted, AcceptorState, Ballot } from "./paxos/ballot-message.ts";
 
 /**
  * The few decisions that safety rests on, in one place. Production uses {@link SAFE_RULES}; the simulator replaces one

@@ -2,8 +2,8 @@ import { NodeId, decodeCbor, encodeCbor } from "@cluster-os/identity";
 import { RingKey } from "@cluster-os/admission";
 import { invariant, type Instant } from "@cluster-os/std";
 import { z } from "zod";
-import { Bytes } from "./fields.ts";
-import { AcceptorState } from "./ballot-message.ts";
+import { Bytes } from "./records/fields.ts";
+import { AcceptorState } from "./paxos/ballot-message.ts";
 
 /** Which machine begins Kubernetes, in which attempt. */
 export const Epoch = z.object({ epoch: z.int().min(0), initialiser: NodeId });

@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import { nodeIdOf, type NodeId } from "@cluster-os/identity";
-import { answerRequest, Proposal, type Answer, type Request } from "../src/ballot.ts";
-import type { AcceptorState } from "../src/ballot-message.ts";
+import { answerRequest, Proposal, type Answer, type Request } from "../src/paxos/ballot.ts";
+import type { AcceptorState } from "../src/paxos/ballot-message.ts";
 import { SAFE_RULES } from "../src/rules.ts";
 
 const node = (number: number): NodeId => nodeIdOf(new Uint8Array(32).fill(number));

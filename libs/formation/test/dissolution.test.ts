@@ -1,10 +1,10 @@
 import { signDissolution, signStanding } from "@cluster-os/admission";
 import { signingKeyFromSeed } from "@cluster-os/identity";
 import { expect } from "chai";
-import { frame } from "../src/frame.ts";
-import { JoinKey, joinKeyId } from "../src/join-key.ts";
-import { signMeeting } from "../src/meeting-record.ts";
-import { signFarewell } from "../src/notice.ts";
+import { frame } from "../src/records/frame.ts";
+import { JoinKey, joinKeyId } from "../src/admission/join-key.ts";
+import { signMeeting } from "../src/merge/meeting-record.ts";
+import { signFarewell } from "../src/admission/notice.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 import { JOIN_KEY } from "./support/world.ts";
 

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import type { z } from "zod";
-import { Answer, Application } from "../src/application-record.ts";
-import { Beacon } from "../src/beacon.ts";
-import { RingRequest } from "../src/ring-message.ts";
+import { Answer, Application } from "../src/admission/application-record.ts";
+import { Beacon } from "../src/discovery/beacon.ts";
+import { RingRequest } from "../src/keyring/ring-message.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/records.md"), "utf8");
 

@@ -3,10 +3,10 @@ import { expect } from "chai";
 import { openFounderSecrets } from "@cluster-os/admission";
 import { generateAgreementKey, generateIdentity, nodeIdOf, publicKeyOf } from "@cluster-os/identity";
 import { compareText, seededRng } from "@cluster-os/std";
-import { frame } from "../src/frame.ts";
-import { openBeacon, signBeacon } from "../src/beacon.ts";
-import { JoinKey } from "../src/join-key.ts";
-import { JoinKeys } from "../src/join-keys.ts";
+import { frame } from "../src/records/frame.ts";
+import { openBeacon, signBeacon } from "../src/discovery/beacon.ts";
+import { JoinKey } from "../src/admission/join-key.ts";
+import { JoinKeys } from "../src/admission/join-keys.ts";
 import { World, type Machine } from "./support/world.ts";
 
 const clustersOf = (machines: readonly Machine[]): Set<string | undefined> =>

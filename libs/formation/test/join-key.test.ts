@@ -1,6 +1,6 @@
 import { expect } from "chai";
-import { JoinKey } from "../src/join-key.ts";
-import { JoinKeys } from "../src/join-keys.ts";
+import { JoinKey } from "../src/admission/join-key.ts";
+import { JoinKeys } from "../src/admission/join-keys.ts";
 
 const key = new JoinKey(new Uint8Array(32).fill(1));
 const other = new JoinKey(new Uint8Array(32).fill(2));

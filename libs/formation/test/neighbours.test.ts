@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
-import type { HeardBeacon } from "../src/beacon.ts";
-import { Neighbours, type Hearing } from "../src/neighbours.ts";
+import type { HeardBeacon } from "../src/discovery/beacon.ts";
+import { Neighbours, type Hearing } from "../src/discovery/neighbours.ts";
 
 const NODE_ID = `ed25519:${"01".repeat(32)}` as NodeId;
 

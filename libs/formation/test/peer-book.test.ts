@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { generateIdentity, type NodeId } from "@cluster-os/identity";
 import type { Member } from "@cluster-os/membership";
 import { seededRng } from "@cluster-os/std";
-import { PeerBook } from "../src/peer-book.ts";
+import { PeerBook } from "../src/discovery/peer-book.ts";
 import { decodeNodeState, NodeStore } from "../src/state.ts";
 
 const rng = seededRng(1);

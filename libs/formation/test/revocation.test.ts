@@ -2,10 +2,10 @@ import { expect } from "chai";
 import { handRingKeys, openRevocation, signAdmission, signRevocation } from "@cluster-os/admission";
 import { generateAgreementKey, generateIdentity, signingKeyFromSeed } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
-import { JoinKey } from "../src/join-key.ts";
-import { signNotice } from "../src/notice.ts";
-import { frame } from "../src/frame.ts";
-import { signRingHanding, signRingRequest } from "../src/ring-message.ts";
+import { JoinKey } from "../src/admission/join-key.ts";
+import { signNotice } from "../src/admission/notice.ts";
+import { frame } from "../src/records/frame.ts";
+import { signRingHanding, signRingRequest } from "../src/keyring/ring-message.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 import { JOIN_KEY, Machine, World } from "./support/world.ts";
 

@@ -7,7 +7,7 @@ import { connect as connectTls, type TLSSocket } from "node:tls";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
-import { Balancer } from "../src/drivers/balancer.ts";
+import { Balancer } from "../src/drivers/balancer/balancer.ts";
 import { CHECKS_MS } from "../src/render/haproxy.ts";
 import { API_SERVER_PORT, BALANCER_PORT, PATHS } from "../src/settings.ts";
 import { BalancerMachine } from "./balancer-machine.ts";

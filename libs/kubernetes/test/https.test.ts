@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { requestHttps } from "../src/drivers/https.ts";
+import { requestHttps } from "../src/drivers/host/https.ts";
 
 const { signal } = new AbortController();
 

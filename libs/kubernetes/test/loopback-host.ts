@@ -4,8 +4,8 @@ import { request, type IncomingMessage } from "node:http";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { linuxHost, type Command, type CommandResult, type Host } from "../src/drivers/index.ts";
-import { saveLines } from "../src/drivers/https.ts";
-import type { DownloadTarget, HttpsRequest, HttpsResponse } from "../src/drivers/host.ts";
+import { saveLines } from "../src/drivers/host/https.ts";
+import type { DownloadTarget, HttpsRequest, HttpsResponse } from "../src/drivers/host/host.ts";
 import { PATHS } from "../src/settings.ts";
 import { startEtcdProcess } from "./etcd-process.ts";
 

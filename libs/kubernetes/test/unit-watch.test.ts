@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { unitWatch } from "../src/drivers/unit-watch.ts";
+import { unitWatch } from "../src/drivers/host/unit-watch.ts";
 
 describe("whether a unit runs", () => {
   const UNIT = "kubelet.service";

@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { findDebs, findTree } from "./drivers/artifact-files.ts";
 import { LabError } from "./lab-error.ts";
-import type { LabOptions } from "./lab.ts";
+import type { LabOptions } from "./options.ts";
 import type { DriverName, QemuMake } from "./state.ts";
 
 /** What `up` needs from the builds. */

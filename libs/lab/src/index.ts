@@ -4,7 +4,8 @@
  */
 export { findArtifacts, labOptionsFrom, machineSizeFrom, treeBuilds, type Artifacts } from "./artifacts.ts";
 export type { ExecOptions, ExecResult } from "./drivers/enter.ts";
-export { Lab, type LabOptions, type LabStep, type UpOptions, type Wanted } from "./lab.ts";
+export { Lab, type LabStep, type UpOptions, type Wanted } from "./lab.ts";
+export type { LabOptions } from "./options.ts";
 export { LabError } from "./lab-error.ts";
 export type { Place } from "./machine-driver.ts";
 export type { LogOptions, Machine, MachineStatus } from "./machine.ts";

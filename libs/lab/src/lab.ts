@@ -20,13 +20,7 @@ import { isFabric, labNames, type LabNames } from "./names.ts";
 import { findProblems } from "./preflight.ts";
 import { ENTER_SCRIPT, LAUNCH_SCRIPT, TOOLS_SCRIPT } from "./scripts.ts";
 import type { CgroupMode, DriverName, LabState } from "./state.ts";
-
-export interface LabOptions {
-  /** Several labs run side by side under different names. Default "lab". */
-  readonly name?: string;
-  /** Where labs keep their records and their machines' disks. Default /var/lib/cluster-os-lab. */
-  readonly stateFolder?: string;
-}
+import type { LabOptions } from "./options.ts";
 
 /** What to boot, and from what: @see {@link Artifacts}. */
 export type UpOptions = Artifacts & {

@@ -1,5 +1,5 @@
 import { compareText } from "@cluster-os/std";
-import type { Address } from "./member.ts";
+import type { Address } from "./table/member.ts";
 
 const BRACKETED = /^\[([0-9a-fA-F:.]+)(?:%([^\]\s]+))?\]:([0-9]{1,5})$/;
 const LINK_LOCAL = /^fe[89ab]/i;

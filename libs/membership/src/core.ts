@@ -1,20 +1,20 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Rng } from "@cluster-os/std";
 import { withoutZone } from "./address.ts";
-import type { Awareness } from "./awareness.ts";
-import type { Conduct } from "./conduct.ts";
+import type { Awareness } from "./detector/awareness.ts";
+import type { Conduct } from "./wire/conduct.ts";
 import type { MembershipConfig } from "./config.ts";
 import type { MembershipCounters } from "./counters.ts";
-import type { FactStore } from "./facts.ts";
-import type { Lateness } from "./lateness.ts";
-import type { Address } from "./member.ts";
-import type { Body } from "./message.ts";
-import { encodeNews } from "./news.ts";
-import type { KnownReceiver, Outbox } from "./outbox.ts";
-import type { Statement } from "./records.ts";
+import type { FactStore } from "./gossip/facts.ts";
+import type { Lateness } from "./detector/lateness.ts";
+import type { Address } from "./table/member.ts";
+import type { Body } from "./wire/message.ts";
+import { encodeNews } from "./gossip/news.ts";
+import type { KnownReceiver, Outbox } from "./wire/outbox.ts";
+import type { Statement } from "./wire/records.ts";
 import type { MembershipRules } from "./rules.ts";
-import type { Self } from "./self.ts";
-import type { MemberTable } from "./table.ts";
+import type { Self } from "./table/self.ts";
+import type { MemberTable } from "./table/table.ts";
 
 /** What the parts of one node's protocol share. */
 export interface Core {

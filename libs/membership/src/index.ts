@@ -10,9 +10,9 @@ export {
   plainSwimConfig,
   type MembershipConfig,
 } from "./config.ts";
-export type { Misconduct, Misdeed } from "./conduct.ts";
+export type { Misconduct, Misdeed } from "./wire/conduct.ts";
 export type { MembershipCounters } from "./counters.ts";
-export { NodeDescription, type Address, type Member, type MemberStatus } from "./member.ts";
+export { NodeDescription, type Address, type Member, type MemberStatus } from "./table/member.ts";
 export { Membership } from "./membership.ts";
 export type {
   Datagram,
@@ -24,4 +24,4 @@ export type {
 } from "./protocol.ts";
 export { rehearse } from "./rehearsal.ts";
 export { SOUND_RULES, type MembershipRules } from "./rules.ts";
-export { MEMBERSHIP_KIND } from "./sealing.ts";
+export { MEMBERSHIP_KIND } from "./wire/sealing.ts";

@@ -1,8 +1,8 @@
 import type { Identity, NodeId } from "@cluster-os/identity";
 import type { Instant, Rng } from "@cluster-os/std";
-import type { Misdeed } from "./conduct.ts";
+import type { Misdeed } from "./wire/conduct.ts";
 import type { MembershipConfig } from "./config.ts";
-import type { Address, Member, MemberStatus, NodeDescription } from "./member.ts";
+import type { Address, Member, MemberStatus, NodeDescription } from "./table/member.ts";
 import type { MembershipRules } from "./rules.ts";
 
 /** A key all members hold; `id` says which one sealed a message, so that keys can be exchanged without a gap. */

@@ -1,6 +1,6 @@
 import { generateIdentity } from "@cluster-os/identity";
 import type { Instant, Rng } from "@cluster-os/std";
-import type { Address } from "./member.ts";
+import type { Address } from "./table/member.ts";
 import { Membership } from "./membership.ts";
 import type { MembershipEffect, MembershipInput } from "./protocol.ts";
 

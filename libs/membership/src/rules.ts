@@ -1,4 +1,4 @@
-import type { AccusationKind } from "./merge.ts";
+import type { AccusationKind } from "./table/merge.ts";
 
 /**
  * The few decisions that agreement rests on, in one place. Production uses {@link SOUND_RULES}; the simulator replaces one at

@@ -1,7 +1,7 @@
 import type { MemberStatus } from "../src/index.ts";
-import { decodeMessage, encodeMessage, type Body } from "../src/message.ts";
-import { decodeNews, encodeNews, type News } from "../src/news.ts";
-import { Sealing } from "../src/sealing.ts";
+import { decodeMessage, encodeMessage, type Body } from "../src/wire/message.ts";
+import { decodeNews, encodeNews, type News } from "../src/gossip/news.ts";
+import { Sealing } from "../src/wire/sealing.ts";
 import { CLUSTER_ID, identityNumber, RING_KEY, type MiniNetwork } from "./mini-network.ts";
 
 /** Speaks the protocol as node `number` would, but says what the test wants. */

@@ -2,12 +2,12 @@ import { expect } from "chai";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fromHex, toHex } from "@cluster-os/std";
-import { INTRODUCTION } from "../src/introductions.ts";
-import { decodeMessage, encodeMessage, type Message } from "../src/message.ts";
-import { encodeNews } from "../src/news.ts";
-import { signAlive, signLeft } from "../src/records.ts";
-import { Sealing } from "../src/sealing.ts";
-import { firstIncarnation } from "../src/self.ts";
+import { INTRODUCTION } from "../src/gossip/introductions.ts";
+import { decodeMessage, encodeMessage, type Message } from "../src/wire/message.ts";
+import { encodeNews } from "../src/gossip/news.ts";
+import { signAlive, signLeft } from "../src/wire/records.ts";
+import { Sealing } from "../src/wire/sealing.ts";
+import { firstIncarnation } from "../src/table/self.ts";
 import { CLUSTER_ID, descriptionNumber, identityNumber, RING_KEY } from "./mini-network.ts";
 
 const [one, two] = [identityNumber(1), identityNumber(2)];

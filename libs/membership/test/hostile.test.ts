@@ -3,11 +3,11 @@ import fc from "fast-check";
 import { deriveKey, nodeIdOf, sealWithKey, type NodeId } from "@cluster-os/identity";
 import { concatBytes, utf8 } from "@cluster-os/std";
 import type { MembershipEffect } from "../src/index.ts";
-import { decodeMessage, encodeMessage } from "../src/message.ts";
-import { decodeNews, type News } from "../src/news.ts";
-import { signAlive } from "../src/records.ts";
-import { Sealing } from "../src/sealing.ts";
-import { firstIncarnation } from "../src/self.ts";
+import { decodeMessage, encodeMessage } from "../src/wire/message.ts";
+import { decodeNews, type News } from "../src/gossip/news.ts";
+import { signAlive } from "../src/wire/records.ts";
+import { Sealing } from "../src/wire/sealing.ts";
+import { firstIncarnation } from "../src/table/self.ts";
 import { forger, statusOn } from "./forger.ts";
 import {
   addressOf,

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { DIRECT_FANOUT } from "../src/introductions.ts";
+import { DIRECT_FANOUT } from "../src/gossip/introductions.ts";
 import { addressOf, formedCluster, identityNumber, MiniNetwork, range } from "./mini-network.ts";
 
 function join(network: MiniNetwork, number: number, ...seeds: readonly number[]): void {

@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import type { NodeId } from "@cluster-os/identity";
-import type { Body } from "../src/message.ts";
-import type { News } from "../src/news.ts";
-import { firstIncarnation } from "../src/self.ts";
+import type { Body } from "../src/wire/message.ts";
+import type { News } from "../src/gossip/news.ts";
+import { firstIncarnation } from "../src/table/self.ts";
 import { forger, readerOf } from "./forger.ts";
 import { addressOf, formedCluster, identityNumber, type MiniNetwork } from "./mini-network.ts";
 

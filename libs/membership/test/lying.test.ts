@@ -2,11 +2,11 @@ import { expect } from "chai";
 import { signRecord } from "@cluster-os/identity";
 import { z } from "zod";
 import type { MembershipEffect } from "../src/index.ts";
-import { encodeMessage } from "../src/message.ts";
-import { decodeNews, encodeNews, type News } from "../src/news.ts";
-import { signAlive } from "../src/records.ts";
-import { Sealing } from "../src/sealing.ts";
-import { firstIncarnation } from "../src/self.ts";
+import { encodeMessage } from "../src/wire/message.ts";
+import { decodeNews, encodeNews, type News } from "../src/gossip/news.ts";
+import { signAlive } from "../src/wire/records.ts";
+import { Sealing } from "../src/wire/sealing.ts";
+import { firstIncarnation } from "../src/table/self.ts";
 import { forger, statusOn } from "./forger.ts";
 import {
   addressOf,

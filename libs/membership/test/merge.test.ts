@@ -7,9 +7,9 @@ import {
   statusOf,
   type AccusationKind,
   type Standing,
-} from "../src/merge.ts";
-import type { MemberStatus } from "../src/member.ts";
-import { signAlive, signLeft, type Statement } from "../src/records.ts";
+} from "../src/table/merge.ts";
+import type { MemberStatus } from "../src/table/member.ts";
+import { signAlive, signLeft, type Statement } from "../src/wire/records.ts";
 import { descriptionNumber, identityNumber } from "./mini-network.ts";
 
 const NODE = identityNumber(1);

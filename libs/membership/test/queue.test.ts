@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import fc from "fast-check";
-import { BroadcastQueue, retransmitLimit } from "../src/broadcast-queue.ts";
-import { decodeMessage, encodeMessage, type Body } from "../src/message.ts";
-import { NEWS_OVERHEAD_BYTES, roomForNews, splitNews } from "../src/packing.ts";
-import { SEALING_BYTES } from "../src/sealing.ts";
+import { BroadcastQueue, retransmitLimit } from "../src/gossip/broadcast-queue.ts";
+import { decodeMessage, encodeMessage, type Body } from "../src/wire/message.ts";
+import { NEWS_OVERHEAD_BYTES, roomForNews, splitNews } from "../src/wire/packing.ts";
+import { SEALING_BYTES } from "../src/wire/sealing.ts";
 
 const bytes = (size: number, fill: number): Uint8Array => new Uint8Array(size).fill(fill);
 const all = { budget: 10_000, largest: 1_000, overhead: 0, limit: 2, isCounted: true };

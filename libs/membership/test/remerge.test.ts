@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { randomInteger, seededRng, type Instant } from "@cluster-os/std";
 import { defaultMembershipConfig, type MembershipConfig } from "../src/index.ts";
-import { firstIncarnation } from "../src/self.ts";
+import { firstIncarnation } from "../src/table/self.ts";
 import { forger, statusOn } from "./forger.ts";
 import { addressOf, formedCluster, identityNumber, MiniNetwork, range } from "./mini-network.ts";
 

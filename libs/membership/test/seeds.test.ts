@@ -3,7 +3,7 @@ import type { NodeId } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
 import { defaultMembershipConfig, type Address } from "../src/index.ts";
 import { redialPolicy } from "../src/config.ts";
-import { Redialler } from "../src/redialler.ts";
+import { Redialler } from "../src/sync/redialler.ts";
 import { addressOf, formedCluster, identityNumber, range, type MiniNetwork } from "./mini-network.ts";
 
 const NOBODY = 77;

@@ -1,7 +1,7 @@
 import { expect } from "chai";
-import { Awareness } from "../src/awareness.ts";
+import { Awareness } from "../src/detector/awareness.ts";
 import { defaultMembershipConfig as config, patientMembership } from "../src/config.ts";
-import { Suspicion, suspicionTimes } from "../src/suspicion.ts";
+import { Suspicion, suspicionTimes } from "../src/detector/suspicion.ts";
 import { pushPullIntervalMs } from "../src/timing.ts";
 import { identityNumber } from "./mini-network.ts";
 

@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import { defaultMembershipConfig } from "../src/index.ts";
-import { signAlive, type Statement } from "../src/records.ts";
-import { firstIncarnation } from "../src/self.ts";
-import { suspicionTimes } from "../src/suspicion.ts";
-import { MemberTable } from "../src/table.ts";
+import { signAlive, type Statement } from "../src/wire/records.ts";
+import { firstIncarnation } from "../src/table/self.ts";
+import { suspicionTimes } from "../src/detector/suspicion.ts";
+import { MemberTable } from "../src/table/table.ts";
 import { descriptionNumber, identityNumber } from "./mini-network.ts";
 
 const NODE = identityNumber(1);

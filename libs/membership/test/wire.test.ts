@@ -2,11 +2,11 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { encodeCbor, RecordError } from "@cluster-os/identity";
 import { toHex } from "@cluster-os/std";
-import { decodeMessage, encodeMessage, type Body, type Message } from "../src/message.ts";
-import { decodeNews, encodeNews, type News } from "../src/news.ts";
-import { signAlive, signLeft, StatementReader } from "../src/records.ts";
-import { ReplayWindow } from "../src/replay.ts";
-import { Sealing, SEALING_BYTES } from "../src/sealing.ts";
+import { decodeMessage, encodeMessage, type Body, type Message } from "../src/wire/message.ts";
+import { decodeNews, encodeNews, type News } from "../src/gossip/news.ts";
+import { signAlive, signLeft, StatementReader } from "../src/wire/records.ts";
+import { ReplayWindow } from "../src/wire/replay.ts";
+import { Sealing, SEALING_BYTES } from "../src/wire/sealing.ts";
 import { CLUSTER_ID, descriptionNumber, identityNumber, RING_KEY } from "./mini-network.ts";
 
 const nodeIds = fc.integer({ min: 1, max: 5 }).map((number) => identityNumber(number).nodeId);

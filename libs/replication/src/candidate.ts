@@ -3,7 +3,8 @@ import { Collector } from "./collector.ts";
 import { send, type Context } from "./context.ts";
 import { decodeManifest, positionOf, type Manifest, type ReplicaId } from "./manifest.ts";
 import type { Message } from "./message.ts";
-import { newest, type ReplicaReport } from "./newest.ts";
+import { newest } from "./newest.ts";
+import type { ReplicaReport } from "./replica-report.ts";
 import { comparePositions, showPosition, type Position } from "./position.ts";
 import type { Nomination, ReplicationRole } from "./protocol.ts";
 

@@ -23,10 +23,10 @@ export {
 } from "./manifest.ts";
 export { decodeMessage, encodeMessage, MessageError, type Message } from "./message.ts";
 export { applyDifference, encodeDifference } from "./difference.ts";
-export { newest, type Choice, type ReplicaReport } from "./newest.ts";
+export { newest, type Choice } from "./newest.ts";
+export type { ReplicaReport } from "./replica-report.ts";
 export { comparePositions, reaches, showPosition, type Position } from "./position.ts";
 export type {
-  KeptPromise,
   Nomination,
   ReplicationEffect,
   ReplicationInput,
@@ -34,6 +34,7 @@ export type {
   ReplicationRole,
   ReplicationStatus,
 } from "./protocol.ts";
+export type { KeptPromise } from "./store/kept-promise.ts";
 export {
   isKept,
   mayVanish,
@@ -46,13 +47,8 @@ export {
 export { nextReplicas, type SetChange } from "./replica-set.ts";
 export { Replication } from "./replication.ts";
 export { SOUND_RULES, type ReplicationRules } from "./rules.ts";
-export {
-  EMPTY_INVENTORY,
-  PromiseError,
-  takeInventory,
-  type Inventory,
-  type StoreContents,
-} from "./store/inventory.ts";
+export { EMPTY_INVENTORY, takeInventory, type Inventory, type StoreContents } from "./store/inventory.ts";
+export { PromiseError } from "./store/kept-promise.ts";
 export {
   BLOCKS_FOLDER,
   blockPath,

@@ -3,10 +3,11 @@ import type { ReplicationConfig } from "./config.ts";
 import type { Entry, Hash } from "./entry.ts";
 import type { Manifest, ReplicaId } from "./manifest.ts";
 import type { Message } from "./message.ts";
-import type { ReplicaReport } from "./newest.ts";
+import type { ReplicaReport } from "./replica-report.ts";
 import type { Position } from "./position.ts";
 import type { ReplicationRules } from "./rules.ts";
 import type { Inventory } from "./store/inventory.ts";
+import type { KeptPromise } from "./store/kept-promise.ts";
 
 export interface ReplicationOptions {
   readonly self: ReplicaId;
@@ -96,12 +97,6 @@ export type ReplicationEffect =
   | { readonly kind: "acknowledged"; readonly position: Position; readonly replicas: readonly ReplicaId[] }
   /** This machine leads no longer, or never will under that nomination: what works on the directory must stop. */
   | { readonly kind: "deposed"; readonly epoch: number; readonly reason: string };
-
-/** "I follow `leader` in `epoch`, and nobody of an earlier one." On disk before anybody is told. */
-export interface KeptPromise {
-  readonly epoch: number;
-  readonly leader: ReplicaId;
-}
 
 export type ReplicationRole =
   | { readonly kind: "follower" }

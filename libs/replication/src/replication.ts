@@ -8,7 +8,7 @@ import { Leader } from "./leader.ts";
 import type { Hash } from "./entry.ts";
 import { positionOf, type Manifest, type ReplicaId } from "./manifest.ts";
 import type { Message } from "./message.ts";
-import type { ReplicaReport } from "./newest.ts";
+import type { ReplicaReport } from "./replica-report.ts";
 import { showPosition, type Position } from "./position.ts";
 import type {
   Nomination,

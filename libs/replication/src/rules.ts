@@ -1,7 +1,7 @@
 import { equalBytes, type Instant } from "@cluster-os/std";
 import { hashOf, type Hash } from "./entry.ts";
 import type { Manifest, ReplicaId } from "./manifest.ts";
-import { countsFor, type ReplicaReport } from "./newest.ts";
+import { countsFor, type ReplicaReport } from "./replica-report.ts";
 import { comparePositions, type Position } from "./position.ts";
 import { nextReplicas, type SetChange } from "./replica-set.ts";
 

@@ -1,8 +1,9 @@
 import type { Hash } from "./entry.ts";
 import { blocksOf, positionOf, type Manifest, type ReplicaId } from "./manifest.ts";
-import type { ReplicaReport } from "./newest.ts";
+import type { ReplicaReport } from "./replica-report.ts";
 import { comparePositions, reaches, type Position } from "./position.ts";
-import type { KeptPromise, ReplicationEffect } from "./protocol.ts";
+import type { ReplicationEffect } from "./protocol.ts";
+import type { KeptPromise } from "./store/kept-promise.ts";
 import type { ReplicationRules } from "./rules.ts";
 import type { Inventory } from "./store/inventory.ts";
 

@@ -87,12 +87,6 @@ function remaining({ fleet, revoked }: EndingHost): readonly SimulatedMachine[] 
 }
 
 /**
- * How long members may go on to disagree who is alive once nothing is wrong, in milliseconds. Who holds another failed, or remembers where
- * it was, dials it after 30 s at the latest; half as long again is for what is lost of the exchange, and until all were told.
- */
-export const AGREED_WITHIN_MS: Instant = 45_000;
-
-/**
  * How long it may take until all is well once nothing is wrong, in milliseconds: a machine that sees no other waits a minute before it
  * founds a cluster alone, and as long again may pass until Kubernetes is there: 10 s until a lost initialiser is given up, 15 s for
  * the next one to begin, twice 8 s for others to join it, and 15 s between two applications of who comes last.

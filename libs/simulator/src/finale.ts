@@ -1,6 +1,5 @@
 import { randomInteger, shuffled, type Instant, type Rng } from "@cluster-os/std";
 import {
-  AGREED_WITHIN_MS,
   deathKnownWithinMs,
   WELL_WITHIN_MS,
   whatIsMissing,
@@ -8,6 +7,7 @@ import {
   whoDisagrees,
   whoIsStillIn,
 } from "./ending.ts";
+import { AGREED_WITHIN_MS } from "./agreement-time.ts";
 import type { FaultInjector } from "./fault-injector.ts";
 import type { Focus, Setting } from "./faults.ts";
 import type { Fleet } from "./fleet.ts";

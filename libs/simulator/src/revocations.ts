@@ -2,7 +2,7 @@ import { GENESIS_RING_KEY_ID } from "@cluster-os/admission";
 import type { RingKeyStatus } from "@cluster-os/formation";
 import type { NodeId } from "@cluster-os/identity";
 import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
-import { AGREED_WITHIN_MS } from "./ending.ts";
+import { AGREED_WITHIN_MS } from "./agreement-time.ts";
 import type { Fleet } from "./fleet.ts";
 import { InvariantViolation } from "./invariants.ts";
 import type { MachineRunner, SimulatedMachine } from "./simulated-machine.ts";

@@ -1,12 +1,7 @@
 import { SLURM_REASON_OWNER } from "@cluster-os/api";
 import type { NodeView } from "./answers.ts";
 import { isRefusal } from "./repeats.ts";
-
-/** A node on which no new job is to begin, and why: the reason begins with its owner. */
-export interface WishedDrain {
-  readonly node: string;
-  readonly reason: string;
-}
+import type { WishedDrain } from "./desired-drain.ts";
 
 export type DrainAction =
   | { readonly kind: "drain"; readonly node: string; readonly reason: string }

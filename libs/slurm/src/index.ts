@@ -2,7 +2,8 @@
  * From a SlurmCluster and the nodes that take part to SLURM's files, byte for byte the same each time; and from what
  * SLURM says in JSON to what it means. Nothing here runs SLURM.
  */
-export { planDrains, type DrainAction, type WishedDrain } from "./drains.ts";
+export { planDrains, type DrainAction } from "./drains.ts";
+export type { WishedDrain } from "./desired-drain.ts";
 export { renderJwks } from "./jwks.ts";
 export { selectNodes, slurmNodeOf, type SlurmGpu, type SlurmNode } from "./nodes.ts";
 export {

@@ -1,6 +1,6 @@
 import { SLURM_REASON_OWNER, type SlurmNodeSettings } from "@cluster-os/api";
 import type { RegisteredNode } from "./answers.ts";
-import type { WishedDrain } from "./drains.ts";
+import type { WishedDrain } from "./desired-drain.ts";
 
 export type RegisteredAction =
   | { readonly kind: "set-features"; readonly node: string; readonly features: readonly string[] }

@@ -1,5 +1,5 @@
 import type { NodeView, Queue } from "./answers.ts";
-import type { WishedDrain } from "./drains.ts";
+import type { WishedDrain } from "./desired-drain.ts";
 
 /** As slurmctld notes it on a node that refused a job because it runs it already. */
 const DUPLICATE = "Duplicate jobid";

@@ -2,7 +2,7 @@ import type { Retiring } from "@cluster-os/api";
 import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
 import type { DaemonOptions } from "../daemon-options.ts";
 import type { FirewallController } from "../firewall/firewall-controller.ts";
-import type { KubernetesPart } from "../kubernetes/part.ts";
+import type { KubernetesPart } from "../kubernetes-part.ts";
 import type { View } from "../view.ts";
 import { Departure } from "./departure.ts";
 import type { DepartureObserved } from "./plan.ts";

@@ -1,8 +1,8 @@
 import type { ClusterConfigFile } from "@cluster-os/api";
 import { parsePortRange, sshPorts, type FirewallWish, type SshFacts } from "@cluster-os/firewall";
 import type { AddressPlan } from "@cluster-os/mesh";
-import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../description.ts";
-import { MESH_INTERFACE } from "../mesh-interface.ts";
+import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../protocol/description.ts";
+import { MESH_INTERFACE } from "../mesh/interface.ts";
 
 /** The bridge of this machine's pods, as both distributions of Kubernetes have it made. */
 const POD_INTERFACE = "cni0";

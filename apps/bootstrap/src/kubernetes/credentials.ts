@@ -4,7 +4,7 @@ import { JoinCredentials, type Distribution, type EtcdMemberStatus } from "@clus
 import { z } from "zod";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import type { RecordAct } from "../server/audit-log.ts";
+import type { RecordAct } from "../server/audit/log.ts";
 import type { JoinSlot } from "./join-slot.ts";
 
 export const CREDENTIALS_TOPIC = "join-credentials";

@@ -3,7 +3,7 @@ import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/ident
 import type { Distribution, EtcdMemberStatus } from "@cluster-os/kubernetes";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import type { RecordAct } from "../server/audit-log.ts";
+import type { RecordAct } from "../server/audit/log.ts";
 import type { JoinSlot } from "./join-slot.ts";
 
 export const STEP_DOWN_TOPIC = "step-down";

@@ -1,10 +1,18 @@
+import type { NodeProtocol } from "@cluster-os/formation";
 import { nodeName } from "@cluster-os/identity";
 import { namedMembers } from "../kubernetes/observe.ts";
-import type { LocalAnswersOptions } from "../local-answers.ts";
+import type { DaemonOptions } from "../daemon-options.ts";
+import type { KubernetesPart } from "../kubernetes-part.ts";
+import type { View } from "../view.ts";
 import { snapshotSources } from "./plan.ts";
 import { Recovery } from "./recovery.ts";
 
-type Parts = Pick<LocalAnswersOptions, "machine" | "protocol" | "view" | "kubernetes">;
+interface Parts {
+  readonly machine: DaemonOptions;
+  readonly protocol: NodeProtocol;
+  readonly view: View;
+  readonly kubernetes: KubernetesPart;
+}
 
 /** How this machine brings the control plane back when its majority is lost. */
 export function recoveryOf({ machine, protocol, view, kubernetes }: Parts): Recovery {

@@ -9,10 +9,10 @@ import {
 import { applyIfNeeded, when, writeCondition, type KubeClient } from "@cluster-os/kube";
 import type { Logger } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
-import type { AutopilotView } from "./autopilot.ts";
+import type { AutopilotView } from "./autopilot/autopilot.ts";
 import { CLUSTER_CONFIGURATIONS, createOnce, FIELD_MANAGER } from "./kube.ts";
-import { describeMerger } from "./merger-events.ts";
-import type { MergerVerdict } from "./merger.ts";
+import { describeMerger } from "./merge/events.ts";
+import type { MergerVerdict } from "./merge/merger.ts";
 
 export interface ConfigurationObjectOptions {
   readonly kube: KubeClient;

@@ -16,7 +16,7 @@ import { podNetwork, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { RosterEntry } from "../view.ts";
 import type { Logger } from "@cluster-os/std";
-import { readPending } from "./applicants.ts";
+import { readPending } from "./admission/applicants.ts";
 import { applyObject, CLUSTER_NODES, createOnce, FIELD_MANAGER } from "./kube.ts";
 import type { NodeEvents } from "./node-events.ts";
 import { planExposure, planIdentity, planMember, type Verdict } from "./verdicts.ts";

@@ -1,7 +1,7 @@
 import { EventRecorder, type KubeClient } from "@cluster-os/kube";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { CLUSTER_NODES } from "./kube.ts";
-import type { MergerWords } from "./merger-events.ts";
+import type { MergerWords } from "./merge/events.ts";
 
 export interface NodeEventsOptions {
   readonly kube: KubeClient;

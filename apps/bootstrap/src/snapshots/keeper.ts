@@ -8,7 +8,7 @@ import type { Holder } from "../files/fetching.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import type { PeerHandler } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
-import type { Trust } from "../server/desk.ts";
+import type { Trust } from "../server/admission/desk.ts";
 import type { View } from "../view.ts";
 import { sendSnapshot, SNAPSHOT_TOPIC, snapshotReceiver } from "./copies.ts";
 import { fetchSnapshot, listSnapshots, snapshotSource } from "./fetching.ts";

@@ -7,8 +7,8 @@ import { agreementKeyFromPrivate, identityFromSeed } from "@cluster-os/identity"
 import { openNetwork } from "@cluster-os/membership/drivers";
 import { silentLogger } from "@cluster-os/std";
 import { systemClock, systemRng } from "@cluster-os/std/drivers";
-import { ProtocolDriver } from "../../src/protocol-driver.ts";
-import { StateFile } from "../../src/state-file.ts";
+import { ProtocolDriver } from "../../src/protocol/driver.ts";
+import { StateFile } from "../../src/protocol/state-file.ts";
 
 export interface AgentOrder {
   /** The state of a member, as it lies on its disk. */

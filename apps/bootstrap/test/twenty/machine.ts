@@ -16,7 +16,7 @@ import { IpLink, nudge, ping, UserspaceWireGuard } from "@cluster-os/mesh/driver
 import { createLogger, delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
 import { Daemon } from "../../src/daemon.ts";
-import { MESH_INTERFACE } from "../../src/mesh-interface.ts";
+import { MESH_INTERFACE } from "../../src/mesh/interface.ts";
 import { settingsUnder } from "../../src/settings.ts";
 import { Steps } from "../../src/steps.ts";
 import { PretendedKubernetes } from "./pretended-kubernetes.ts";

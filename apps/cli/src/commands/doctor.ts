@@ -5,7 +5,8 @@ import { diagnose } from "../doctor/diagnose.ts";
 import { finding } from "../doctor/catalogue.ts";
 import { gatherFacts, unread } from "../doctor/gather.ts";
 import { renderReport } from "../doctor/render.ts";
-import { findLabMachine, findSite, type Machine } from "../site.ts";
+import { findLabMachine, findSite } from "../site.ts";
+import type { Machine } from "../machines.ts";
 
 export const doctor: Command = {
   name: "doctor",

@@ -4,7 +4,8 @@ import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
 import { findServer, kubectlCommand } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
-import { findNode, findSite, observe, type Observation } from "../site.ts";
+import { findNode, findSite, observe } from "../site.ts";
+import type { Observation } from "../machines.ts";
 
 /** A promotion and a demotion, and the time for which a candidate has to be well. */
 const HAND_OVER_TIMEOUT_MS = 600_000;

@@ -3,7 +3,8 @@ import { delay } from "@cluster-os/std/drivers";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
-import { findSite, observe, type Machine } from "../site.ts";
+import { findSite, observe } from "../site.ts";
+import type { Machine } from "../machines.ts";
 import { isMember, pickWitness } from "../witness.ts";
 
 /** A staged key becomes active after 15 s at the latest. */

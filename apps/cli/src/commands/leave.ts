@@ -2,7 +2,8 @@ import { delay } from "@cluster-os/std/drivers";
 import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { openProgress } from "../output/progress.ts";
-import { findMachine, type LocalApi, type Machine } from "../site.ts";
+import { findMachine } from "../site.ts";
+import type { LocalApi, Machine } from "../machines.ts";
 
 export const leave: Command = {
   name: "leave",

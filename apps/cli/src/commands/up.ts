@@ -6,7 +6,8 @@ import { describeMachine, isFormed, readyNodes, remember, whatHappened } from ".
 import { findServer, kubectlCommand, listClusterNodes, pickServer } from "../kubectl.ts";
 import { openProgress, type Progress } from "../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
-import { observe, requireLab, type LabDriver, type LabMachine, type Observation } from "../site.ts";
+import { observe, requireLab } from "../site.ts";
+import type { LabDriver, LabMachine, Observation } from "../machines.ts";
 import { renderMesh } from "../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
-import type { Machine } from "../site.ts";
+import type { Machine } from "../machines.ts";
 import { UNITS } from "./checks/units.ts";
 import type { CertificateFacts, MachineFacts, UnitFacts } from "./facts.ts";
 import { parseControllers, parseDisks, parseInterfaces, parseMemory, parseUnits } from "./parse.ts";

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
-import type { Machine } from "../site.ts";
+import type { Machine } from "../machines.ts";
 import type { NeighbourFacts } from "./facts.ts";
 
 /** Groups of a link (RFC 4291 section 2.7.1): every machine with IPv6 answers to the first, and routers to the second. */

@@ -1,6 +1,6 @@
 import type { MeshStatus } from "@cluster-os/api";
 import { lookAtPath, type Ping } from "@cluster-os/mesh";
-import type { Machine } from "../site.ts";
+import type { Machine } from "../machines.ts";
 import type { PathFacts } from "./facts.ts";
 
 const MTU_FILE = "/sys/class/net/cos0/mtu";

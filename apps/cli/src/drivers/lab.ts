@@ -17,7 +17,7 @@ import type {
   LocalApi,
   LogChoice,
   RunOptions,
-} from "../site.ts";
+} from "../machines.ts";
 import { buildLab } from "./repository.ts";
 
 export interface RealLabOptions {

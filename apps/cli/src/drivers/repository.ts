@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { treeBuilds } from "@cluster-os/lab";
 import { execa } from "execa";
 import { CommandError } from "../command.ts";
-import type { LabDriver } from "../site.ts";
+import type { LabDriver } from "../machines.ts";
 
 /** The checkout this program runs from; undefined if it was installed as a package. */
 export function findRepository(from: string): string | undefined {

@@ -1,7 +1,7 @@
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { execa } from "execa";
 import { CommandError } from "../command.ts";
-import type { Captured, Machine, RunOptions } from "../site.ts";
+import type { Captured, Machine, RunOptions } from "../machines.ts";
 
 /** The machine this program runs on, as a node of a cluster. */
 export const thisMachine: Machine = {

@@ -10,7 +10,7 @@ import { KubeClient, microTime, resourceOfDefinition, RESOURCES } from "@cluster
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 import type { AgentKube, SeenNode } from "../kube.ts";
-import { SlurmWatch } from "./slurm-kube.ts";
+import { SlurmWatch } from "../roles/slurm/drivers/kube.ts";
 
 /** Field manager of what node-agent applies; the servers' conditions have another. */
 export const FIELD_MANAGER = "cluster-os-node-agent";

@@ -1,7 +1,7 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { actUnit } from "./slurm-units.ts";
+import { actUnit } from "../roles/slurm/drivers/units.ts";
 
 /** Where the kubelet's unit has it look for additions to its configuration; emptied when Kubernetes leaves the machine. */
 const FOLDER = "/var/lib/cluster-os/kubelet.conf.d";

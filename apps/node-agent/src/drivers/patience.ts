@@ -1,6 +1,6 @@
+import { repeat } from "@cluster-os/reconcile/drivers";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
-import { repeat } from "../repeat.ts";
 
 /** Until it is known how slow the machine is, it may be as slow as a file can say. */
 const MOST_PATIENCE = 20;

@@ -1,7 +1,12 @@
 import type { SlurmUser } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
-import { planAccounts, type Account, type AccountAction, type Group } from "../../src/slurm/accounts.ts";
+import {
+  planAccounts,
+  type Account,
+  type AccountAction,
+  type Group,
+} from "../../src/roles/slurm/accounts.ts";
 
 describe("slurm: accounts", () => {
   const ada: SlurmUser = {

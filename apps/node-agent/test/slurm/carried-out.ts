@@ -1,4 +1,4 @@
-import type { SlurmAction, SlurmObserved } from "../../src/slurm/plan.ts";
+import type { SlurmAction, SlurmObserved } from "../../src/roles/slurm/plan.ts";
 
 /** Actions in words. */
 export const kinds = (actions: readonly SlurmAction[]): readonly string[] =>

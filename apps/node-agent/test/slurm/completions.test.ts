@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { isPartOpen, planCompletions } from "../../src/slurm/completions.ts";
+import { isPartOpen, planCompletions } from "../../src/roles/slurm/completions.ts";
 
 const LARGE = 200_000;
 const parts = (count: number): readonly string[] =>

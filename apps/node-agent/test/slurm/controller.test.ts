@@ -1,8 +1,8 @@
 import { expect } from "chai";
-import { planController, tokenKeyDigest, type ControllerObserved } from "../../src/slurm/controller.ts";
-import { databaseDigest } from "../../src/slurm/database.ts";
-import { judgeReload, UNKNOWN } from "../../src/slurm/configuration.ts";
-import type { ControllerWish } from "../../src/slurm/wish.ts";
+import { planController, tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
+import { databaseDigest } from "../../src/roles/slurm/database.ts";
+import { judgeReload, UNKNOWN } from "../../src/roles/slurm/configuration.ts";
+import type { ControllerWish } from "../../src/roles/slurm/wish.ts";
 import { CONFIG, CONFIG_OF_SLURM, copy, fencer, lease } from "./fixtures.ts";
 
 const TOKEN_KEY = new Uint8Array(32).fill(7);

@@ -1,7 +1,7 @@
 import { SlurmClusterSpecSchema } from "@cluster-os/api";
 import { toBase64, utf8 } from "@cluster-os/std";
 import { expect } from "chai";
-import { databaseWishOf } from "../../src/slurm/database.ts";
+import { databaseWishOf } from "../../src/roles/slurm/database.ts";
 
 const SPEC = SlurmClusterSpecSchema.parse({ database: { host: "db.example.org" } });
 const secret = (username: string, password: string) => ({

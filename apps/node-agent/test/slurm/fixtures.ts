@@ -11,9 +11,9 @@ import {
 import type { FencerStatus } from "@cluster-os/fencer";
 import type { ReplicationStatus } from "@cluster-os/replication";
 import { hashOfFiles } from "@cluster-os/slurm";
-import type { Standing, StateObserved } from "../../src/slurm/state.ts";
-import type { SlurmObserved } from "../../src/slurm/plan.ts";
-import type { SlurmSeen } from "../../src/slurm/wish.ts";
+import type { Standing, StateObserved } from "../../src/roles/slurm/state.ts";
+import type { SlurmObserved } from "../../src/roles/slurm/plan.ts";
+import type { SlurmSeen } from "../../src/roles/slurm/wish.ts";
 
 export const ME = { name: "n-aaaaaaaaaa", address: "10.86.0.1", meshNetwork: "10.86.0.0/16" };
 export const OTHER = { name: "n-bbbbbbbbbb", address: "10.86.0.2" };

@@ -1,6 +1,6 @@
 import { AGENTS_GROUP, agentUser } from "@cluster-os/api";
 import { expect } from "chai";
-import { replicaOf } from "../../src/drivers/slurm-state.ts";
+import { replicaOf } from "../../src/roles/slurm/drivers/state.ts";
 
 describe("slurm: who speaks for a copy of the state", () => {
   const NODE = "n-aaaaaaaaaa";

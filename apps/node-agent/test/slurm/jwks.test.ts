@@ -1,11 +1,17 @@
 import { signingKeyAt, type SlurmKeys } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
-import { planJwks, type JwksSeen } from "../../src/slurm/jwks.ts";
-import { atWorkWithMunge, generationsOf, keyDigest, planKeys, type KeyFiles } from "../../src/slurm/keys.ts";
-import { describeAction, planSlurm, type SlurmObserved } from "../../src/slurm/plan.ts";
-import { slurmReport } from "../../src/slurm/report.ts";
-import { NO_PART, wishOf, type SlurmWish } from "../../src/slurm/wish.ts";
+import { planJwks, type JwksSeen } from "../../src/roles/slurm/jwks.ts";
+import {
+  atWorkWithMunge,
+  generationsOf,
+  keyDigest,
+  planKeys,
+  type KeyFiles,
+} from "../../src/roles/slurm/keys.ts";
+import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
+import { slurmReport } from "../../src/roles/slurm/report.ts";
+import { NO_PART, wishOf, type SlurmWish } from "../../src/roles/slurm/wish.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, copy, keys, ME, NEXT_KEY, NOW_MS, seen, secret, RUNNING } from "./fixtures.ts";
 

@@ -1,11 +1,17 @@
 import { describeRule } from "@cluster-os/firewall";
 import { expect } from "chai";
-import { daemonEnvironment, slurmdEnvironment, withSlurmNames } from "../../src/slurm/files.ts";
-import { atWorkWithMunge, generationsOf, planKeys, switchInMs, type KeyFiles } from "../../src/slurm/keys.ts";
-import { jobLimits } from "../../src/slurm/limits.ts";
-import { kubeletReservation } from "../../src/slurm/reservation.ts";
-import { describeAction, planSlurm, type SlurmObserved } from "../../src/slurm/plan.ts";
-import { NO_PART, wishOf, type Self, type SlurmSeen, type SlurmWish } from "../../src/slurm/wish.ts";
+import { daemonEnvironment, slurmdEnvironment, withSlurmNames } from "../../src/roles/slurm/files.ts";
+import {
+  atWorkWithMunge,
+  generationsOf,
+  planKeys,
+  switchInMs,
+  type KeyFiles,
+} from "../../src/roles/slurm/keys.ts";
+import { jobLimits } from "../../src/roles/slurm/limits.ts";
+import { kubeletReservation } from "../../src/roles/slurm/reservation.ts";
+import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
+import { NO_PART, wishOf, type Self, type SlurmSeen, type SlurmWish } from "../../src/roles/slurm/wish.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
 

@@ -1,7 +1,7 @@
 import type { SlurmNodeSettings } from "@cluster-os/api";
 import type { RegisteredNode } from "@cluster-os/slurm";
 import { expect } from "chai";
-import { RegistrationPace } from "../../src/slurm/registered.ts";
+import { RegistrationPace } from "../../src/roles/slurm/registered.ts";
 
 const OLD: SlurmNodeSettings = { cpus: 2, memoryMib: 500, features: [] };
 const NEW: SlurmNodeSettings = { cpus: 1, memoryMib: 400, features: [] };

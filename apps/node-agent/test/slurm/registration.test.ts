@@ -1,6 +1,6 @@
 import { expect } from "chai";
-import type { NodeSight } from "../../src/slurm/report.ts";
-import { RegistrationWatch, type Registration } from "../../src/slurm/registration.ts";
+import type { NodeSight } from "../../src/roles/slurm/node-sight.ts";
+import { RegistrationWatch, type Registration } from "../../src/roles/slurm/registration.ts";
 
 const IDLE: NodeSight = { states: ["IDLE"] };
 const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };

@@ -1,13 +1,13 @@
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Nomination } from "@cluster-os/replication";
-import { tokenKeyDigest, type ControllerObserved } from "../../src/slurm/controller.ts";
-import type { MachineAction, Renewal, SlurmKube } from "../../src/slurm/controller-role.ts";
-import type { SlurmAction, SlurmObserved } from "../../src/slurm/plan.ts";
-import type { NodeSight } from "../../src/slurm/report.ts";
-import { SlurmRole, type SlurmMachine } from "../../src/slurm/role.ts";
-import type { SlurmState, StateObserved } from "../../src/slurm/state.ts";
-import type { SlurmSeen } from "../../src/slurm/wish.ts";
+import { tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
+import type { MachineAction, Renewal, SlurmKube } from "../../src/roles/slurm/controller-role.ts";
+import type { SlurmAction, SlurmObserved } from "../../src/roles/slurm/plan.ts";
+import type { NodeSight } from "../../src/roles/slurm/node-sight.ts";
+import { SlurmRole, type SlurmMachine } from "../../src/roles/slurm/role.ts";
+import type { SlurmState, StateObserved } from "../../src/roles/slurm/state.ts";
+import type { SlurmSeen } from "../../src/roles/slurm/wish.ts";
 import {
   BARE,
   CONFIG,

@@ -5,7 +5,7 @@ import {
   standingIn,
   stateProblems,
   type StateObserved,
-} from "../../src/slurm/state.ts";
+} from "../../src/roles/slurm/state.ts";
 import { copy, lease, ME, OTHER, THIRD } from "./fixtures.ts";
 
 const EMPTY: StateObserved = { kind: "closed", isKept: false };

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LEASE_SECONDS_MAX } from "@cluster-os/api";
 import { expect } from "chai";
-import type { ControllerObserved } from "../../src/slurm/controller.ts";
+import type { ControllerObserved } from "../../src/roles/slurm/controller.ts";
 import {
   deadlineMs,
   GRACE_MS,
@@ -10,8 +10,8 @@ import {
   renewalMs,
   vouching,
   type Vouching,
-} from "../../src/slurm/vouching.ts";
-import type { ControllerWish } from "../../src/slurm/wish.ts";
+} from "../../src/roles/slurm/vouching.ts";
+import type { ControllerWish } from "../../src/roles/slurm/wish.ts";
 import { CONFIG, copy, fencer, lease } from "./fixtures.ts";
 
 const FENCER_SOURCE = join(import.meta.dirname, "../../../../libs/fencer/native/fencer.c");

@@ -4,7 +4,7 @@ import { FakeApiServer, type Faults } from "@cluster-os/kube/testing";
 import { silentLogger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { SlurmWatch } from "../../src/drivers/slurm-kube.ts";
+import { SlurmWatch } from "../../src/roles/slurm/drivers/kube.ts";
 
 const NAME = slurmLeaseName(SLURM_CLUSTER_NAME);
 const KEY = `${NAMESPACE}/${NAME}`;

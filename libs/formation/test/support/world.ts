@@ -11,7 +11,7 @@ import type { Peer } from "../../src/context.ts";
 import type { FormationEffect } from "../../src/effect.ts";
 import { Formation } from "../../src/formation.ts";
 import type { FormationInput } from "../../src/formation-interface.ts";
-import { JoinKey } from "../../src/join-key.ts";
+import { JoinKey } from "../../src/admission/join-key.ts";
 import { SAFE_RULES } from "../../src/rules.ts";
 import { decodeNodeState, encodeNodeState, NodeStore } from "../../src/state.ts";
 

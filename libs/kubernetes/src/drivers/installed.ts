@@ -2,7 +2,7 @@ import { access, constants } from "node:fs/promises";
 import { chooseDistribution, DISTRIBUTIONS, PROVIDERS, type DistributionName } from "../plan/choice.ts";
 import type { Distribution } from "../distribution.ts";
 import { k3sDistribution } from "./k3s/distribution.ts";
-import { kubeadmDistribution } from "./kubeadm-distribution.ts";
+import { kubeadmDistribution } from "./kubeadm/distribution.ts";
 import type { DistributionOptions } from "./options.ts";
 
 /** The distributions whose programs are on this machine. */

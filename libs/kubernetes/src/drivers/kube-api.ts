@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { KubernetesError } from "../errors.ts";
-import type { Host, HttpsRequest } from "./host.ts";
+import type { Host, HttpsRequest } from "./host/host.ts";
 
 /** Who applied a field, in the objects' managedFields. */
 const FIELD_MANAGER = "cluster-os-bootstrap";

@@ -1,9 +1,9 @@
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { CERTIFICATE_LIFE_MS } from "../plan/certificates.ts";
-import { Balancer } from "./balancer.ts";
+import { Balancer } from "./balancer/balancer.ts";
 import type { Context } from "./context.ts";
-import type { Host } from "./host.ts";
-import { unitWatch } from "./unit-watch.ts";
+import type { Host } from "./host/host.ts";
+import { unitWatch } from "./host/unit-watch.ts";
 
 export interface DistributionOptions {
   readonly host: Host;

@@ -2,8 +2,8 @@ import type { EtcdMemberStatus, KubernetesStatus } from "../distribution.ts";
 import { membersOutOfRoom } from "../plan/etcd.ts";
 import { API_SERVER_PORT, API_URL, PATHS, UNITS } from "../settings.ts";
 import type { Context } from "./context.ts";
-import { Etcd, KUBEADM_ETCD, type EtcdAccess } from "./etcd.ts";
-import { knownPlacement } from "./machine.ts";
+import { Etcd, KUBEADM_ETCD, type EtcdAccess } from "./etcd/etcd.ts";
+import { knownPlacement } from "./kubeadm/machine.ts";
 
 /** What a machine was made to be, and by what that is seen. */
 export interface Look {

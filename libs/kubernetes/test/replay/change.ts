@@ -1,5 +1,5 @@
 import type { Moment, RecordedChange } from "@cluster-os/simulator";
-import type { Etcd } from "../../src/drivers/etcd.ts";
+import type { Etcd } from "../../src/drivers/etcd/etcd.ts";
 import type { EtcdMember } from "../../src/plan/etcd.ts";
 import type { Machines } from "./machines.ts";
 

@@ -1,6 +1,6 @@
 import { request as httpRequest } from "node:http";
-import { Etcd, KUBEADM_ETCD, type EtcdHost } from "../../src/drivers/etcd.ts";
-import type { HttpsRequest, HttpsResponse } from "../../src/drivers/host.ts";
+import { Etcd, KUBEADM_ETCD, type EtcdHost } from "../../src/drivers/etcd/etcd.ts";
+import type { HttpsRequest, HttpsResponse } from "../../src/drivers/host/host.ts";
 
 /** So that etcd refuses at once while it knows of no leader, instead of waiting for one. */
 const REQUIRE_LEADER = { "Grpc-Metadata-hasleader": "true" };

@@ -1,4 +1,4 @@
-import type { Address } from "../member.ts";
+import type { Address } from "../table/member.ts";
 
 export interface Endpoint {
   readonly host: string;

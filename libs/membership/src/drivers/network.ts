@@ -1,5 +1,5 @@
 import type { Logger } from "@cluster-os/std";
-import type { Address } from "../member.ts";
+import type { Address } from "../table/member.ts";
 import { Complaints } from "./complaints.ts";
 import { Datagrams } from "./datagrams.ts";
 import { parseAddress } from "./endpoint.ts";

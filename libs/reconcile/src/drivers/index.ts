@@ -1,2 +1,3 @@
 /** The part of reconcile that has timers: cores do not import it. */
 export * from "./controller.ts";
+export * from "./loop.ts";

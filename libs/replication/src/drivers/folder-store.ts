@@ -6,7 +6,7 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 import { hashOf, type Hash } from "../entry.ts";
 import { blocksOf, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "../protocol.ts";
+import type { KeptPromise } from "../store/kept-promise.ts";
 import { takeInventory, type Inventory } from "../store/inventory.ts";
 import {
   blockPath,

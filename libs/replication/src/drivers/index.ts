@@ -16,4 +16,5 @@ export {
   type CertificateCheck,
   type CertificateSubject,
 } from "./certificate.ts";
-export { openTlsTransport, type Credentials, type TlsTransportOptions } from "./tls-transport.ts";
+export { openTlsTransport } from "./tls-transport.ts";
+export type { Credentials, TlsTransportOptions } from "./tls-options.ts";

@@ -3,7 +3,7 @@ import { systemClock } from "@cluster-os/std/drivers";
 import type { ReplicationConfig } from "../config.ts";
 import type { ReplicaId } from "../manifest.ts";
 import { decodeMessage, encodeMessage } from "../message.ts";
-import type { ReplicaReport } from "../newest.ts";
+import type { ReplicaReport } from "../replica-report.ts";
 import { reaches, showPosition, type Position } from "../position.ts";
 import type { Nomination, ReplicationEffect, ReplicationInput, ReplicationStatus } from "../protocol.ts";
 import type { ReadingOrder } from "../reading-order.ts";

@@ -6,7 +6,7 @@ import type { ReplicaId } from "../manifest.ts";
 import { CertificateError } from "./certificate.ts";
 import { frame, LARGEST_MESSAGE_BYTES } from "./frames.ts";
 import { HANDSHAKE_MS, peerOf } from "./tls-peer.ts";
-import type { Credentials, TlsTransportOptions } from "./tls-transport.ts";
+import type { Credentials, TlsTransportOptions } from "./tls-options.ts";
 
 const SILENCE_MS = 3_000;
 const RECONNECT = { initialMs: 100, maxMs: 2_000, factor: 2 };

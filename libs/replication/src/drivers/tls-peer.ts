@@ -3,7 +3,7 @@ import type { TLSSocket } from "node:tls";
 import { systemClock } from "@cluster-os/std/drivers";
 import type { ReplicaId } from "../manifest.ts";
 import { CertificateError, checkCertificate } from "./certificate.ts";
-import type { Credentials, TlsTransportOptions } from "./tls-transport.ts";
+import type { Credentials, TlsTransportOptions } from "./tls-options.ts";
 
 /** From a connection to proof of who is at both ends, in milliseconds. */
 export const HANDSHAKE_MS = 5_000;

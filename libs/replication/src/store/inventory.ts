@@ -1,11 +1,9 @@
-import { decodeCbor, encodeCbor } from "@cluster-os/identity";
-import { concatBytes, equalBytes, fromHex } from "@cluster-os/std";
-import { z } from "zod";
-import { hashOf, type Hash } from "../entry.ts";
+import type { Hash } from "../entry.ts";
 import { blocksOf, decodeManifest, positionOf, type Manifest } from "../manifest.ts";
 import { comparePositions, type Position } from "../position.ts";
-import type { KeptPromise } from "../protocol.ts";
+import type { KeptPromise } from "./kept-promise.ts";
 import { manifestPosition } from "./layout.ts";
+import { decodePromise } from "./kept-promise.ts";
 
 /** What a machine keeps, after everything was checked. */
 export interface Inventory {
@@ -25,11 +23,6 @@ export interface StoreContents {
   readonly manifests: ReadonlyMap<string, Uint8Array>;
   /** Blocks whose content was read and matches their names. */
   readonly blocks: ReadonlySet<Hash>;
-}
-
-/** The file in which a promise is kept cannot be believed. */
-export class PromiseError extends Error {
-  override readonly name = "PromiseError";
 }
 
 export const EMPTY_INVENTORY: Inventory = { promise: undefined, snapshots: [], lost: undefined, blocks: [] };
@@ -73,25 +66,4 @@ function readWhole(
   } catch {
     return undefined;
   }
-}
-
-const VERSION = 1;
-const CHECKSUM_BYTES = 32;
-const PromiseBody = z.tuple([z.literal(VERSION), z.int().min(1), z.string().min(1).max(253)]);
-
-export function encodePromise({ epoch, leader }: KeptPromise): Uint8Array {
-  const body = encodeCbor([VERSION, epoch, leader]);
-  return concatBytes(body, fromHex(hashOf(body)));
-}
-
-/** Throws PromiseError when it is damaged. */
-export function decodePromise(bytes: Uint8Array): KeptPromise {
-  const body = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
-  if (!equalBytes(fromHex(hashOf(body)), bytes.subarray(body.length))) {
-    throw new PromiseError(
-      "the file `promise` is damaged: remove this replica from the set and add it again empty",
-    );
-  }
-  const [, epoch, leader] = PromiseBody.parse(decodeCbor(body));
-  return { epoch, leader };
 }

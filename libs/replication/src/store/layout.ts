@@ -1,8 +1,8 @@
 import type { Hash } from "../entry.ts";
 import { encodeManifest, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "../protocol.ts";
-import { encodePromise } from "./inventory.ts";
+import type { KeptPromise } from "./kept-promise.ts";
+import { encodePromise } from "./kept-promise.ts";
 
 /**
  * One thing that is done to the disk. Paths are relative to the store's folder. Nothing is on disk for good before `sync` names it,

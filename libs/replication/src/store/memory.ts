@@ -1,8 +1,9 @@
 import { hashOf, type Hash } from "../entry.ts";
 import { blocksOf, encodeManifest, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "../protocol.ts";
-import { encodePromise, takeInventory, type Inventory } from "./inventory.ts";
+import type { KeptPromise } from "./kept-promise.ts";
+import { takeInventory, type Inventory } from "./inventory.ts";
+import { encodePromise } from "./kept-promise.ts";
 import { manifestFile } from "./layout.ts";
 import { StoreError, type Store } from "./store.ts";
 

@@ -1,7 +1,7 @@
 import type { Hash } from "../entry.ts";
 import { blocksOf, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "../protocol.ts";
+import type { KeptPromise } from "./kept-promise.ts";
 import type { Inventory } from "./inventory.ts";
 import {
   commitSteps,

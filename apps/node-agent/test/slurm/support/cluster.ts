@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SlurmLease } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
-import type { Renewal } from "../../../src/slurm/controller-role.ts";
+import type { Renewal } from "../../../src/roles/slurm/controller-role.ts";
 import { configOf, lease, seen } from "../fixtures.ts";
 import { Authority } from "./authority.ts";
 import { Machine } from "./machine.ts";

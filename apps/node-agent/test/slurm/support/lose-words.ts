@@ -9,12 +9,12 @@ import { renderConfig } from "@cluster-os/slurm";
 import { silentLogger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { keepCompletions } from "../../../src/drivers/slurm-completions.ts";
-import { observeConfiguration } from "../../../src/drivers/slurm-configuration.ts";
-import { SLURM_PATHS } from "../../../src/drivers/slurm-files.ts";
-import { CONTROLLER_ENVIRONMENT, scontrol } from "../../../src/drivers/slurm-programs.ts";
-import { slurmMachine } from "../../../src/drivers/slurm-machine.ts";
-import { planConfig } from "../../../src/slurm/configuration.ts";
+import { keepCompletions } from "../../../src/roles/slurm/drivers/completions.ts";
+import { observeConfiguration } from "../../../src/roles/slurm/drivers/configuration.ts";
+import { SLURM_PATHS } from "../../../src/roles/slurm/drivers/files.ts";
+import { CONTROLLER_ENVIRONMENT, scontrol } from "../../../src/roles/slurm/drivers/programs.ts";
+import { slurmMachine } from "../../../src/roles/slurm/drivers/machine.ts";
+import { planConfig } from "../../../src/roles/slurm/configuration.ts";
 import { fencer } from "../fixtures.ts";
 
 /** While this file is there, what it names does not reach slurmctld. */

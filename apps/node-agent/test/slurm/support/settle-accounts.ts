@@ -1,8 +1,8 @@
 /** Makes accounts by Debian's own programs, from states that a power cut leaves, and prints what was done each time. As root, on a machine that may be spoilt. */
 import { execaSync } from "execa";
 import type { SlurmUser } from "@cluster-os/api";
-import { actAccount, readAccounts } from "../../../src/drivers/slurm-accounts.ts";
-import { planAccounts } from "../../../src/slurm/accounts.ts";
+import { actAccount, readAccounts } from "../../../src/roles/slurm/drivers/accounts.ts";
+import { planAccounts } from "../../../src/roles/slurm/accounts.ts";
 
 const ada: SlurmUser = {
   name: "ada",

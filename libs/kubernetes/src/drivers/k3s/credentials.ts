@@ -8,7 +8,7 @@ import { secretOf } from "../../plan/k3s.ts";
 import { renderKubeconfig } from "../../render/kubeconfig.ts";
 import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
-import { mintBootstrapToken, readOwn } from "../credentials.ts";
+import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
 import { KubeApi } from "../kube-api.ts";
 
 export async function mintCredentials(

@@ -12,11 +12,11 @@ import { memberOf, withServer } from "../../plan/etcd.ts";
 import { secureServerToken, secureToken } from "../../plan/k3s.ts";
 import { renderAgentConfig, renderServerConfig } from "../../render/k3s.ts";
 import { PATHS } from "../../settings.ts";
-import { applyClusterDns } from "../cluster-dns.ts";
+import { applyClusterDns } from "../kubeadm/cluster-dns.ts";
 import type { Context } from "../context.ts";
-import { readOwn } from "../credentials.ts";
+import { readOwn } from "../kubeadm/credentials.ts";
 import { KubeApi } from "../kube-api.ts";
-import { ownApiServer } from "../own-api-server.ts";
+import { ownApiServer } from "../kubeadm/own-api-server.ts";
 import { adoptAccess, keepToken, newToken, openEtcd, placeK3s } from "./machine.ts";
 import { agentAdmitted, startK3s, stopK3s } from "./unit.ts";
 

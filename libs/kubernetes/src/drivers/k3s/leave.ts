@@ -4,12 +4,12 @@ import { K3S, K3S_BOOTSTRAP_GROUP, K3S_SERVER_ANNOTATIONS, K3S_SERVER_LABELS } f
 import { memberOf, withoutServer } from "../../plan/etcd.ts";
 import { secureToken } from "../../plan/k3s.ts";
 import { PATHS } from "../../settings.ts";
-import { bury } from "../bury.ts";
+import { bury } from "../etcd/bury.ts";
 import type { Context } from "../context.ts";
-import { mintBootstrapToken, readOwn } from "../credentials.ts";
-import { findHeir, leaveEtcd, moveLeadership } from "../etcd-leave.ts";
+import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
+import { findHeir, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
 import { KubeApi } from "../kube-api.ts";
-import { knownPlacement } from "../machine.ts";
+import { knownPlacement } from "../kubeadm/machine.ts";
 import { becomeWorker } from "./join.ts";
 import { openEtcd } from "./machine.ts";
 import { stopK3s } from "./unit.ts";

@@ -5,9 +5,10 @@ import { K3S, K3S_UNITS } from "../../k3s-settings.ts";
 import { memberUrl, seenAsNode } from "../../plan/k3s.ts";
 import { renderKubeletDropIn, renderResolvConf } from "../../render/k3s.ts";
 import { API_URL, PATHS } from "../../settings.ts";
-import { execute, type Context } from "../context.ts";
-import { Etcd, type EtcdAccess } from "../etcd.ts";
-import { knownPlacement, placeMachine } from "../machine.ts";
+import type { Context } from "../context.ts";
+import { execute } from "../host/programs.ts";
+import { Etcd, type EtcdAccess } from "../etcd/etcd.ts";
+import { knownPlacement, placeMachine } from "../kubeadm/machine.ts";
 import type { Look } from "../status.ts";
 
 /** Gigabytes may be copied, from a USB stick too. */

@@ -1,10 +1,11 @@
 import type { ServerAddress } from "../../distribution.ts";
 import { K3S } from "../../k3s-settings.ts";
 import { memberUrl } from "../../plan/k3s.ts";
-import { attempt, execute, type Context } from "../context.ts";
-import { giveVoteBack } from "../give-vote-back.ts";
-import { knownPlacement } from "../machine.ts";
-import { FOLDERS, forgetPlacement, unmountBelow } from "../reset.ts";
+import { attempt, type Context } from "../context.ts";
+import { execute } from "../host/programs.ts";
+import { giveVoteBack } from "../etcd/give-vote-back.ts";
+import { knownPlacement } from "../kubeadm/machine.ts";
+import { FOLDERS, forgetPlacement, unmountBelow } from "../kubeadm/reset.ts";
 import { etcdAccess } from "./machine.ts";
 import { startK3sUnattended, stopK3s } from "./unit.ts";
 

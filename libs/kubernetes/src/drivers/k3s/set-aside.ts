@@ -1,7 +1,7 @@
 import { K3S } from "../../k3s-settings.ts";
 import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
-import { moveAside } from "../set-aside.ts";
+import { moveAside } from "../kubeadm/set-aside.ts";
 import { reset } from "./reset.ts";
 import { stopK3s } from "./unit.ts";
 

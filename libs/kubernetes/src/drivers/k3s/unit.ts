@@ -2,7 +2,8 @@ import { describeError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_UNITS } from "../../k3s-settings.ts";
-import { execute, systemctl, type Context } from "../context.ts";
+import type { Context } from "../context.ts";
+import { execute, systemctl } from "../host/programs.ts";
 
 /** k3s unpacks itself, imports images and makes certificates before it says that it is up. */
 export const START_TIMEOUT_MS = 180_000;

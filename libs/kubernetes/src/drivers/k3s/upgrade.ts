@@ -1,9 +1,10 @@
 import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
 import { K3S } from "../../k3s-settings.ts";
-import { systemctl, type Context } from "../context.ts";
-import { knownPlacement } from "../machine.ts";
-import { ownApiServer } from "../own-api-server.ts";
-import { installedVersion } from "../version.ts";
+import type { Context } from "../context.ts";
+import { systemctl } from "../host/programs.ts";
+import { knownPlacement } from "../kubeadm/machine.ts";
+import { ownApiServer } from "../kubeadm/own-api-server.ts";
+import { installedVersion } from "../kubeadm/version.ts";
 import { adoptAccess, lookAtK3s, prepareK3s } from "./machine.ts";
 import { START_TIMEOUT_MS } from "./unit.ts";
 

@@ -1,0 +1,52 @@
+import { X509Certificate } from "node:crypto";
+import {
+  AgentCertificateRequest,
+  IssuedAgentCertificate,
+  type AgentCertificateAnswer,
+} from "@cluster-os/api";
+import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
+import { API_URL } from "@cluster-os/kubernetes";
+import type { PeerApiClient } from "../peer-api/client.ts";
+import { askInTurn } from "../peer-api/in-turn.ts";
+import {
+  CERTIFICATE_TOPIC,
+  issueFor,
+  type CertificateIssuer,
+} from "../server/certificates/certificate-handler.ts";
+import type { View } from "../view.ts";
+
+export interface AgentCertificateOptions {
+  readonly self: NodeId;
+  readonly view: View;
+  readonly issuer: CertificateIssuer;
+  readonly peers: PeerApiClient;
+  readonly csrPem: string;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A client certificate for this machine's node-agent. On a ready server it is had from the cluster directly; elsewhere the
+ * ready servers are asked, which believe this machine's signature and nothing else.
+ */
+export async function certificateOfAgent(options: AgentCertificateOptions): Promise<AgentCertificateAnswer> {
+  const { self } = options;
+  const issued = await issue(options);
+  return {
+    ...issued,
+    server: API_URL,
+    nodeName: nodeName(self),
+    expiresAt: Date.parse(new X509Certificate(issued.certificatePem).validTo),
+  };
+}
+
+async function issue(options: AgentCertificateOptions): Promise<IssuedAgentCertificate> {
+  const { self, view, issuer, peers, csrPem, signal } = options;
+  if (issuer.kube()) return issueFor(issuer, self, csrPem, signal);
+  const servers = view.readyServers(view.epoch.epoch).flatMap((to) => {
+    const address = view.find(to)?.meshAddress;
+    return address === undefined ? [] : [{ to, address }];
+  });
+  const body = encodeCbor(AgentCertificateRequest.parse({ csrPem }));
+  const answer = await askInTurn(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
+  return IssuedAgentCertificate.parse(decodeCbor(answer));
+}

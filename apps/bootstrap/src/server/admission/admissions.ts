@@ -1,0 +1,38 @@
+import { planIndex } from "@cluster-os/admission";
+import type { NodeId } from "@cluster-os/identity";
+import { NAMESPACE, nodeIndexObject } from "@cluster-os/api";
+import { RESOURCES, type KubeClient } from "@cluster-os/kube";
+import type { RosterEntry } from "../../view.ts";
+import { createOnce } from "../kube.ts";
+
+/** No index is left in the address plan. */
+export class NoIndexLeftError extends Error {
+  override readonly name = "NoIndexLeftError";
+}
+
+/** The index objects as the API has them: index -> node ID. */
+async function listIndexes(kube: KubeClient): Promise<ReadonlyMap<number, string>> {
+  const { items } = await kube.list(RESOURCES.configMap, { namespace: NAMESPACE });
+  const indexes = new Map<number, string>();
+  for (const { metadata, data } of items) {
+    const index = /^node-index-([1-9][0-9]*)$/.exec(metadata.name)?.[1];
+    if (index !== undefined) indexes.set(Number(index), data?.["nodeID"] ?? "");
+  }
+  return indexes;
+}
+
+/** Takes an index for a node: see `planIndex`. Taking again gives the same one. */
+export async function takeIndex(
+  kube: KubeClient,
+  nodeId: NodeId,
+  maxIndex: number,
+  admitted: readonly RosterEntry[],
+): Promise<number> {
+  for (;;) {
+    const plan = planIndex({ nodeId, maxIndex, taken: await listIndexes(kube), admitted });
+    if (plan.kind === "none-left")
+      throw new NoIndexLeftError(`all ${maxIndex} indexes of the address plan are taken`);
+    const { kind, index } = plan;
+    if (kind === "given" || (await createOnce(kube, nodeIndexObject(index, nodeId)))) return index;
+  }
+}

@@ -1,0 +1,53 @@
+import { ZONE_LABEL } from "@cluster-os/api";
+import { generateIdentity, nodeName } from "@cluster-os/identity";
+import { KubeClient, RESOURCES } from "@cluster-os/kube";
+import { FakeApiServer } from "@cluster-os/kube/testing";
+import { chooseAddressPlan } from "@cluster-os/mesh";
+import { seededRng, silentLogger } from "@cluster-os/std";
+import { expect } from "chai";
+import { ClusterObjects } from "../../src/server/cluster-objects.ts";
+import { CLUSTER_NODES } from "../../src/server/kube.ts";
+
+const { nodeId } = generateIdentity(seededRng(1));
+const name = nodeName(nodeId);
+
+describe("a machine's zone", () => {
+  let fake: FakeApiServer;
+  let kube: KubeClient;
+  let told: string | undefined;
+  let objects: ClusterObjects;
+  beforeEach(async () => {
+    fake = await FakeApiServer.start([...Object.values(RESOURCES), CLUSTER_NODES]);
+    kube = new KubeClient(fake.connection);
+    objects = new ClusterObjects({
+      kube,
+      events: { tell: () => Promise.resolve() },
+      addressPlan: chooseAddressPlan([]),
+      roster: () => [{ nodeId, index: 1, hasLeft: false }],
+      isServer: () => true,
+      toldZone: () => told,
+      exposedBy: () => [],
+      removeMember: () => Promise.resolve(),
+      logger: silentLogger,
+    });
+  });
+  afterEach(async () => {
+    kube[Symbol.dispose]();
+    await fake[Symbol.asyncDispose]();
+  });
+
+  const zoneAfterRound = async (): Promise<string | undefined> => {
+    await objects.round(1_700_000_000_000);
+    return (await kube.get(CLUSTER_NODES, { name })).spec?.labels?.[ZONE_LABEL];
+  };
+
+  it("is that of its own file as soon as it says so, and a person's word from then on", async () => {
+    expect(await zoneAfterRound()).to.equal(undefined);
+    told = "room-2";
+    expect(await zoneAfterRound()).to.equal("room-2");
+    for (const zone of ["room-3", ""]) {
+      await kube.patch(CLUSTER_NODES, { name }, { spec: { labels: { [ZONE_LABEL]: zone } } });
+      expect(await zoneAfterRound()).to.equal(zone);
+    }
+  });
+});

@@ -1,0 +1,76 @@
+import { KubeClient, RESOURCES } from "@cluster-os/kube";
+import { FakeApiServer, type Faults } from "@cluster-os/kube/testing";
+import { expect } from "chai";
+import { HeldLease } from "../../src/server/leadership.ts";
+
+const DURATION_MS = 8000;
+const WALL_MS = Date.parse("2026-01-01T00:00:00Z");
+
+/** Both of two servers have read the Lease before either writes. */
+function slowReads(): Faults {
+  return {
+    request: (verb) => (verb === "get" ? { kind: "slow", ms: 50 } : undefined),
+    watch: () => undefined,
+  };
+}
+
+describe("the Lease that at most one server holds", () => {
+  async function open(stack: AsyncDisposableStack) {
+    const fake = stack.use(await FakeApiServer.start([RESOURCES.lease]));
+    const kube = stack.use(new KubeClient(fake.connection));
+    const options = {
+      kube,
+      namespace: "kube-system",
+      name: "autopilot",
+      durationSeconds: DURATION_MS / 1000,
+    };
+    const [one, other] = ["n-1", "n-2"].map((holder) => new HeldLease({ ...options, holder }));
+    return { fake, one: one!, other: other! };
+  }
+  /** Tries at a time that both read from clocks of their own, which agree with nothing but themselves. */
+  const at = (lease: HeldLease, ms: number, wallMs = WALL_MS + ms) => lease.tryHold(ms, wallMs);
+
+  it("is the first one's as long as that renews it, and another's a whole duration after it fell silent", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { one, other } = await open(stack);
+    expect(await at(one, 0)).to.equal(true);
+    expect(await at(other, 1000)).to.equal(false);
+    expect(await at(one, 5000)).to.equal(true);
+    expect(await at(other, 5000 + DURATION_MS - 1), "sees the renewal now, and waits from here").to.equal(
+      false,
+    );
+    const seenAt = 5000 + DURATION_MS - 1;
+    expect(await at(other, seenAt + DURATION_MS - 1)).to.equal(false);
+    expect(await at(other, seenAt + DURATION_MS + 1)).to.equal(true);
+    expect(await at(one, seenAt + DURATION_MS + 2), "the first one, back").to.equal(false);
+  });
+
+  it("is lost by nobody whose clock is an hour off", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { one, other } = await open(stack);
+    expect(await at(one, 0, WALL_MS - 3_600_000)).to.equal(true);
+    expect(await at(other, 1000, WALL_MS + 3_600_000)).to.equal(false);
+    expect(await at(one, 3000, WALL_MS - 3_590_000)).to.equal(true);
+    expect(await at(other, 8500, WALL_MS + 3_600_000)).to.equal(false);
+  });
+
+  it("is one's only, when two take it at once", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { fake, one, other } = await open(stack);
+    const both = () => Promise.all([at(one, 0), at(other, 0)]);
+    fake.faults = slowReads();
+    expect((await both()).filter(Boolean), "where there was none").to.have.length(1);
+    fake.world.mergePatch("leases", "kube-system/autopilot", { spec: { holderIdentity: "" } });
+    expect((await both()).filter(Boolean), "where it was free").to.have.length(1);
+  });
+
+  it("is free at once when it is given up, and nobody gives up another's", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { one, other } = await open(stack);
+    expect(await at(one, 0)).to.equal(true);
+    await other.release();
+    expect(await at(other, 1)).to.equal(false);
+    await one.release();
+    expect(await at(other, 2)).to.equal(true);
+  });
+});

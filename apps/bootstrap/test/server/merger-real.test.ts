@@ -1,0 +1,143 @@
+import { SERVERS_GROUP, serverUser, ZONE_LABEL } from "@cluster-os/api";
+import { generateIdentity, nodeName } from "@cluster-os/identity";
+import { KubeClient, RESOURCES } from "@cluster-os/kube";
+import { chooseAddressPlan } from "@cluster-os/mesh";
+import { seededRng, silentLogger } from "@cluster-os/std";
+import { waitFor } from "@cluster-os/std/drivers";
+import type { ApiServer, KubectlOptions } from "@cluster-os/tools/api-server";
+import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { expect } from "chai";
+import { ClusterObjects } from "../../src/server/cluster-objects.ts";
+import { CLUSTER_NODES } from "../../src/server/kube.ts";
+import { MergerObject } from "../../src/server/merge/object.ts";
+import { lookForUse } from "../../src/server/merge/usage.ts";
+
+const OTHER = "c".repeat(32);
+const ID = "0123456789abcdef";
+const configMap = (name: string, namespace = "default") => ({
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name, namespace },
+});
+
+describe("a cluster that may dissolve, on a real API server with the chart", function () {
+  this.timeout(180_000);
+  let api: ApiServer;
+  let admin: KubeClient;
+
+  before(async function () {
+    const started = await startCluster(["n-a", "n-b"]);
+    if ("missing" in started) {
+      console.log(`      skipped: ${started.missing}`);
+      return this.skip();
+    }
+    api = started;
+    done(
+      await api.kubectl([
+        "create",
+        "clusterrolebinding",
+        "admin",
+        "--clusterrole=cluster-admin",
+        "--user=admin",
+      ]),
+    );
+    admin = new KubeClient(await connectAs(api, "admin"));
+  });
+
+  after(async () => {
+    admin?.[Symbol.dispose]();
+    await api?.[Symbol.asyncDispose]();
+  });
+
+  const create = (input: object, as: KubectlOptions = {}) =>
+    api.kubectl(["create", "--dry-run=server", "-f", "-"], { ...as, input });
+
+  it("is not in use as it is installed", async () => {
+    expect(await lookForUse(admin)).to.equal(undefined);
+  });
+
+  it("is not in use by the zone that a machine's own file names", async () => {
+    const { nodeId } = generateIdentity(seededRng(1));
+    const objects = new ClusterObjects({
+      kube: admin,
+      events: { tell: () => Promise.resolve() },
+      addressPlan: chooseAddressPlan([]),
+      roster: () => [{ nodeId, index: 3, hasLeft: false }],
+      isServer: () => false,
+      toldZone: () => "room-2",
+      exposedBy: () => [],
+      removeMember: () => Promise.resolve(),
+      logger: silentLogger,
+    });
+    await objects.round(1_700_000_000_000);
+    const { metadata, spec } = await admin.get(CLUSTER_NODES, { name: nodeName(nodeId) });
+    expect([metadata.generation, spec]).to.deep.equal([2, { labels: { [ZONE_LABEL]: "room-2" } }]);
+    expect(await lookForUse(admin)).to.equal(undefined);
+  });
+
+  const made: readonly (readonly [what: string, make: readonly string[], remove: readonly string[]])[] = [
+    ["ConfigMap default/mine", ["create", "configmap", "mine"], ["delete", "configmap", "mine"]],
+    ["Deployment default/web", ["create", "deployment", "web", "--image=x"], ["delete", "deployment", "web"]],
+    [
+      "PodDisruptionBudget default/pdb",
+      ["create", "pdb", "pdb", "--selector=a=b", "--min-available=1"],
+      ["delete", "pdb", "pdb"],
+    ],
+    ["Namespace team", ["create", "namespace", "team"], ["delete", "namespace", "team", "--wait=false"]],
+  ];
+  for (const [what, make, remove] of made)
+    it(`is in use by ${what}`, async () => {
+      done(await api.kubectl(make));
+      expect(await lookForUse(admin)).to.equal(what);
+      done(await api.kubectl(remove));
+    });
+
+  it("is in use by a node's spec that somebody changed", async () => {
+    done(
+      await api.kubectl([
+        "patch",
+        "clusternode",
+        "n-a",
+        "--type=merge",
+        '--patch={"spec":{"labels":{"rack":"1"}}}',
+      ]),
+    );
+    // No controller ends the namespace of the test before.
+    const use = await lookForUse(admin);
+    expect(use).to.be.oneOf(["the changed spec of ClusterNode n-a", "Namespace team"]);
+  });
+
+  it("takes in nothing new while it yields, but from its own parts", async () => {
+    const merger = new MergerObject(admin);
+    await merger.read();
+    expect(await merger.decide({ kind: "yields", id: ID, other: OTHER })).to.equal(true);
+    const isRefused = async () =>
+      (await create(configMap("late"))).stderr.includes("is dissolving into another one");
+    const begun = performance.now();
+    await waitFor(isRefused, { what: "the refusal", timeoutMs: 30_000, everyMs: 50 });
+    console.log(`      (refused after ${Math.round(performance.now() - begun)} ms)`);
+    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "late" } };
+    expect((await create(namespace)).stderr).to.include("is dissolving into another one");
+    done(await create(configMap("ours", "cluster-os"), { user: serverUser("n-a"), groups: [SERVERS_GROUP] }));
+    done(await create(configMap("theirs", "kube-system")));
+    const controller = { user: "system:kube-controller-manager", groups: ["system:masters"] };
+    done(await create(configMap("kube-root-ca"), controller));
+    expect((await merger.read()).decision).to.deep.equal({ kind: "yields", id: ID, other: OTHER });
+    expect(await merger.decide(undefined)).to.equal(true);
+    await waitFor(async () => (await create(configMap("late"))).isDone, {
+      what: "the end of the freeze",
+      timeoutMs: 30_000,
+      everyMs: 50,
+    });
+  });
+
+  it("decides once on what was read once", async () => {
+    const [one, other] = [new MergerObject(admin), new MergerObject(admin)];
+    await one.read();
+    await other.read();
+    expect(await one.decide({ kind: "stays", id: ID, other: OTHER, answers: ID })).to.equal(true);
+    expect(await other.decide({ kind: "yields", id: ID, other: OTHER })).to.equal(false);
+    const object = await admin.find(RESOURCES.configMap, { name: "cluster-merger", namespace: "cluster-os" });
+    expect(object?.data?.["kind"]).to.equal("stays");
+  });
+});

@@ -1,0 +1,30 @@
+import { readdir, rename, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { execa } from "execa";
+import { readFileIfExists } from "@cluster-os/std/drivers";
+import { COMPLETIONS, isPartOpen, planCompletions } from "../completions.ts";
+import { SLURM_PATHS } from "./files.ts";
+import { slurmctldStatus, TIMEOUT_MS } from "./programs.ts";
+
+/** Keeps slurmctld's file of the jobs that have ended in parts, of which the old ones go. */
+export async function keepCompletions(signal: AbortSignal): Promise<void> {
+  const folder = SLURM_PATHS.state;
+  // There is none beside SLURM's database.
+  const config = await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf"));
+  if (!config?.includes(join(folder, COMPLETIONS))) return;
+  const names = await readdir(folder);
+  const { size } = await stat(join(folder, COMPLETIONS)).catch(() => ({ size: 0 }));
+  const plan = planCompletions(names, size);
+  if (!plan && !isPartOpen(names)) return;
+  const pid = (await slurmctldStatus(signal))?.pid ?? 0;
+  if (pid === 0) return;
+  if (plan) await rename(join(folder, COMPLETIONS), join(folder, plan.aside));
+  // slurmctld(8): it opens its logs anew. Until then it goes on in the part that was put aside. Only its own
+  // user may tell it.
+  const asSlurm = ["--reuid=slurm", "--regid=slurm", "--clear-groups"];
+  await execa("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {
+    cancelSignal: signal,
+    timeout: TIMEOUT_MS,
+  });
+  for (const name of plan?.remove ?? []) await rm(join(folder, name), { force: true });
+}

@@ -1,0 +1,163 @@
+import { rm } from "node:fs/promises";
+import { execa } from "execa";
+import {
+  hashOfFiles,
+  parseConfigRecord,
+  refusalOf,
+  renderConfig,
+  signerOf,
+  trialFiles,
+  type ConfigRecord,
+} from "@cluster-os/slurm";
+import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { judgeReload, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
+import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
+import { prepareForDatabase } from "./database.ts";
+import { readHash, readTexts, SLURM_PATHS, writeHash, writeTexts } from "./files.ts";
+import { scontrol, slurmctldStatus } from "./programs.ts";
+
+/** Runs a slurmctld beside everything else; what its exit codes mean stands there. */
+const TRIAL_PROGRAM = "/usr/lib/cluster-os/libexec/try-slurmctld";
+const REFUSED = 3;
+const TRIAL_MS = 30_000;
+/** slurmctld reads its configuration within a second; under load, later. */
+export const RECONFIGURE_MS = 15_000;
+
+export async function observeConfiguration(): Promise<ConfigObserved & { readonly signer?: Signer }> {
+  const [configHash, files, configRecord] = await Promise.all([
+    readHash(SLURM_PATHS.controller),
+    readTexts(SLURM_PATHS.controller),
+    readRecord(),
+  ]);
+  if (configHash === undefined) return { configRecord };
+  return {
+    configHash,
+    isConfigTorn: hashOfFiles(files) !== configHash,
+    signer: signerOf(files),
+    configRecord,
+  };
+}
+
+/**
+ * Puts a configuration in place that a slurmctld of its own has run with, and has the one that runs take it over: the same process, with its
+ * jobs. Resolves with slurmctld's words where it refused it, and then the one before stays. Throws where that is not known.
+ */
+export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Promise<string | undefined> {
+  const { hash, files } = config;
+  const record = await readRecord();
+  const refuse = async (message: string): Promise<string> => {
+    await writeRecord({ ...record, refused: { hash, message } });
+    return message;
+  };
+  const words = await refusalIn(files, signal);
+  if (words !== undefined) return refuse(words);
+  await prepareForDatabase(files, signal);
+  const before = record.ran ?? (await readConfig());
+  const outcome = await putInPlace(config, signal);
+  if (outcome === "ended") {
+    await install(before.files);
+    await writeHash(SLURM_PATHS.controller, before.hash);
+    return refuse("slurmctld ended when it read it, though another one had run with it: see its log");
+  }
+  if (outcome === "taken") await writeRecord({ ran: config });
+  return undefined;
+}
+
+/**
+ * Puts a configuration in place, and has slurmctld take it over if it runs; one that ended meanwhile begins with it. Throws where slurmctld does
+ * not say that it did: it may read any of the last ones yet, so that which one it has is unknown until it is told again.
+ */
+export async function putInPlace(
+  { hash, files }: ConfigFiles,
+  signal: AbortSignal,
+): Promise<"taken" | "ended" | "down"> {
+  const pid = (await slurmctldStatus(signal))?.pid ?? 0;
+  if (pid !== 0) await writeHash(SLURM_PATHS.controller, UNKNOWN);
+  await install(files);
+  const outcome = pid === 0 ? "down" : (await isTakenOver(pid, signal)) ? "taken" : "ended";
+  await writeHash(SLURM_PATHS.controller, hash);
+  return outcome;
+}
+
+/** Writes down that slurmctld runs with what lies there, if it answers, and what it would not run with. */
+export async function noteConfig(refused: ConfigRecord["refused"], signal: AbortSignal): Promise<void> {
+  if ((await scontrol(["ping"], signal)).failed) return;
+  const ran = await readConfig();
+  if (ran.hash === (await readHash(SLURM_PATHS.controller))) await writeRecord({ ran, refused });
+}
+
+/** What lies there. */
+async function readConfig(): Promise<ConfigFiles> {
+  const files = await readTexts(SLURM_PATHS.controller);
+  return { hash: hashOfFiles(files), files };
+}
+
+async function install(files: ConfigFiles["files"]): Promise<void> {
+  const environment = daemonEnvironment(signerOf(files));
+  await writeFileIfChanged(SLURM_PATHS.controllerEnvironment, environment, { mode: 0o644 });
+  await forgetOtherName(files);
+  await writeTexts(SLURM_PATHS.controller, files);
+}
+
+/** slurmctld notes "name|number" of its cluster in its directory, and ends where it is given another name: that of a SlurmCluster made anew. */
+async function forgetOtherName(files: ConfigFiles["files"]): Promise<void> {
+  const [noted] = (await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8").split("|") ?? [];
+  const isSame = files["slurm.conf"]?.split("\n").includes(`ClusterName=${noted}`);
+  if (noted !== undefined && !isSame) await rm(SLURM_PATHS.clusterName, { force: true });
+}
+
+/**
+ * Why slurmctld would not run with these files, in its own words. Where it does not run with the plainest ones either, it is this machine that
+ * keeps it from running, and no configuration is to blame.
+ */
+async function refusalIn(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
+  const words = await tryConfig(files, signal);
+  if (words === undefined) return undefined;
+  const plain = renderConfig("default", { auth: signerOf(files) }, []);
+  const trouble = await tryConfig(plain.files, signal);
+  if (trouble !== undefined) throw new Error(`no configuration can be tried on this machine: ${trouble}`);
+  return words;
+}
+
+async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
+  await writeTexts(SLURM_PATHS.candidate, trialFiles(files));
+  const { exitCode, timedOut, stderr } = await execa(TRIAL_PROGRAM, [SLURM_PATHS.candidate], {
+    reject: false,
+    stdout: "ignore",
+    timeout: TRIAL_MS,
+    cancelSignal: signal,
+    // The first process of its namespace hears nothing softer.
+    killSignal: "SIGKILL",
+    env: signerEnvironment(signerOf(files)),
+  });
+  signal.throwIfAborted();
+  if (exitCode === 0) return undefined;
+  if (exitCode === REFUSED) return refusalOf(stderr);
+  const why = timedOut ? `no answer within ${TRIAL_MS / 1000} s` : stderr.slice(-1024);
+  throw new Error(`a configuration could not be tried, and is tried again: ${why}`);
+}
+
+/** Whether the slurmctld that runs takes over what lies there now; false where it ended over it. Throws where that is not known yet. */
+async function isTakenOver(pid: number, signal: AbortSignal): Promise<boolean> {
+  const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
+  const seen = await waitFor(
+    async () => {
+      const now = await slurmctldStatus(signal);
+      const isUp = now?.pid !== pid || !(await scontrol(["ping"], signal)).failed;
+      return isUp && { now };
+    },
+    { what: "slurmctld with its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
+  );
+  const verdict = judgeReload(pid, !failed, seen.now);
+  if (verdict === undefined)
+    throw new Error(`slurmctld did not say that it has its new configuration: ${stderr}`);
+  return verdict === "taken";
+}
+
+async function readRecord(): Promise<ConfigRecord> {
+  return parseConfigRecord((await readFileIfExists(SLURM_PATHS.configRecord))?.toString("utf8"));
+}
+
+async function writeRecord(record: ConfigRecord): Promise<void> {
+  await writeFileAtomic(SLURM_PATHS.configRecord, JSON.stringify(record), { mode: 0o600 });
+}

@@ -1,0 +1,170 @@
+import { readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { execa } from "execa";
+import {
+  parseJobs,
+  parseNodes,
+  planDrains,
+  planRepeats,
+  QUEUE_QUESTION,
+  summarise,
+  unsavedNode,
+  unsavedStart,
+  type DrainAction,
+  type NodeView,
+  type RepeatAction,
+  type RunningJob,
+} from "@cluster-os/slurm";
+import { describeError, type Logger } from "@cluster-os/std";
+import { systemClock } from "@cluster-os/std/drivers";
+import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
+import type { ControllerView } from "../report.ts";
+import type { NodeSight } from "../node-sight.ts";
+import type { ControllerWish } from "../wish.ts";
+import { keepCompletions } from "./completions.ts";
+import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
+import { DATABASE_UNIT, observeDatabaseDigest } from "./database.ts";
+import { readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
+import {
+  CONTROLLER_ENVIRONMENT,
+  CONTROLLER_UNIT,
+  fencer,
+  scontrol,
+  slurmctldStatus,
+  TIMEOUT_MS,
+} from "./programs.ts";
+import type { RegisteredNodes } from "./registered.ts";
+import { REST_UNIT, restAddress } from "./rest.ts";
+import { unitStates } from "./units.ts";
+
+export async function observeController(signal: AbortSignal): Promise<Omit<ControllerObserved, "state">> {
+  const units = await unitStates([CONTROLLER_UNIT, REST_UNIT, DATABASE_UNIT], signal);
+  const { [CONTROLLER_UNIT]: unit, [REST_UNIT]: rest, [DATABASE_UNIT]: database } = units;
+  const status = unit === "inactive" ? undefined : await fencer.status(signal).catch(() => undefined);
+  return {
+    unit,
+    fencer: status,
+    ...(await observeConfiguration()),
+    tokenKeyDigest: await readTokenKeyDigest(SLURM_PATHS.controller),
+    rest: { unit: rest, address: await restAddress() },
+    database: { unit: database, digest: await observeDatabaseDigest() },
+  };
+}
+
+/**
+ * Puts the key of the REST API's tokens in place. slurmctld reads it when it starts, and when it is told to read its configuration
+ * anew; that it has it is written down last, so that whatever cuts this off has it done again.
+ */
+export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise<void> {
+  await writeSecret(SLURM_PATHS.controllerKey, key, "slurm");
+  await haveSecretsRead("the key of tokens", signal);
+  await writeTokenKeyDigest(SLURM_PATHS.controller, tokenKeyDigest(key));
+}
+
+/** slurmctld, where it runs here, reads its secrets anew: the same process, with its jobs. Throws in its own words if it does not. */
+export async function haveSecretsRead(what: string, signal: AbortSignal): Promise<void> {
+  if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
+  const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
+  if (failed) throw new Error(`slurmctld did not take ${what}: ${stderr}`);
+}
+
+/** This node as SLURM sees it. */
+export async function viewOf(node: string, signal: AbortSignal): Promise<NodeSight> {
+  try {
+    const args = ["show", "node", node, "--json"];
+    const { stdout } = await execa("scontrol", args, { cancelSignal: signal, timeout: TIMEOUT_MS });
+    const seen = parseNodes(stdout).find(({ name }) => name === node);
+    if (!seen) return "unknown";
+    const reason = seen.reason.slice(0, 256);
+    return { states: seen.states.slice(0, 16), ...(reason !== "" && { reason }) };
+  } catch {
+    signal.throwIfAborted();
+    return "silence";
+  }
+}
+
+/** Has slurmctld keep its nodes as they are wished, drained or not, and tells what it knows. Throws if it does not say. */
+export async function manage(
+  wish: Pick<ControllerWish, "drains" | "config">,
+  registered: RegisteredNodes,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<ControllerView> {
+  const ask = async (program: string, args: readonly string[]): Promise<string> => {
+    const options = {
+      cancelSignal: signal,
+      timeout: TIMEOUT_MS,
+      env: { ...CONTROLLER_ENVIRONMENT, ...QUEUE_QUESTION.env },
+    };
+    return (await execa(program, args, options)).stdout;
+  };
+  const showNodes = async () => parseNodes(await ask("scontrol", ["show", "nodes", "--json"]));
+  let nodes = await showNodes();
+  const queue = parseJobs(await ask("squeue", QUEUE_QUESTION.args));
+  const kept = await registered.keep(wish.config.nodes, nodes, signal);
+  if (kept.isChanged) nodes = await showNodes();
+  const drains = drainsOf(wish.drains, kept.drains);
+  const actions = [...planRepeats(nodes, queue, drains), ...planDrains(drains, nodes)];
+  for (const action of actions) await ask("scontrol", argumentsOf(action));
+  if (actions.length > 0) nodes = await showNodes();
+  const { counts, running } = queue;
+  await haveNodesSaved(nodes, signal);
+  await haveStartsSaved(running, ask, signal);
+  // It is tried again; what is told here does not depend on it.
+  await keepCompletions(signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    logger.warn("the file of jobs that have ended grows", { error: describeError(error) });
+  });
+  const drained = nodes.filter(({ states }) => states.includes("DRAIN"));
+  return {
+    jobs: counts,
+    nodes: summarise(nodes),
+    drains: drained.map(({ name, states, reason }) => ({
+      node: name,
+      drained: states.includes("IDLE") && !states.includes("COMPLETING"),
+      reason: reason.slice(0, 256),
+    })),
+  };
+}
+
+/** Each node once: what somebody wants counts before what a node needs. */
+function drainsOf(
+  wanted: ControllerWish["drains"],
+  needed: ControllerWish["drains"],
+): ControllerWish["drains"] {
+  return [...wanted, ...needed.filter(({ node }) => !wanted.some((drain) => drain.node === node))];
+}
+
+/** An update that changes nothing makes slurmctld save all its nodes. */
+async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<void> {
+  const saved = await readFile(join(SLURM_PATHS.state, "node_state")).catch(() => undefined);
+  const node = unsavedNode(nodes, saved);
+  if (node) await scontrol(["update", `NodeName=${node.name}`, `Comment=${node.comment}`], signal);
+}
+
+/** An update that changes nothing makes slurmctld save all its jobs. The job may have ended by now: then there was a save. */
+async function haveStartsSaved(
+  running: readonly RunningJob[],
+  ask: (program: string, args: readonly string[]) => Promise<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  const saved = await stat(join(SLURM_PATHS.state, "job_state")).catch(() => undefined);
+  const job = saved && unsavedStart(running, saved.mtimeMs, systemClock.wallTime());
+  if (!job) return;
+  const name = await ask("squeue", ["--noheader", "--format=%j", `--jobs=${job.id}`]).catch(() => undefined);
+  if (name === undefined) return;
+  await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], signal);
+}
+
+function argumentsOf(action: DrainAction | RepeatAction): readonly string[] {
+  switch (action.kind) {
+    case "drain":
+      return ["update", `NodeName=${action.node}`, "State=DRAIN", `Reason=${action.reason}`];
+    case "resume":
+      return ["update", `NodeName=${action.node}`, "State=RESUME"];
+    case "release":
+      return ["release", String(action.job)];
+    default:
+      return action satisfies never;
+  }
+}

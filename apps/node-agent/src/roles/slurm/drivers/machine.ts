@@ -1,0 +1,140 @@
+import { bootTimeMs } from "@cluster-os/fencer";
+import type { Logger } from "@cluster-os/std";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { rm, stat } from "node:fs/promises";
+import { cpus } from "node:os";
+import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../plan.ts";
+import type { SlurmMachine } from "../role.ts";
+import { actAccount, readAccounts } from "./accounts.ts";
+import { applyConfig, noteConfig, putInPlace } from "./configuration.ts";
+import { manage, observeController, useTokenKey, viewOf } from "./controller.ts";
+import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
+import { DATABASE_UNIT, startDatabase } from "./database.ts";
+import { SLURM_PATHS, writeSecret } from "./files.ts";
+import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
+import { pauseMessages } from "./pause.ts";
+import { CONTROLLER_UNIT, fencer } from "./programs.ts";
+import { RegisteredNodes } from "./registered.ts";
+import { REST_UNIT, startRest } from "./rest.ts";
+import { observeRedirect, removeRedirect, writeRedirect } from "./redirect.ts";
+import { actUnit, limitUnit, statesAndLimits, staysUp } from "./units.ts";
+
+/** What the package cluster-os-slurm brings: without it a machine takes no part in SLURM. */
+const FENCER_PROGRAM = "/usr/lib/cluster-os/bin/fencer";
+
+export async function hasSlurm(): Promise<boolean> {
+  return stat(FENCER_PROGRAM).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** This machine's SLURM: files, accounts and units. */
+export function slurmMachine(logger: Logger): SlurmMachine {
+  const registered = new RegisteredNodes(logger);
+  return {
+    observe,
+    act,
+    observeController,
+    pauseMessages,
+    staysUp,
+    actController: async (action, signal) => {
+      switch (action.kind) {
+        case "apply-config":
+          return applyConfig(action.config, signal);
+        case "restore-config":
+          await putInPlace(action.config, signal);
+          return undefined;
+        case "note-config":
+          await noteConfig(action.refused, signal);
+          return undefined;
+        case "start-controller":
+          await actUnit("start", CONTROLLER_UNIT, signal, true);
+          return undefined;
+        case "stop-controller":
+          await actUnit("stop", CONTROLLER_UNIT, signal);
+          return undefined;
+        case "use-token-key":
+          await useTokenKey(action.key, signal);
+          return undefined;
+        case "start-database":
+          await startDatabase(action.setting, signal);
+          return undefined;
+        case "stop-database":
+          await actUnit("stop", DATABASE_UNIT, signal);
+          return undefined;
+        case "start-rest":
+          await startRest(action.address, signal);
+          return undefined;
+        case "stop-rest":
+          await actUnit("stop", REST_UNIT, signal);
+          return undefined;
+        default:
+          return action satisfies never;
+      }
+    },
+    extend: (epoch, deadlineMs, signal) => fencer.extend(epoch, deadlineMs, signal),
+    bootTimeMs,
+    view: viewOf,
+    manage: (wish, signal) => manage(wish, registered, logger, signal),
+  };
+}
+
+async function observe(signal: AbortSignal): Promise<SlurmObserved> {
+  const [current, next, hosts, environment] = await Promise.all(
+    [SLURM_PATHS.key, SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
+  );
+  return {
+    keyFiles: { current, next },
+    jwks: await observeJwks(),
+    hosts: hosts?.toString("utf8") ?? "",
+    environment: environment?.toString("utf8"),
+    ...(await statesAndLimits(SLURM_UNITS, "slurmd.service", signal)),
+    reservation: await observeReservation(await localKubelet()),
+    processors: cpus().length,
+    people: await readAccounts(),
+    ...(await observeRedirect()),
+  };
+}
+
+async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
+  switch (action.kind) {
+    case "stage-key":
+      return writeSecret(SLURM_PATHS.nextKey, action.key.secret, "munge");
+    case "use-key":
+      return writeSecret(SLURM_PATHS.key, action.key.secret, "munge");
+    case "write-jwks":
+      return writeJwks(action.text);
+    case "load-jwks":
+      return loadJwks(action.atWork, signal);
+    case "drop-staged-key":
+      return rm(SLURM_PATHS.nextKey, { force: true });
+    case "write-hosts":
+      await writeFileIfChanged(SLURM_PATHS.hosts, action.text, { mode: 0o644 });
+      return;
+    case "write-environment":
+      await writeFileIfChanged(SLURM_PATHS.environment, action.text, { mode: 0o644 });
+      return;
+    case "limit-jobs":
+      return limitUnit("slurmd.service", action.limits, signal);
+    case "reserve":
+      return reserve(await localKubelet(), action.text, signal);
+    case "release":
+      return release(await localKubelet(), signal);
+    case "write-redirect":
+      return writeRedirect(action.ruleset);
+    case "remove-redirect":
+      return removeRedirect();
+    case "start-unit":
+      // munged or sackd must run before anything is to be signed; slurmd itself may wait for its controller.
+      return actUnit("start", action.unit, signal, action.unit !== "slurmd.service");
+    case "restart-unit":
+      return actUnit("restart", action.unit, signal, action.unit !== "slurmd.service");
+    case "reload-unit":
+      return actUnit("reload", action.unit, signal);
+    case "stop-unit":
+      return actUnit("stop", action.unit, signal);
+    default:
+      return actAccount(action);
+  }
+}

@@ -1,0 +1,50 @@
+import type { SlurmNodeSettings } from "@cluster-os/api";
+import type { RegisteredAction, RegisteredNode, WishedDrain } from "@cluster-os/slurm";
+import type { Logger } from "@cluster-os/std";
+import { systemClock } from "@cluster-os/std/drivers";
+import { RegistrationPace } from "../registered.ts";
+import { RECONFIGURE_MS } from "./configuration.ts";
+import { scontrol } from "./programs.ts";
+
+/** Has slurmctld know its nodes as they are wished to be now, and not as they were when they came. */
+export class RegisteredNodes {
+  readonly #logger: Logger;
+  readonly #pace = new RegistrationPace();
+  /** Partitions look for their nodes only when slurmctld reads its configuration. */
+  #isReadDue = false;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Tells which nodes have to be free first, and whether slurmctld has other nodes now. What fails is tried again. */
+  async keep(
+    wished: Readonly<Record<string, SlurmNodeSettings>>,
+    nodes: readonly RegisteredNode[],
+    signal: AbortSignal,
+  ): Promise<{ readonly drains: readonly WishedDrain[]; readonly isChanged: boolean }> {
+    const now = systemClock.now();
+    const { drains, actions } = this.#pace.plan(wished, nodes, now);
+    for (const action of actions) {
+      if (!(await this.#tell(argumentsOf(action), signal))) continue;
+      this.#logger.info("a node of SLURM is another one", { ...action });
+      this.#pace.done(action.node, wished, now);
+      if (action.kind === "set-features") this.#isReadDue = true;
+    }
+    if (this.#isReadDue) this.#isReadDue = !(await this.#tell(["reconfigure"], signal, RECONFIGURE_MS));
+    return { drains, isChanged: actions.length > 0 };
+  }
+
+  async #tell(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {
+    const { failed, stderr } = await scontrol(args, signal, timeoutMs);
+    if (failed) this.#logger.warn("slurmctld keeps its nodes as they were", { args, error: stderr });
+    return !failed;
+  }
+}
+
+function argumentsOf(action: RegisteredAction): readonly string[] {
+  const name = `NodeName=${action.node}`;
+  if (action.kind === "forget") return ["delete", name];
+  const features = action.features.join(",");
+  return ["update", name, `AvailableFeatures=${features}`, `ActiveFeatures=${features}`];
+}

@@ -1,0 +1,94 @@
+import type { SlurmNodeStatus } from "@cluster-os/api";
+import type { Instant } from "@cluster-os/std";
+import type { NodeSight } from "./node-sight.ts";
+
+/** How slurmd is made to tell slurmctld anew of its node and of the jobs on it. Only a reload leaves no moment without a slurmd. */
+export type Registration = "restart-unit" | "reload-unit";
+
+/** slurmd has registered when it is up for so long; one that slurmctld does not know then, or gave up, is started anew. */
+const FORGOTTEN_MS = 20_000;
+/** Each time that this did not help it waits for twice as long, so many times. */
+const FORGOTTEN_DOUBLINGS = 5;
+/**
+ * slurmctld gives up a job that its node does not have only if it has run for longer than BatchStartTimeout and a message's time, 10 s each
+ * (src/slurmctld/job_mgr.c, _purge_missing_jobs).
+ */
+const JOBS_COUNT_MS = 25_000;
+
+/**
+ * When slurmd has to register anew. It does so at its start, and is asked for it when slurmctld starts and then hardly ever: every seven minutes
+ * here. Without this a node stays away for ever that was given up, and what ended after the last save of a controller that was lost seems to run
+ * on, in the way of others.
+ */
+export class RegistrationWatch {
+  readonly #patience: number;
+  /** Since when slurmctld answers, and does not know this node or has given it up, though slurmd runs. */
+  #forgottenSince: Instant | undefined;
+  /** Whether the controller that answered last knew this node then. */
+  #isKnown = false;
+  /** That same controller does not know it any more: it is to come with what it has now. */
+  #isDropped = false;
+  /** How often slurmd was started anew for that, since it was last well. */
+  #restarts = 0;
+  /** The election whose controller answered last. */
+  #epoch: number | undefined;
+  /** Since when another controller than before answers; undefined once it has heard of this node's jobs. */
+  #changedSince: Instant | undefined;
+
+  /** `patience`: how many times slower than usual the machine is. */
+  constructor(patience: number) {
+    this.#patience = patience;
+  }
+
+  /** Whether slurmctld answers and has no place for this node. */
+  get isForgotten(): boolean {
+    return this.#forgottenSince !== undefined;
+  }
+
+  /** What the controller of an epoch said of this node, while slurmd ran here. */
+  note(sight: NodeSight, epoch: number | undefined, now: Instant): void {
+    const isForgotten = sight === "unknown" || (sight !== "silence" && isGivenUp(sight));
+    this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
+    if (sight === "silence") return;
+    if (!isForgotten) this.#restarts = 0;
+    this.#isDropped = sight === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
+    this.#isKnown = sight !== "unknown";
+    // Where the API does not say whose answer it is, that is no other controller.
+    if (epoch === undefined) return;
+    if (this.#epoch !== undefined && this.#epoch !== epoch) this.#changedSince = now;
+    this.#epoch = epoch;
+  }
+
+  /** slurmd does not run: it registers when it starts. */
+  stopped(): void {
+    this.#forgottenSince = undefined;
+    this.#isDropped = false;
+  }
+
+  due(now: Instant): Registration | undefined {
+    if (this.#isDropped) return "restart-unit";
+    const patienceMs = FORGOTTEN_MS * this.#patience * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
+    if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= patienceMs) return "restart-unit";
+    const areJobsDue =
+      this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#patience;
+    return areJobsDue ? "reload-unit" : undefined;
+  }
+
+  /** slurmd was told to. It has as long again to register, and longer. */
+  begun(registration: Registration): void {
+    if (registration === "restart-unit") {
+      this.#forgottenSince = undefined;
+      this.#isDropped = false;
+      this.#restarts += 1;
+    }
+    this.#changedSince = undefined;
+  }
+}
+
+/**
+ * A node that did not answer for SlurmdTimeout is DOWN, and slurmctld asks those no more (src/slurmctld/ping_nodes.c: it "can induce
+ * huge delays"). It would stay so for ever, though the network that was cut is whole again: slurmd registers at its start only.
+ */
+function isGivenUp({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
+  return states.includes("DOWN") && states.includes("NOT_RESPONDING");
+}

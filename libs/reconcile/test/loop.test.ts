@@ -1,0 +1,74 @@
+import { expect } from "chai";
+import { seededRng, silentLogger } from "@cluster-os/std";
+import { systemClock, waitFor } from "@cluster-os/std/drivers";
+import { Loop, whenChanged } from "../src/drivers/loop.ts";
+
+const common = { name: "test", clock: systemClock, rng: seededRng(1), logger: silentLogger };
+
+describe("Loop", () => {
+  it("never loses a poke, and never overlaps rounds", async () => {
+    let rounds = 0;
+    let running = 0;
+    const round = async (): Promise<void> => {
+      running += 1;
+      expect(running).to.equal(1);
+      await new Promise((resolve) => setImmediate(resolve));
+      rounds += 1;
+      running -= 1;
+    };
+    await using loop = new Loop({ ...common, round, everyMs: 60_000 });
+    await waitFor(() => rounds === 1, { what: "the first round", timeoutMs: 8000, everyMs: 1 });
+    loop.poke();
+    await waitFor(() => rounds === 2, { what: "the poked round", timeoutMs: 8000, everyMs: 1 });
+    loop.poke();
+    loop.poke();
+    await waitFor(() => rounds >= 3, { what: "the next poked round", timeoutMs: 8000, everyMs: 1 });
+  });
+
+  it("goes on after a round that throws", async () => {
+    let rounds = 0;
+    const round = (): Promise<void> => {
+      rounds += 1;
+      return rounds === 1 ? Promise.reject(new Error("once")) : Promise.resolve();
+    };
+    await using _loop = new Loop({ ...common, round, everyMs: 1 });
+    await waitFor(() => rounds > 2, { what: "rounds after the failure", timeoutMs: 8000, everyMs: 5 });
+  });
+
+  it("has no pause left to wait for where it is stopped amid a round that goes on to its end", async () => {
+    const round = (signal: AbortSignal): Promise<void> =>
+      new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
+    const loop = new Loop({ ...common, everyMs: 3_600_000, round });
+    await loop[Symbol.asyncDispose]();
+  });
+
+  it("stops a round in flight", async () => {
+    let reason: unknown;
+    const loop = new Loop({
+      ...common,
+      everyMs: 1,
+      round: (signal) =>
+        new Promise((_, reject) => {
+          signal.addEventListener("abort", () => {
+            reason = signal.reason;
+            reject(signal.reason as Error);
+          });
+        }),
+    });
+    await loop[Symbol.asyncDispose]();
+    expect(reason).to.be.instanceOf(Error);
+  });
+});
+
+describe("whenChanged", () => {
+  it("acts on the first sight and on each other one, and not on an equal copy", async () => {
+    let key = 0;
+    const acted: number[] = [];
+    const round = whenChanged(
+      () => [{ key: Uint8Array.of(key) }],
+      () => acted.push(key),
+    );
+    for (key of [1, 1, 2, 2, 1]) await round();
+    expect(acted).to.deep.equal([1, 2, 1]);
+  });
+});
