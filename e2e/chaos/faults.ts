@@ -1,7 +1,7 @@
 import type { Lab, Machine } from "@cluster-os/lab";
-import { giveClockBack, setClock, takeClock } from "../src/clock.ts";
-import { signalProgram, thaw } from "../src/programs.ts";
-import { SERVER, SmallDisk } from "../src/small-disk.ts";
+import { giveClockBack, setClock, takeClock } from "../support/clock.ts";
+import { signalProgram, thaw } from "../support/programs.ts";
+import { SERVER, SmallDisk } from "../support/small-disk.ts";
 import type { Fault } from "./schedule.ts";
 
 /** A fault that lasts. */

@@ -1,8 +1,8 @@
 import type { ClusterStatus } from "@cluster-os/api";
 import type { Lab } from "@cluster-os/lab";
-import { must } from "../src/cluster-os.ts";
-import { nodeStates, onMachine } from "../src/slurm.ts";
-import { whatIsWrong as whatIsWrongWithCluster } from "../src/well.ts";
+import { must } from "../support/cluster-os.ts";
+import { nodeStates, onMachine } from "../support/slurm.ts";
+import { whatIsWrong as whatIsWrongWithCluster } from "../support/well.ts";
 import { NAMESPACE } from "./writer.ts";
 
 /** What may never change, whatever happens to machines. */

@@ -7,7 +7,7 @@ import { writeFile } from "node:fs/promises";
 import { Lab } from "@cluster-os/lab";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { LAB, must } from "../src/cluster-os.ts";
+import { LAB, must } from "../support/cluster-os.ts";
 import { inflict } from "./faults.ts";
 import { identityOf, submitJob, violations, whatIsWrong, type Identity } from "./invariants.ts";
 import { renderRun, type PlayedRound } from "./report.ts";

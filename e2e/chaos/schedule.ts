@@ -1,5 +1,5 @@
 import { randomInteger, seededRng, shuffled, type Rng } from "@cluster-os/std";
-import type { Program } from "../src/programs.ts";
+import type { Program } from "../support/programs.ts";
 
 /** Machines by their numbers. */
 export type Fault =

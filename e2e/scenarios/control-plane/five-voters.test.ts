@@ -1,0 +1,56 @@
+import { Lab, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { LAB, must } from "../../support/cluster-os.ts";
+import { kubectlOn } from "../../support/own-api.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
+
+describe("seven machines have five voters", function () {
+  this.timeout(12 * MINUTE_MS);
+
+  const lab = new Lab({ name: LAB });
+  let lost: readonly Machine[] = [];
+
+  before("seven machines boot", async function () {
+    this.timeout(20 * MINUTE_MS);
+    await bootAnew(7, "--failed-server-grace", "60s");
+    await becomeWell(lab);
+    expect((await rolesOf(lab)).servers).to.have.length(5);
+  });
+
+  after(endLab);
+
+  it("two are lost at once, etcd's leader among them: writes go on, and both workers take their places", async () => {
+    const leader = await etcdLeader(lab);
+    const { servers } = await rolesOf(lab);
+    const [second, witness] = servers.filter(({ number }) => number !== leader.number) as [Machine, Machine];
+    await must(["kubectl", "create", "configmap", "kept"]);
+    lost = [leader, second];
+    await Promise.all(lost.map((machine) => machine.kill()));
+    const write = ["label", "configmap", "kept", "written=by-three", "--overwrite"];
+    await timed("a write", async () => (await kubectlOn(witness, write)) !== undefined);
+    await timed("the loss is seen", async () => (await healthyVoters(witness)) < 5);
+    await timed("five voters again", async () => (await healthyVoters(witness)) === 5, 8 * MINUTE_MS);
+  });
+
+  it("both return, as workers", async () => {
+    for (const machine of lost) await machine.start();
+    await becomeWell(lab, 8 * MINUTE_MS);
+    const { workers } = await rolesOf(lab);
+    expect(workers.map(({ name }) => name)).to.have.members(lost.map(({ name }) => name));
+  });
+
+  it("a maximum of three in the cluster's configuration makes workers of two", async () => {
+    const patch = JSON.stringify({ spec: { servers: { maximum: 3 } } });
+    await must(["kubectl", "patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]);
+    await timed("three servers", async () => (await rolesOf(lab)).servers.length === 3, 6 * MINUTE_MS);
+    await becomeWell(lab);
+    expect(await must(["kubectl", "get", "configmap", "kept", "--show-labels"])).to.include(
+      "written=by-three",
+    );
+  });
+});
+
+async function healthyVoters(server: Machine): Promise<number> {
+  return (await statusOf(server)).controlPlane.voters.filter(({ healthy }) => healthy).length;
+}

@@ -1,0 +1,53 @@
+import { Lab, type Machine } from "@cluster-os/lab";
+import { LAB, must } from "../../support/cluster-os.ts";
+import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { becomeWell, rolesOf } from "../../support/well.ts";
+import { describeCertificates } from "./certificates.part.ts";
+import { describeClock } from "./clock.part.ts";
+import { describeDisk } from "./disk.part.ts";
+import { describePower } from "./power.part.ts";
+import { describeSplits } from "./splits.part.ts";
+import { describeStream } from "./stream.part.ts";
+
+/** Five machines are three servers and two workers; of three each one serves. */
+const MACHINES = Number(process.env["CLUSTER_OS_NODES"] ?? 5);
+/** Long enough for a server that boots later than the others, short enough to wait for. */
+const GRACE = "30s";
+
+describe(`${MACHINES} machines keep what they acknowledged`, function () {
+  this.timeout(6 * MINUTE_MS);
+
+  const lab = new Lab({ name: LAB });
+
+  before(`${MACHINES} machines boot`, async function () {
+    this.timeout(15 * MINUTE_MS);
+    // Machines that an earlier run was to leave are taken again.
+    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
+    const up = ["up", "--nodes", String(MACHINES), "--failed-server-grace", GRACE, "--timeout", "780"];
+    await must(up);
+    await becomeWell(lab);
+  });
+
+  after(endLab);
+
+  afterEach("a scenario that failed leaves no fault to the next one", async function () {
+    if (this.currentTest?.state !== "failed") return;
+    await lab.heal();
+    for (const machine of await lab.machines()) await machine.start();
+  });
+
+  // Each leaves a cluster that is well, whoever serves then.
+  describeStream(lab);
+  describeSplits(lab, MACHINES);
+  describeClock(lab);
+  describeDisk(lab);
+  describePower(lab);
+
+  describe("certificates are to be renewed", () => {
+    let servers: readonly Machine[] = [];
+    before("who serves", async () => {
+      ({ servers } = await rolesOf(lab));
+    });
+    describeCertificates(() => servers, MACHINES);
+  });
+});

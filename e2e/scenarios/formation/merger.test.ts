@@ -1,0 +1,125 @@
+import type { ClusterStatus } from "@cluster-os/api";
+import { Lab, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+
+describe("two pairs of machines that do not hear each other while they boot", function () {
+  this.timeout(8 * MINUTE_MS);
+
+  const lab = new Lab({ name: LAB });
+  let left: readonly Machine[] = [];
+  let right: readonly Machine[] = [];
+
+  beforeEach("each pair founds a cluster", async () => {
+    await must(["down"]);
+    await must(["up", "--nodes", "2", "--expect", "0", "--no-wait"]);
+    left = await lab.machines();
+    const config = await left[0]!.run(["cat", "/etc/cluster-os/cluster-os.yaml"]);
+    await lab.partition([
+      [1, 2],
+      [3, 4],
+    ]);
+    right = [await lab.add(config), await lab.add(config)];
+    for (const pair of [left, right])
+      await timed(
+        `${pair.map(({ name }) => name).join(" and ")} are Ready`,
+        () => areReady(pair, 2),
+        5 * MINUTE_MS,
+      );
+    expect(await clusterOf(left[0]!)).to.not.equal(await clusterOf(right[0]!));
+  });
+
+  after(endLab);
+
+  it("are one cluster soon after they hear each other, where nobody uses one of the two", async () => {
+    await kubectl(left, ["create", "configmap", "mine", "--from-literal=kept=yes"]);
+    const [stays, goes] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
+    const server = await serverOf(right);
+    await must(["heal"]);
+    await timed("the empty one takes in nothing new", () => isRefused(server));
+    await timed(
+      "all are in the other one",
+      async () => (await clustersOf([...left, ...right])).join() === stays,
+      4 * MINUTE_MS,
+    );
+    await timed("all are Ready", () => areReady(left, 4), 4 * MINUTE_MS);
+    expect(await kubectl(left, ["get", "configmap", "mine", "--output=jsonpath={.data.kept}"])).to.equal(
+      "yes",
+    );
+    expect(await auditOf(left)).to.include(`cluster ${goes} has dissolved into ${stays}`);
+    // What the server had is there, for a person.
+    expect(await server.run(["ls", "/var/lib/cluster-os/set-aside"])).to.include(`cluster-${goes}`);
+  });
+
+  it("stay two clusters where both are in use, until a person gives one up", async () => {
+    for (const pair of [left, right]) await kubectl(pair, ["create", "configmap", "mine"]);
+    const [stays, goes] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
+    const server = await serverOf(right);
+    await must(["heal"]);
+    await timed("both say so", async () => {
+      const reason = "--output=jsonpath={.status.conditions[?(@.type=='OnlyCluster')].reason}";
+      const told = await Promise.all(
+        [left, right].map((pair) => kubectl(pair, ["get", "cc", "cluster", reason])),
+      );
+      return told.every((one) => one === "TwoClustersInUse");
+    });
+    for (const pair of [left, right])
+      expect(await kubectl(pair, ["get", "events"])).to.include("TwoClustersInUse");
+    expect((await clusterOs(["doctor"])).stdout).to.include("cluster-os dissolve");
+    expect(await clustersOf([...left, ...right])).to.have.members([stays, goes]);
+    expect(await must(["dissolve", server.name, "--yes"])).to.include("dissolves");
+    await timed(
+      "all are in the other one",
+      async () => (await clustersOf([...left, ...right])).join() === stays,
+      4 * MINUTE_MS,
+    );
+    await timed("all are Ready", () => areReady(left, 4), 4 * MINUTE_MS);
+    expect(await auditOf(left)).to.include(`cluster ${goes} has dissolved into ${stays}`);
+  });
+});
+
+/** What a machine says of its cluster; undefined while it is in none, or says nothing. */
+async function statusOf(machine: Machine): Promise<ClusterStatus | undefined> {
+  const { exitCode, stdout } = await machine.exec(["cluster-os", "status", "-o", "json"]);
+  return exitCode === 0 ? (JSON.parse(stdout) as ClusterStatus) : undefined;
+}
+
+async function clusterOf(machine: Machine): Promise<string | undefined> {
+  return (await statusOf(machine))?.clusterId;
+}
+
+/** The clusters that they are in, each once. */
+async function clustersOf(machines: readonly Machine[]): Promise<readonly (string | undefined)[]> {
+  return [...new Set(await Promise.all(machines.map(clusterOf)))];
+}
+
+/** The first that serves of machines of one cluster. */
+async function serverOf(machines: readonly Machine[]): Promise<Machine> {
+  for (const machine of machines)
+    if ((await machine.exec(["test", "-e", "/etc/kubernetes/admin.conf"])).exitCode === 0) return machine;
+  throw new Error(`none of ${machines.map(({ name }) => name).join(", ")} serves`);
+}
+
+/** The audit log of their cluster. */
+async function auditOf(machines: readonly Machine[]): Promise<string> {
+  return (await serverOf(machines)).run(["cluster-os", "audit"]);
+}
+
+/** What kubectl prints on a server of theirs. */
+async function kubectl(machines: readonly Machine[], args: readonly string[]): Promise<string> {
+  return (await serverOf(machines)).run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args]);
+}
+
+/** Whether the cluster of these machines has so many nodes that are Ready. */
+async function areReady(machines: readonly Machine[], count: number): Promise<boolean> {
+  const column = "--output=jsonpath={.items[*].status.conditions[?(@.type=='Ready')].status}";
+  const told = await kubectl(machines, ["get", "clusternodes", column]).catch(() => "");
+  return told.split(" ").filter((status) => status === "True").length === count;
+}
+
+async function isRefused(server: Machine): Promise<boolean> {
+  const words = ["create", "configmap", "late", "--dry-run=server"];
+  const { stderr } = await server.exec(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...words]);
+  return stderr.includes("is dissolving into another one");
+}

@@ -1,0 +1,74 @@
+import { findCondition, NAMESPACE, SLURM_CLUSTER_NAME, slurmDatabaseLoginName } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
+import { must } from "../../support/cluster-os.ts";
+import { clusterNodes, meshAddressOf, nodeNameOf } from "../../support/nodes.ts";
+import { timed } from "../../support/scenario.ts";
+import { slurmCluster, submit } from "../../support/slurm.ts";
+
+export const PASSWORD = "a%password;of=the&site";
+const LOGIN = {
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name: slurmDatabaseLoginName(SLURM_CLUSTER_NAME), namespace: NAMESPACE },
+  type: "kubernetes.io/basic-auth",
+  stringData: { username: "slurm", password: PASSWORD },
+};
+
+/** Has SLURM keep its jobs in a database that a machine serves, as a site would, and gives one that is there. */
+export async function accountFor(site: Machine): Promise<string> {
+  await serveDatabase(site);
+  const name = await nodeNameOf(site.number);
+  const node = (await clusterNodes()).find(({ metadata }) => metadata.name === name);
+  if (!node) throw new Error(`${name} is no node`);
+  await must(["kubectl", "apply", "--filename", "-"], { input: JSON.stringify(LOGIN) });
+  await wishDatabase({ host: meshAddressOf(node) });
+  await timed("slurmdbd", async () => (await sacct(site)).exitCode === 0);
+  const id = await submit(site, "--wrap=exit 3");
+  await timed("its account", () => isAccountedFor(site, id));
+  return id;
+}
+
+/** Whether that job's end is in the database, asked on any machine. */
+export async function isAccountedFor(machine: Machine, id: string): Promise<boolean> {
+  return (await sacct(machine)).stdout.split("\n").includes(`${id}|FAILED|3:0`);
+}
+
+/** Leaves the database to the site again. */
+export async function accountNoMore(): Promise<void> {
+  await wishDatabase(null);
+  await timed("SLURM without a database", async () => {
+    const { metadata, status } = await slurmCluster();
+    const applied = findCondition(status?.conditions, "ConfigApplied");
+    return applied?.status === "True" && applied.observedGeneration === metadata.generation;
+  });
+}
+
+async function serveDatabase(site: Machine): Promise<void> {
+  const settings = ["--property=User=mysql", "--property=RuntimeDirectory=mysqld"];
+  await site.run(["systemd-run", "--unit=site-database", ...settings, "mariadbd", "--bind-address=0.0.0.0"]);
+  const sql = [
+    "CREATE DATABASE slurm_acct_db",
+    `CREATE USER slurm IDENTIFIED BY '${PASSWORD}'`,
+    "GRANT ALL ON slurm_acct_db.* TO slurm",
+  ].join("; ");
+  await timed(
+    "the database",
+    async () => (await site.exec(["mariadb", "--execute=SELECT 1"])).exitCode === 0,
+  );
+  await site.run(["mariadb", `--execute=${sql}`]);
+}
+
+async function wishDatabase(database: { readonly host: string } | null): Promise<void> {
+  const patch = JSON.stringify({ spec: { database } });
+  await must(["kubectl", "patch", "slurmcluster", "default", "--type=merge", `--patch=${patch}`]);
+}
+
+function sacct(machine: Machine) {
+  return machine.exec([
+    "sacct",
+    "--noheader",
+    "--parsable2",
+    "--allocations",
+    "--format=JobID,State,ExitCode",
+  ]);
+}

@@ -1,0 +1,135 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { Lab, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { machineOf } from "../../support/machines.ts";
+import { endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { isStartSaved } from "../../support/slurm-state.ts";
+import { jobState, nodeStates, onMachine, slurmCluster, slurmctld, submit } from "../../support/slurm.ts";
+import { describeSecrets } from "../../support/secrets/scan.ts";
+import { describeJobs } from "./jobs.part.ts";
+import { describeKeys } from "./keys.part.ts";
+import { describeLogin } from "./login.part.ts";
+import { loseController } from "./loss.part.ts";
+import { describeRest } from "./rest.part.ts";
+
+const NODES = 3;
+const GOOD: Parameters = [{ name: "MaxArraySize", value: "777" }];
+const EXAMPLE = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
+
+describe("SLURM", function () {
+  this.timeout(5 * MINUTE_MS);
+
+  const lab = new Lab({ name: LAB });
+  let controller: Machine;
+  let other: Machine;
+
+  before("three machines boot", async function () {
+    this.timeout(15 * MINUTE_MS);
+    if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
+      await must(["down"]);
+      // As `make cluster` does: it ends with an MPI job.
+      const told = await must(["up", "--nodes", String(NODES), "--timeout", "780", "--mpi"]);
+      expect(told).to.match(/^rank 2 on .+\nsum 3$/m);
+    }
+  });
+
+  after(endLab);
+
+  const findController = async (): Promise<void> => {
+    const { node } = (await slurmCluster()).status?.activeController ?? {};
+    controller = await machineOf(lab, node ?? expect.fail("no controller"));
+    other =
+      (await lab.machines()).find(({ number }) => number !== controller.number) ??
+      expect.fail("one machine only");
+  };
+
+  it("one object makes a SLURM cluster of all machines", async () => {
+    // kubectl runs in a machine, which does not see this checkout.
+    await must(["kubectl", "apply", "--filename", "-"], { input: await readFile(EXAMPLE, "utf8") });
+    await timed(
+      "a controller",
+      async () => (await slurmCluster()).status?.activeController?.node !== undefined,
+    );
+    await findController();
+    for (const { number } of [controller, other])
+      await timed(
+        `all idle, asked on m${number}`,
+        async () => (await nodeStates(number))?.["idle"] === NODES,
+      );
+  });
+
+  describeJobs(() => other, NODES);
+
+  it("a changed spec reaches slurmctld without a restart, and a running job does not notice", async () => {
+    const before = await slurmctld(controller.number);
+    const running = await submit(other, "--wrap=sleep 900");
+    await timed("the job runs", async () => (await jobState(other, running)) === "RUNNING");
+    await configure(GOOD);
+    await timed("slurmctld has it", () => hasParameter(other, "MaxArraySize", "777"));
+    expect(await slurmctld(controller.number)).to.equal(before);
+    expect(await jobState(other, running)).to.equal("RUNNING");
+    await onMachine(other.number, "scancel", running);
+  });
+
+  describeLogin(lab, () => other);
+  describeKeys(lab, NODES);
+  describeRest(lab, () => other);
+
+  it("slurmctld that is killed comes back on its machine, and a running job does not notice", async () => {
+    await findController();
+    const id = await submit(other, "--wrap=sleep 30; echo done");
+    await timed("the job runs", async () => (await jobState(other, id)) === "RUNNING");
+    await timed("its start is saved", () => isStartSaved(controller, id));
+    await onMachine(controller.number, "pkill", "-KILL", "-x", "slurmctld");
+    await timed("an answer", async () => (await jobState(other, id)) === "RUNNING");
+    await timed("the job's end", async () => (await jobState(other, id)) === "COMPLETED");
+  });
+
+  it("a configuration with which slurmctld would not run is refused in its words, and it runs on", async () => {
+    const before = await slurmctld(controller.number);
+    const running = await submit(other, "--wrap=sleep 900");
+    await configure([...GOOD, { name: "SchedulerType", value: "sched/nonsense" }]);
+    await timed("its words", isRefused);
+    expect(await slurmctld(controller.number)).to.equal(before);
+    expect(await jobState(other, running)).to.equal("RUNNING");
+    await onMachine(other.number, "scancel", running);
+  });
+
+  // With that one still wished for.
+  it("the controller's machine loses its power: the next one has its jobs, with their ids", async () => {
+    await loseController(lab, { controller, other });
+  });
+
+  it("the next one runs with the configuration before, and says why", async () => {
+    await timed("its words", isRefused);
+    expect(await hasParameter(other, "MaxArraySize", "777")).to.equal(true);
+    await configure(GOOD);
+    await timed("what is wished for is there", async () => (await configApplied())?.status === "True");
+  });
+
+  describeSecrets([1, 2, 3]);
+});
+
+type Parameters = readonly { readonly name: string; readonly value: string }[];
+
+async function configure(extraConfiguration: Parameters): Promise<void> {
+  const patch = JSON.stringify({ spec: { extraConfiguration } });
+  await must(["kubectl", "patch", "slurmcluster", "default", "--type=merge", "--patch", patch]);
+}
+
+async function hasParameter(machine: Machine, name: string, value: string): Promise<boolean> {
+  const { stdout } = await clusterOs(["shell", `m${machine.number}`, "--", "scontrol", "show", "config"]);
+  return new RegExp(`^${name}\\s+= ${value}$`, "m").test(stdout);
+}
+
+async function configApplied() {
+  const { conditions = [] } = (await slurmCluster()).status ?? {};
+  return conditions.find(({ type }) => type === "ConfigApplied");
+}
+
+async function isRefused(): Promise<boolean> {
+  const { reason, message = "" } = (await configApplied()) ?? {};
+  return reason === "Refused" && message.includes("cannot find sched plugin for sched/nonsense");
+}

@@ -1,0 +1,93 @@
+import { findCondition, type SlurmClusterObject } from "@cluster-os/api";
+import type { Lab, Machine } from "@cluster-os/lab";
+import { delay } from "@cluster-os/std/drivers";
+import { expect } from "chai";
+import { machineOf } from "../../support/machines.ts";
+import { kubectlOn } from "../../support/own-api.ts";
+import { freezeAll, thawAll } from "../../support/programs.ts";
+import { timed } from "../../support/scenario.ts";
+import { haveJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
+import {
+  findSlurmctld,
+  nodeStates,
+  slurmCluster,
+  slurmctldSaid,
+  TOOK_A_JOB,
+  TOOK_OVER,
+} from "../../support/slurm.ts";
+
+/** Twice the lease for which the controller may go on unheard. */
+const TWO_LEASES_MS = 12_000;
+
+interface Fault {
+  readonly what: string;
+  readonly begin: (lab: Lab, machine: Machine, others: readonly Machine[]) => Promise<unknown>;
+  readonly end: (lab: Lab, machine: Machine) => Promise<unknown>;
+}
+
+const FAULTS: readonly Fault[] = [
+  {
+    what: "is cut off from the others",
+    begin: (lab, { number }, others) => lab.partition([[number], others.map((other) => other.number)]),
+    end: (lab) => lab.heal(),
+  },
+  {
+    what: "is frozen, all of it, and runs again later",
+    begin: (_, machine) => freezeAll(machine),
+    end: (_, machine) => thawAll(machine),
+  },
+];
+
+/** There are never two controllers, by both machines' logs and by the number of every job that anybody was told. */
+export function describeFencing(lab: Lab): void {
+  for (const fault of FAULTS) {
+    it(`the controller's machine ${fault.what}: it takes no job once another one does`, async () => {
+      const { node: before = "" } = (await slurmCluster()).status?.activeController ?? {};
+      const controller = await machineOf(lab, before);
+      const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
+      const user = others[0] ?? expect.fail("one machine only");
+      await timed("others could take over", async () => {
+        const { conditions } = (await slurmCluster()).status ?? {};
+        return findCondition(conditions, "FailoverReady")?.status === "True";
+      });
+      await haveJobsSaved(controller, user);
+      // Somebody goes on submitting on either side.
+      const bursts = [await startBurst(controller), await startBurst(user)];
+
+      let next = controller;
+      const tookOver = async () => (await slurmctldSaid(next, TOOK_OVER)).at(-1) ?? NaN;
+      await fault.begin(lab, controller, others);
+      const twoLeases = delay(TWO_LEASES_MS);
+      try {
+        await timed("another controller", async () => {
+          const { node = before } = (await slurmClusterOn(user)).status?.activeController ?? {};
+          next = node === before ? controller : await machineOf(lab, node);
+          return next !== controller && (await findSlurmctld(next)) !== undefined;
+        });
+        expect(await findSlurmctld(controller), "the former one").to.equal(undefined);
+        await timed("it takes a job", async () => {
+          return ((await slurmctldSaid(next, TOOK_A_JOB)).at(-1) ?? NaN) > (await tookOver());
+        });
+        await twoLeases;
+      } finally {
+        await fault.end(lab, controller);
+      }
+
+      await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === others.length + 1);
+      const survivals = [];
+      for (const survived of bursts) survivals.push(await survived(next));
+      expect(repeated(survivals.flatMap(({ ids }) => ids)), "ids told twice").to.deep.equal([]);
+      expect(survivals.map(({ lostLater }) => lostLater)).to.deep.equal([0, 0]);
+      const margin =
+        ((await tookOver()) - ((await slurmctldSaid(controller, TOOK_A_JOB)).at(-1) ?? NaN)) / 1000;
+      console.log(`        (its last job was taken ${margin.toFixed(1)} s before the next one took over)`);
+      expect(margin).to.be.above(0);
+    });
+  }
+}
+
+/** As the API says on that machine, whoever else does not answer. */
+async function slurmClusterOn(machine: Machine): Promise<Partial<SlurmClusterObject>> {
+  const text = await kubectlOn(machine, ["get", "slurmcluster", "default", "--output=json"]);
+  return JSON.parse(text ?? "{}") as Partial<SlurmClusterObject>;
+}

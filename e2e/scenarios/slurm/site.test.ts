@@ -1,0 +1,64 @@
+import { Lab, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { LAB } from "../../support/cluster-os.ts";
+import { machineOf } from "../../support/machines.ts";
+import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { nodeStates, slurmCluster } from "../../support/slurm.ts";
+import { describeSecrets } from "../../support/secrets/scan.ts";
+import { describeKeyOfAbsent } from "./keys.part.ts";
+import { accountFor, accountNoMore, isAccountedFor, PASSWORD } from "./accounting.part.ts";
+import { cordonController } from "./cordon.part.ts";
+import { describeFencing } from "./fencing.part.ts";
+import { describeShare } from "./share.part.ts";
+import { wireUp } from "./topology.part.ts";
+
+const NODES = 3;
+
+describe("SLURM as a site sets it up", function () {
+  this.timeout(6 * MINUTE_MS);
+
+  const lab = new Lab({ name: LAB });
+  let controller: Machine;
+  let other: Machine;
+  let accounted: string;
+
+  before("three machines boot", async function () {
+    this.timeout(15 * MINUTE_MS);
+    if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
+      await bootAnew(NODES);
+    }
+    await timed("all idle", async () => (await nodeStates(1))?.["idle"] === NODES);
+    await findController();
+  });
+
+  after(endLab);
+
+  async function findController(): Promise<void> {
+    const { node } = (await slurmCluster()).status?.activeController ?? {};
+    controller = await machineOf(lab, node ?? expect.fail("no controller"));
+    const machines = await lab.machines();
+    other = machines.find(({ number }) => number !== controller.number) ?? expect.fail("one machine only");
+  }
+
+  it("a job over several switches runs, and one that wants a single one gets it", async () => {
+    await wireUp(lab, { controller, nodes: NODES });
+  });
+
+  describeShare(() => other, NODES);
+  describeKeyOfAbsent(lab, NODES);
+
+  it("jobs are accounted for in a database, where the site has one", async () => {
+    accounted = await accountFor(other);
+  });
+
+  describeSecrets([1, 2, 3], [{ name: "the database's password", bytes: Buffer.from(PASSWORD) }]);
+
+  it("a cordoned controller's machine hands over, and nothing is lost", async () => {
+    await cordonController(lab);
+    await findController();
+    await timed("accounts, from the next machine", () => isAccountedFor(controller, accounted));
+    await accountNoMore();
+  });
+
+  describeFencing(lab);
+});

@@ -1,0 +1,51 @@
+import type { Lab, Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { must } from "../../support/cluster-os.ts";
+import { nodeNameOf } from "../../support/nodes.ts";
+import { timed } from "../../support/scenario.ts";
+import { onMachine, slurmctld } from "../../support/slurm.ts";
+
+const LABEL = "topology.kubernetes.io/rack";
+
+/** One machine is at a switch, all others at another one. `controller` runs slurmctld, and nothing else runs. */
+export async function wireUp(
+  lab: Lab,
+  { controller, nodes }: { readonly controller: Machine; readonly nodes: number },
+): Promise<void> {
+  const before = await slurmctld(controller.number);
+  const names = await Promise.all((await lab.machines()).map(({ number }) => nodeNameOf(number)));
+  const label = async (rackOf: (at: number) => string | null): Promise<void> => {
+    for (const [at, name] of names.entries())
+      await patch(`clusternode/${name}`, { labels: { [LABEL]: rackOf(at) } });
+  };
+  const switches = async (): Promise<string> =>
+    (await controller.exec(["scontrol", "show", "topology"])).stdout;
+  await label((at) => (at === 0 ? "r1" : "r2"));
+  await patch("slurmcluster/default", { topology: { label: LABEL } });
+  await timed("slurmctld knows who is at which switch", async () => {
+    const lines = (await switches()).split("\n").filter((line) => line.includes("Level=0"));
+    return lines.length === 2 && names.every((name) => lines.some((line) => nodesOf(line).includes(name)));
+  });
+  const hostsOf = async (count: number, ...options: readonly string[]): Promise<ReadonlySet<string>> =>
+    new Set(
+      (await onMachine(controller.number, "srun", `--nodes=${count}`, ...options, "hostname")).split("\n"),
+    );
+  expect(await hostsOf(nodes), "a job over both switches").to.have.property("size", nodes);
+  expect([...(await hostsOf(nodes - 1, "--switches=1"))].toSorted(), "at one switch").to.deep.equal(
+    names.slice(1).toSorted(),
+  );
+  await patch("slurmcluster/default", { topology: null });
+  await label(() => null);
+  await timed("all are alike again", async () => !(await switches()).includes("Level=0"));
+  expect(await hostsOf(nodes)).to.have.property("size", nodes);
+  expect(await slurmctld(controller.number), "slurmctld").to.equal(before);
+}
+
+/** Of a line of `scontrol show topology`. SLURM abbreviates names that differ in a number at their end only: those of ClusterNodes are random. */
+function nodesOf(line: string): string {
+  return /Nodes=(\S+)/.exec(line)?.[1] ?? "";
+}
+
+async function patch(object: string, spec: object): Promise<void> {
+  await must(["kubectl", "patch", object, "--type=merge", "--patch", JSON.stringify({ spec })]);
+}

@@ -1,0 +1,61 @@
+import { Lab, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { LAB, must } from "../../support/cluster-os.ts";
+import { hostState, type HostState } from "../../support/host-state.ts";
+import { nodeNameOf } from "../../support/nodes.ts";
+import { bootAnew } from "../../support/scenario.ts";
+
+export const NODES = 4;
+
+/** A lab machine and the name of its node. */
+export interface SmokeNode {
+  readonly machine: Machine;
+  readonly name: string;
+}
+
+/** What the steps share. */
+export class SmokeCluster {
+  readonly lab = new Lab({ name: LAB });
+  nodes: readonly SmokeNode[] = [];
+  /** What `cluster-os up` printed. */
+  upOutput = "";
+  #hostBefore: HostState | undefined;
+  #lost: SmokeNode | undefined;
+
+  async boot(): Promise<void> {
+    await must(["down"]);
+    this.#hostBefore = await hostState();
+    this.upOutput = await bootAnew(NODES, "--failed-server-grace", "20s", "--mpi");
+    const machines = await this.lab.machines();
+    this.nodes = await Promise.all(
+      machines.map(async (machine) => ({ machine, name: await nodeNameOf(machine.number) })),
+    );
+  }
+
+  get hostBefore(): HostState {
+    return this.#hostBefore ?? expect.fail("the cluster has not booted");
+  }
+
+  /** The server that loses its power, returns as a worker and is revoked. */
+  get lost(): SmokeNode {
+    return this.#lost ?? expect.fail("this step needs the power cut before it");
+  }
+
+  set lost(node: SmokeNode) {
+    this.#lost = node;
+  }
+
+  /** All machines but the lost one. */
+  get survivors(): readonly Machine[] {
+    return this.nodes.filter((node) => node !== this.#lost).map(({ machine }) => machine);
+  }
+
+  /** A machine to run commands on. */
+  get survivor(): Machine {
+    return this.survivors[0] ?? expect.fail("the cluster has not booted");
+  }
+
+  node(name: string | undefined): SmokeNode {
+    return this.nodes.find((node) => node.name === name) ?? expect.fail(`there is no node ${name}`);
+  }
+}

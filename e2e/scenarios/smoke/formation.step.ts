@@ -1,0 +1,23 @@
+import { expect } from "chai";
+import { findParts } from "../../support/machines.ts";
+import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
+import { timed } from "../../support/scenario.ts";
+import { NODES, type SmokeCluster } from "./cluster.ts";
+
+export function formation(cluster: SmokeCluster): void {
+  it("forms a cluster of three servers and a worker", async () => {
+    await timed("all Ready", () => allReady(NODES));
+    const { servers } = await findParts(cluster.lab);
+    const names = await Promise.all(servers.map(({ number }) => nodeNameOf(number)));
+    expect(names).to.have.length(3);
+    const { number } = servers[0] ?? expect.fail("no server");
+    await timed("three voters", async () => (await etcdVoters(number)).length === 3);
+    expect(await etcdVoters(number)).to.have.members(names);
+  });
+
+  it("runs an MPI job with one rank on each node", () => {
+    const hosts = [...cluster.upOutput.matchAll(/^rank \d on (\S+)$/gm)].map(([, host]) => host);
+    expect(hosts).to.have.members(cluster.nodes.map(({ name }) => name));
+    expect(cluster.upOutput).to.match(/^sum 6$/m);
+  });
+}

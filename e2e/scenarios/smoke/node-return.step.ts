@@ -1,0 +1,24 @@
+import { expect } from "chai";
+import { namesOf } from "../../support/cluster-os.ts";
+import { allReady, etcdVoters } from "../../support/nodes.ts";
+import { timed } from "../../support/scenario.ts";
+import { statusOf } from "../../support/well.ts";
+import { NODES, type SmokeCluster } from "./cluster.ts";
+
+export function nodeReturn(cluster: SmokeCluster): void {
+  it("the lost server returns to the same cluster as a worker", async () => {
+    const { machine, name } = cluster.lost;
+    await timed("its old Node is gone", async () => !(await namesOf("nodes")).includes(name));
+    await machine.start();
+    await timed("a worker", async () => {
+      const { role, kubernetes } = await statusOf(machine);
+      return role === "worker" && kubernetes.state === "ready";
+    });
+    await timed("its Node is back", async () => (await namesOf("nodes")).includes(name));
+    await timed("all Ready", () => allReady(NODES));
+    expect((await statusOf(machine)).clusterId).to.equal((await statusOf(cluster.survivor)).clusterId);
+    expect(await etcdVoters(cluster.survivor.number))
+      .to.have.length(3)
+      .and.not.include(name);
+  });
+}

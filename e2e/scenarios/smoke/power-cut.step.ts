@@ -1,0 +1,83 @@
+import { expect } from "chai";
+import { patch } from "../../support/cluster-os.ts";
+import { findParts } from "../../support/machines.ts";
+import { etcdVoters, nodeNameOf } from "../../support/nodes.ts";
+import { writes } from "../../support/own-api.ts";
+import { timed } from "../../support/scenario.ts";
+import { isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
+import { findSlurmctld, jobState, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
+import type { SmokeCluster, SmokeNode } from "./cluster.ts";
+
+export function powerCut(cluster: SmokeCluster): void {
+  let worker: SmokeNode;
+  let held = "";
+  let running = "";
+
+  before("the server with SLURM's controller loses its power", async () => {
+    worker = cluster.node(await nodeNameOf((await findParts(cluster.lab)).worker.number));
+    cluster.lost = await controllerOnServer(cluster, worker);
+    const controller = cluster.lost.machine;
+    held = await submit(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
+    running = await submit(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
+    await timed("a job runs", async () => (await jobState(worker.machine, running)) === "RUNNING");
+    await timed("its start is saved", () => isStartSaved(controller, running));
+    await timed("both replicas have that", async () => {
+      const have = await Promise.all(cluster.survivors.map((machine) => isReplicated(controller, machine)));
+      return have.filter(Boolean).length >= 2;
+    });
+    await controller.kill();
+  });
+
+  const server = () =>
+    cluster.survivors.find((machine) => machine !== worker.machine) ?? expect.fail("no server is left");
+
+  it("the API keeps taking writes", async () => {
+    await timed("a write", () => writes(server()));
+  });
+
+  it("SLURM fails over and keeps its jobs", async () => {
+    await timed("the running job", async () => (await jobState(server(), running)) === "RUNNING");
+    expect(await jobState(server(), held)).to.equal("PENDING");
+    await timed("another controller", async () => {
+      const node = await activeController();
+      return node !== undefined && node !== cluster.lost.name;
+    });
+  });
+
+  it("the worker replaces the lost voter", async () => {
+    await timed("three voters again", async () => {
+      const voters = await etcdVoters(server().number);
+      return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.lost.name);
+    });
+    await timed("a write on the new server", () => writes(worker.machine));
+  });
+
+  it("the running job was never restarted, and the held job runs", async () => {
+    await timed("the running job", async () => (await jobState(server(), running)) === "RUNNING");
+    expect(await onMachine(server().number, "scontrol", "show", "job", running)).to.include(" Restarts=0 ");
+    await onMachine(server().number, "scancel", running);
+    await onMachine(server().number, "scontrol", "release", held);
+    await timed("the held job's end", async () => (await jobState(server(), held)) === "COMPLETED");
+  });
+}
+
+/** The server that runs SLURM's controller. If the worker runs it, it is moved first, so that one power cut hits etcd and SLURM. */
+async function controllerOnServer(cluster: SmokeCluster, worker: SmokeNode): Promise<SmokeNode> {
+  if ((await activeController()) === worker.name) {
+    const { replicas = [] } = (await slurmCluster()).status ?? {};
+    const { name, machine } = cluster.node(replicas.find(({ node }) => node !== worker.name)?.node);
+    await patch("slurmcluster", "default", { spec: { controller: { preference: [name] } } });
+    await timed(
+      "the controller runs on a server",
+      async () => (await activeController()) === name && (await findSlurmctld(machine)) !== undefined,
+    );
+    // Otherwise it would move back when the node returns.
+    await patch("slurmcluster", "default", { spec: { controller: { preference: [] } } });
+  }
+  await timed("SLURM is ready for a failover", isFailoverReady);
+  return cluster.node(await activeController());
+}
+
+async function activeController(): Promise<string | undefined> {
+  return (await slurmCluster()).status?.activeController?.node;
+}

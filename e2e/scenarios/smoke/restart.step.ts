@@ -1,0 +1,63 @@
+import { agentLeaseName, NAMESPACE } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
+import { CHANGE_FIELD } from "@cluster-os/std";
+import { expect } from "chai";
+import { kubectlJson } from "../../support/cluster-os.ts";
+import { readySince } from "../../support/machines.ts";
+import { allReady } from "../../support/nodes.ts";
+import { timed } from "../../support/scenario.ts";
+import { isFailoverReady } from "../../support/slurm-state.ts";
+import { slurmCluster, slurmctld } from "../../support/slurm.ts";
+import { changesSince, tracesOf } from "../../support/traces.ts";
+import { statusOf } from "../../support/well.ts";
+import { NODES, type SmokeCluster } from "./cluster.ts";
+
+/** The units that bootstrap and node-agent manage. */
+const MANAGED = /^(containerd|kubelet|munge|slurmd|cluster-os-(balancer|slurmctld|wireguard))\.service$/;
+
+/** Spans more than the Lease of SLURM's controller, which would have moved by then. */
+const RENEWALS = 3;
+
+export function restart(cluster: SmokeCluster): void {
+  it("restarting bootstrap and node-agent on SLURM's controller changes nothing", async () => {
+    await timed("SLURM is ready for a failover", isFailoverReady);
+    await timed("all Ready", () => allReady(NODES));
+    const { machine, name } = cluster.node((await slurmCluster()).status?.activeController?.node);
+    const before = await observe(machine);
+    expect(Object.keys(before.units)).to.include.members(["kubelet.service", "slurmd.service"]);
+    const since = Number(await machine.run(["date", "+%s.%N"]));
+
+    await machine.run(["systemctl", "restart", "cluster-os-bootstrap"]);
+    await timed("bootstrap is back", async () => {
+      const { members, kubernetes } = await statusOf(machine);
+      return members.alive === NODES && kubernetes.state === "ready";
+    });
+    await machine.run(["systemctl", "restart", "cluster-os-node-agent"]);
+    const renewals = new Set<string>();
+    await timed(
+      "node-agent renews its Lease",
+      async () => renewals.add(await renewedAt(name)).size > RENEWALS,
+    );
+
+    expect(await observe(machine)).to.deep.equal(before);
+    // A new node-agent takes over the replication of SLURM's state, and logs that as a change.
+    const changes = (await changesSince(machine, since)).filter((change) => change[CHANGE_FIELD] !== "slurm");
+    expect(changes).to.deep.equal([]);
+  });
+}
+
+async function observe(machine: Machine) {
+  const { units, links } = await tracesOf(machine);
+  return {
+    units: Object.fromEntries(Object.entries(units).filter(([unit]) => MANAGED.test(unit))),
+    links,
+    slurmctld: await slurmctld(machine.number),
+    epoch: (await slurmCluster()).status?.activeController?.epoch,
+    readySince: await readySince(),
+  };
+}
+
+async function renewedAt(node: string): Promise<string> {
+  const get = ["get", "lease", agentLeaseName(node), `--namespace=${NAMESPACE}`];
+  return (await kubectlJson<{ readonly spec: { readonly renewTime: string } }>(...get)).spec.renewTime;
+}

@@ -1,0 +1,27 @@
+import { expect } from "chai";
+import { must, namesOf } from "../../support/cluster-os.ts";
+import { allReady } from "../../support/nodes.ts";
+import { expectNewMungeKey, expectNewRingKey, isMember, isPeer } from "../../support/revocation.ts";
+import { timed } from "../../support/scenario.ts";
+import { NODES, type SmokeCluster } from "./cluster.ts";
+
+export function revocation(cluster: SmokeCluster): void {
+  it("a revoked node leaves gossip, the mesh and Kubernetes", async () => {
+    const { lost, survivors } = cluster;
+    const key = (await lost.machine.run(["wg", "show", "cos0", "public-key"])).trim();
+    expect(await isMember(survivors, lost.name), "a member before").to.equal(true);
+    expect(await isPeer(survivors, key), "a peer before").to.equal(true);
+    await must(["revoke", lost.name]);
+    await timed(
+      "out of gossip and the mesh",
+      async () => !(await isMember(survivors, lost.name)) && !(await isPeer(survivors, key)),
+    );
+    await timed("no Node", async () => !(await namesOf("nodes")).includes(lost.name));
+    await timed("only the others are left, all Ready", () => allReady(NODES - 1));
+  });
+
+  it("the keys that it knew are replaced", async () => {
+    await expectNewRingKey(cluster.lost.name);
+    await expectNewMungeKey(cluster.survivors, cluster.lost.machine);
+  });
+}

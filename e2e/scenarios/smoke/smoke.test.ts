@@ -1,0 +1,34 @@
+/**
+ * The cluster of `make test`: one boot, then one step per feature. To cover a new feature, add a step file and list it below. Put it
+ * before the power cut unless it is about the loss of a node. Steps wait for conditions and never sleep.
+ */
+import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { SmokeCluster } from "./cluster.ts";
+import { formation } from "./formation.step.ts";
+import { nodeReturn } from "./node-return.step.ts";
+import { powerCut } from "./power-cut.step.ts";
+import { restart } from "./restart.step.ts";
+import { revocation } from "./revocation.step.ts";
+import { secrets } from "./secrets.step.ts";
+import { service } from "./service.step.ts";
+import { teardown } from "./teardown.step.ts";
+import { userJob } from "./user-job.step.ts";
+
+const STEPS = { formation, service, userJob, restart, powerCut, nodeReturn, revocation, secrets, teardown };
+
+describe("smoke: the life of a four-node cluster", function () {
+  this.timeout(5 * MINUTE_MS);
+  // Each step builds on the ones before it.
+  this.bail(true);
+
+  const cluster = new SmokeCluster();
+
+  before("four nodes boot", async function () {
+    this.timeout(15 * MINUTE_MS);
+    await cluster.boot();
+  });
+
+  after(endLab);
+
+  for (const [name, step] of Object.entries(STEPS)) describe(name, () => step(cluster));
+});
