@@ -1,3 +1,4 @@
+import { readdirSync } from "node:fs";
 import { expect } from "chai";
 import { WireGuardError } from "@cluster-os/mesh";
 import { kernelHasWireGuard, KernelWireGuard, openNetlink } from "../src/index.ts";
@@ -62,7 +63,14 @@ describe("a socket to this machine's kernel", () => {
   });
 
   it("gives its files back", () => {
-    for (let count = 0; count < 5_000; count += 1) openNetlink(NETLINK.GENERIC).close();
+    const countDescriptors = () => readdirSync("/proc/self/fd").length;
+    const before = countDescriptors();
+    // The sockets stay referenced, so that the garbage collector cannot close them instead.
+    const sockets = Array.from({ length: 100 }, () => openNetlink(NETLINK.GENERIC));
+    const whileOpen = countDescriptors();
+    for (const socket of sockets) socket.close();
+    expect(whileOpen).to.be.at.least(before + sockets.length);
+    expect(countDescriptors()).to.be.at.most(before);
   });
 
   it("names an interface that is none of WireGuard's, or says that the kernel has no WireGuard", async () => {

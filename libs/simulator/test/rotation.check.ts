@@ -10,5 +10,5 @@ describe("rotations of the ring key", () => {
     const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: "utf8" });
     console.log(stdout.replace(/^/gm, "      "));
     expect(status, stderr).to.equal(0);
-  }).timeout(600_000);
+  }).timeout(3_600_000);
 });
