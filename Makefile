@@ -7,16 +7,18 @@ NODES ?= 3
 MINUTES ?= 30
 
 .DEFAULT_GOAL := help
+# apt and npm must not run at the same time.
+.NOTPARALLEL:
 .PHONY: help deps debian-packages node node-image cluster down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane clean \
-	test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean
+	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean
 
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-deps: debian-packages node_modules ## Install what is missing: Debian packages (as root) and the workspace's tools
+deps: debian-packages node_modules go ## Install what is missing: Debian packages and npm (as root), the workspace's tools, Go
 
 node: deps ## Build the Debian packages that make a machine a node
-	node tools/deb/build.ts
+	@tools/deps/build.sh
 
 node-image: node ## Build the container image of a node, for docker and podman (as root)
 	node tools/images/build-node.ts
@@ -27,29 +29,41 @@ cluster: node ## Boot NODES machines (default 3) on this host and let them form 
 down: node_modules ## End that cluster and leave nothing behind
 	cluster-os down
 
-test: deps ## Run the checks of every change: format, lint, types, units, repository, lab, emulated machines
+test: deps ## Run the checks of every change: format, lint, types, unit tests, simulation, one smoke cluster
 	node tools/run-tests/main.ts
 
-test-cluster: deps ## Run the scenarios on real machines only
-	node tools/run-tests/main.ts builds lab resilience
+test-full: deps ## Run every test and every scenario, without cached results (several hours)
+	NX_SKIP_NX_CACHE=true node tools/run-tests/main.ts full
 
-test-long: node ## Run the scenarios on real machines that take too long for every change
-	cd e2e && node ../tools/test/mocha.ts 'long/**/*.test.ts'
+test-cluster: deps ## Run the cluster scenarios, or with ONLY=<subject> those of one subject in e2e/scenarios
+	node tools/run-tests/main.ts builds $(addprefix scenarios:,$(or $(ONLY),cluster))
 
-test-upgrade: node ## Upgrade Kubernetes from one minor version to the next on real machines
-	cd e2e && node ../tools/test/mocha.ts 'upgrade/**/*.test.ts'
+test-slurm: deps ## Run the SLURM scenarios
+	node tools/run-tests/main.ts builds scenarios:slurm
+
+test-compat: deps ## Upgrade a cluster of the last release to this checkout, node by node
+	node tools/run-tests/main.ts builds scenarios:compat
+
+test-long: deps ## Run the scenarios that take longest
+	node tools/run-tests/main.ts builds scenarios:long
+
+test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on real machines
+	node tools/run-tests/main.ts builds scenarios:upgrade
 
 test-chaos: NODES = 5
 test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then faults by chance for MINUTES on NODES machines; with SEED only those
 	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
 	  --nodes $(NODES) --report ../docs/reference/chaos.md
 
-test-vm: node ## Run the scenarios on 3 emulated machines with kernels of their own
-	cd e2e && CLUSTER_OS_LAB=vm node ../tools/test/mocha.ts 'vm/**/*.test.ts'
+test-vm: deps ## Run the machine scenario on 3 emulated machines with kernels of their own
+	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/machines
 
-test-vm-5: node ## The same with 5 machines, up to the mesh
-	cd e2e && CLUSTER_OS_LAB=vm CLUSTER_OS_VM_NODES=5 CLUSTER_OS_VM_PART=machines \
-	  node ../tools/test/mocha.ts 'vm/**/*.test.ts'
+test-vm-5: deps ## The same with 5 machines, up to the mesh
+	CLUSTER_OS_LAB=vm CLUSTER_OS_VM_NODES=5 CLUSTER_OS_VM_PART=machines \
+	  node tools/run-tests/main.ts builds scenarios:vm/machines
+
+test-vm-integration: deps ## Run every scenario for emulated machines, SLURM included
+	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm
 
 vm-status: node_modules ## Show the emulated machines' cluster
 	CLUSTER_OS_LAB=vm cluster-os status
@@ -67,7 +81,7 @@ fmt: node_modules ## Format everything
 	prettier --write .
 
 lint: node_modules ## Look for mistakes: rules, layers, types
-	eslint . && tsc --build
+	node tools/run-tests/main.ts lint typecheck
 
 bench: deps ## Measure a cluster's formation and its daemons at rest
 	node --conditions=@cluster-os/source bench/src/formation.ts
@@ -103,9 +117,12 @@ clean: ## Remove what builds and tests made here (caches in ~/.cache/cluster-os 
 	rm -rf dist .nx */dist */*/dist
 
 debian-packages:
-	tools/deps/install.sh
+	@tools/deps/install.sh
 
-# Anew when the lock file is newer; npm leaves this file as the last thing it does.
+go: node_modules
+	@tools/deps/go.sh
+
+# Installed again when the lock file is newer; npm writes this file last.
 node_modules: node_modules/.package-lock.json
 node_modules/.package-lock.json: package-lock.json
-	npm ci
+	@tools/deps/workspace.sh

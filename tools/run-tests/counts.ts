@@ -1,43 +1,54 @@
 import { existsSync, readFileSync } from "node:fs";
 
-/** How many checks held and how many did not. */
+/** The outcome of a test run, or of several. */
 export interface Counts {
   readonly passed: number;
   readonly failed: number;
-  /** What failed and why, a line each, as far as it is known. */
-  readonly failures?: readonly string[];
+  /** The full title of each skipped test. */
+  readonly skips: readonly string[];
+  /** One line for each failure whose reason is known. */
+  readonly failures: readonly string[];
 }
 
-export const ONE_PASSED: Counts = { passed: 1, failed: 0 };
-export const ONE_FAILED: Counts = { passed: 0, failed: 1 };
+export const ONE_PASSED: Counts = { passed: 1, failed: 0, skips: [], failures: [] };
 
-/** All of them together. */
+/** A failure that is not a test's: a check, a build, or a run that crashed. */
+export function oneFailed(reason: string): Counts {
+  return { passed: 0, failed: 1, skips: [], failures: [onOneLine(reason)] };
+}
+
 export function sum(counts: readonly Counts[]): Counts {
   return {
     passed: counts.reduce((total, { passed }) => total + passed, 0),
     failed: counts.reduce((total, { failed }) => total + failed, 0),
-    failures: counts.flatMap(({ failures = [] }) => failures),
+    skips: counts.flatMap(({ skips }) => skips),
+    failures: counts.flatMap(({ failures }) => failures),
   };
 }
 
-/** What a test run counted. One that left no counts, or counted nothing, failed: tests that did not run have not passed. */
+/** Reads what tools/test/reporter.cjs wrote. A run that left no results, or ran no test, counts as a failure. */
 export function readCounts(resultsFile: string): Counts {
   const counts = existsSync(resultsFile) ? parseCounts(readFileSync(resultsFile, "utf8")) : undefined;
-  return counts === undefined || counts.passed + counts.failed === 0 ? ONE_FAILED : counts;
+  if (counts === undefined)
+    return oneFailed(`${resultsFile} is missing or damaged: the tests did not finish`);
+  return counts.passed + counts.failed === 0
+    ? sum([counts, oneFailed(`${resultsFile}: no test ran`)])
+    : counts;
 }
 
-/** The counts of several runs that one command made. If it ended badly although every test passed, that is a failure. */
+/** The counts of all runs that one command made. A non-zero exit code is a failure even if every test passed. */
 export function countsOf(resultsFiles: readonly string[], exitCode: number): Counts {
   const total = sum(resultsFiles.map(readCounts));
-  return exitCode !== 0 && total.failed === 0 ? sum([total, ONE_FAILED]) : total;
+  if (exitCode === 0 || total.failed > 0) return total;
+  return sum([total, oneFailed(`no test failed, but the test command exited with ${exitCode}`)]);
 }
 
 /** The last line of `make test`. */
-export function summaryLine({ passed, failed }: Counts): string {
-  return `${passed} passed, ${failed} failed`;
+export function summaryLine({ passed, failed, skips }: Counts): string {
+  return `${passed} passed, ${failed} failed, ${skips.length} skipped`;
 }
 
-/** Zero only if something was tested and all of it held. */
+/** Zero only if something passed and nothing failed. */
 export function exitCodeOf({ passed, failed }: Counts): number {
   return failed === 0 && passed > 0 ? 0 : 1;
 }
@@ -48,17 +59,18 @@ interface Failure {
 }
 
 function parseCounts(text: string): Counts | undefined {
-  const { passed, failed, failures } = parseJson(text) ?? {};
+  const { passed, failed, failures, skips } = parseJson(text) ?? {};
   if (typeof passed !== "number" || typeof failed !== "number") return undefined;
-  const known = Array.isArray(failures) ? (failures as readonly Failure[]) : [];
+  if (!Array.isArray(failures) || !Array.isArray(skips)) return undefined;
   return {
     passed,
     failed,
-    failures: known.map(({ title, reason }) => `${title}: ${onOneLine(reason)}`),
+    skips: skips.map(String),
+    failures: (failures as readonly Failure[]).map(({ title, reason }) => `${title}: ${onOneLine(reason)}`),
   };
 }
 
-/** A reason's first line often only says that something ended with 1; why is below. */
+/** The first line of a reason often gives only an exit code, so all lines are kept. */
 function onOneLine(reason: string): string {
   const lines = reason.split("\n").map((line) => line.trim());
   return lines.filter((line) => line !== "").join(" | ");
@@ -68,7 +80,7 @@ function parseJson(text: string): Record<string, unknown> | undefined {
   try {
     return JSON.parse(text) as Record<string, unknown>;
   } catch {
-    // A file cut short by a crash says nothing.
+    // A crash can leave a truncated file.
     return undefined;
   }
 }

@@ -1,67 +1,69 @@
 /**
- * `make test`: the checks of every change, one stage after the other, and the counts of all in the last line.
+ * Runs the stages of `make test` and ends with a table of their times and one summary line:
  *
- *     node tools/run-tests/main.ts [STAGE...]     only these: format lint typecheck builds unit repository simulation samples vm
- *                                                 lab resilience
+ *     node tools/run-tests/main.ts                     the stages of `make test`
+ *     node tools/run-tests/main.ts full                those of `make test-full`
+ *     node tools/run-tests/main.ts STAGE...            only these; plan.ts lists them
+ *     node tools/run-tests/main.ts scenarios:slurm     what e2e/run.ts selects by that name
  *
- * What machines are made of takes minutes the first time, so it is built beside the first stages.
+ * A failed stage does not stop the others. With CI set, a skipped test that is not listed in skips.ts is a failure.
  */
-import { join } from "node:path";
-import { startInBackground, type BackgroundJob } from "./background.ts";
-import { exitCodeOf, ONE_FAILED, sum, summaryLine, type Counts } from "./counts.ts";
-import { DEFAULT_STAGES, stages, STAGE_NAMES, type Stage } from "./stages.ts";
-import { listProjects, root } from "./workspace.ts";
+import { exitCodeOf, oneFailed, sum, summaryLine } from "./counts.ts";
+import { plan, UsageError, type Plan, type StageName } from "./plan.ts";
+import { report, type StageResult } from "./report.ts";
+import { runInBackground, runInForeground, type Run } from "./run.ts";
+import { failUnexpectedSkips } from "./skips.ts";
+import { runStage } from "./stages.ts";
+import { listProjects } from "./workspace.ts";
 
-/** Scripts below tools/ that take minutes the first time, with their arguments. */
-const BUILDS = [["kube"], ["root-tree"]] as const;
+const isCi = !["", "false", "0"].includes(process.env["CI"] ?? "");
+const { background, foreground, exclusive } = planOrExit(process.argv.slice(2));
+const projects = await listProjects();
 
-const asked = process.argv.slice(2);
-const unknown = asked.filter((name) => !(STAGE_NAMES as readonly string[]).includes(name));
-if (unknown.length > 0) {
-  console.error(`there is no stage ${unknown.join(", ")}; the stages are ${STAGE_NAMES.join(", ")}`);
-  process.exit(2);
-}
-const chosen: readonly string[] = asked.length === 0 ? DEFAULT_STAGES : asked;
+const concurrent = await Promise.all([inOrder(background, inBackground), inOrder(foreground, inForeground)]);
+const results = [...concurrent.flat(), ...(await inOrder(exclusive, inForeground))];
 
-const background = chosen.includes("builds") ? startBuilds() : [];
-const results: { readonly name: string; readonly counts: Counts; readonly seconds: string }[] = [];
-for (const stage of stages(await listProjects(), background)) {
-  if (!chosen.includes(stage.name)) continue;
-  console.log(`\n== ${stage.name}`);
-  const started = performance.now();
-  const counts = await runStage(stage);
-  const seconds = ((performance.now() - started) / 1000).toFixed(1);
-  console.log(`== ${stage.name}: ${summaryLine(counts)} (${seconds} s)`);
-  results.push({ name: stage.name, counts, seconds });
-}
+console.log(["", ...report(results, performance.now() / 1000)].join("\n"));
+process.exitCode = exitCodeOf(sum(results.map(({ counts }) => counts)));
 
-console.log();
-for (const { name, counts, seconds } of results) {
-  console.log(`${name.padEnd(12)}${`${seconds} s`.padStart(10)}   ${summaryLine(counts)}`);
-}
-const total = sum(results.map(({ counts }) => counts));
-// Again, at the end: whoever sees only that should know.
-for (const failure of total.failures ?? []) console.log(`failed: ${failure}`);
-console.log(summaryLine(total));
-process.exitCode = exitCodeOf(total);
-
-async function runStage(stage: Stage): Promise<Counts> {
+function planOrExit(args: readonly string[]): Plan {
   try {
-    return await stage.run();
+    return plan(args);
   } catch (error) {
-    console.error(error instanceof Error ? error.message : error);
-    return ONE_FAILED;
+    if (!(error instanceof UsageError)) throw error;
+    console.error(error.message);
+    process.exit(2);
   }
 }
 
-function startBuilds(): readonly BackgroundJob[] {
-  const jobs = BUILDS.map(([name, ...args]) =>
-    startInBackground({
-      program: join(root, "tools", name, "build.sh"),
-      args,
-      log: join(root, "dist/logs", `${[name, ...args].join("-")}.log`),
-    }),
+async function inOrder(
+  names: readonly StageName[],
+  start: (name: StageName) => Promise<StageResult>,
+): Promise<readonly StageResult[]> {
+  const done: StageResult[] = [];
+  for (const name of names) done.push(await start(name));
+  return done;
+}
+
+function inForeground(name: StageName): Promise<StageResult> {
+  console.log(`\n== ${name}`);
+  return measure(name, runInForeground);
+}
+
+function inBackground(name: StageName): Promise<StageResult> {
+  return measure(
+    name,
+    runInBackground((output) => console.log(`\n== ${name} (in the background)\n${output}`)),
   );
-  process.once("exit", () => jobs.forEach((job) => job.stop()));
-  return jobs;
+}
+
+async function measure(name: StageName, run: Run): Promise<StageResult> {
+  const started = performance.now();
+  const outcome = await runStage(name, { projects, run }).catch((error: unknown) =>
+    oneFailed(`${name}: ${error instanceof Error ? error.message : String(error)}`),
+  );
+  const counts = isCi ? failUnexpectedSkips(name, outcome) : outcome;
+  const seconds = (performance.now() - started) / 1000;
+  console.log(`== ${name}: ${summaryLine(counts)} (${seconds.toFixed(1)} s)`);
+  return { name, counts, seconds };
 }

@@ -1,153 +1,85 @@
+/** What each stage runs. */
 import { rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { execa } from "execa";
-import type { BackgroundJob } from "./background.ts";
-import { countsOf, ONE_FAILED, ONE_PASSED, type Counts } from "./counts.ts";
-import { unlessUnchanged } from "./unchanged.ts";
-import { resultsFile, root, toolEnv, type Project } from "./workspace.ts";
+import { join } from "node:path";
+import { countsOf, ONE_PASSED, oneFailed, type Counts } from "./counts.ts";
+import { isScenarios, type NamedStage, type StageName } from "./plan.ts";
+import type { Run } from "./run.ts";
+import { resultsFile, root, type Project } from "./workspace.ts";
 
-export const STAGE_NAMES = [
-  "format",
-  "lint",
-  "typecheck",
-  "builds",
-  "unit",
-  "repository",
-  "simulation",
-  "samples",
-  "vm",
-  "lab",
-  "resilience",
-] as const;
-export type StageName = (typeof STAGE_NAMES)[number];
-
-/** What `make test` runs. Half an hour of rarer faults is for `make test-cluster`, or to be asked for. */
-export const DEFAULT_STAGES: readonly StageName[] = STAGE_NAMES.filter((name) => name !== "resilience");
-
-export interface Stage {
-  readonly name: StageName;
-  /** Runs it, on this terminal. What cannot even be run throws. */
-  run(): Promise<Counts>;
+export interface StageContext {
+  readonly projects: readonly Project[];
+  readonly run: Run;
 }
 
-/** Tests of the repository as a whole: a stage of their own, never replayed. */
+/** Its tests read the whole repository, so they are a stage of their own and never cached. */
 const REPOSITORY = "@cluster-os/tools";
 
-/** What `make test` does, in its order: the quick and cheap first. */
-export function stages(projects: readonly Project[], background: readonly BackgroundJob[]): readonly Stage[] {
-  const tested = projects.filter(({ targets }) => targets.includes("test"));
-  return [
-    { name: "format", run: () => check("prettier", ["--check", "."]) },
-    { name: "lint", run: () => check("eslint", [".", "--max-warnings=0"]) },
-    { name: "typecheck", run: () => check("tsc", ["--build"]) },
-    { name: "builds", run: () => build(background) },
-    {
-      name: "unit",
-      run: () =>
-        test(
-          tested.filter(({ name }) => name !== REPOSITORY),
-          "test",
-        ),
-    },
-    {
-      name: "repository",
-      run: () =>
-        test(
-          tested.filter(({ name }) => name === REPOSITORY),
-          "test",
-        ),
-    },
-    {
-      name: "simulation",
-      run: () =>
-        test(
-          projects.filter(({ targets }) => targets.includes("simulate")),
-          "simulate",
-        ),
-    },
-    {
-      // Small runs of the long proofs, whose figures are in docs/reference/measurements.md: so that they hold, and still start.
-      name: "samples",
-      run: () =>
-        test(
-          projects.filter(({ targets }) => targets.includes("sample")),
-          "sample",
-        ),
-    },
-    {
-      name: "vm",
-      run: () =>
-        unlessUnchanged(() => emulated(projects.filter(({ targets }) => targets.includes("e2e-vm")))),
-    },
-    {
-      name: "lab",
-      run: () =>
-        test(
-          projects.filter(({ targets }) => targets.includes("e2e-lab")),
-          "e2e-lab",
-        ),
-    },
-    {
-      name: "resilience",
-      run: () =>
-        test(
-          projects.filter(({ targets }) => targets.includes("e2e-resilience")),
-          "e2e-resilience",
-        ),
-    },
-  ];
+/** Unit tests spend about half of their time waiting for timers and servers, so more of them run than there are cores. */
+const PARALLEL_PROJECTS = Math.min(availableParallelism() + 1, 8);
+
+const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Counts>>> = {
+  format: ({ run }) => check(run, "prettier", ["--check", "--cache", "--cache-strategy=content", "."]),
+  typecheck: ({ run }) => check(run, "nx", ["run-many", "--targets=typecheck", "--outputStyle=static"]),
+  lint: ({ run }) => check(run, "nx", ["run-many", "--targets=lint", "--outputStyle=static"]),
+  simulation: (context) => test(context, "simulate"),
+  builds: ({ run }) => check(run, "tools/deps/build.sh", []),
+  unit: (context) => test(context, "test", { only: (name) => name !== REPOSITORY }),
+  repository: (context) => test(context, "test", { only: (name) => name === REPOSITORY }),
+  smoke: ({ run }) => scenarios(run, "smoke"),
+  mutants: (context) => test(context, "mutants"),
+  "daily-seeds": (context) => test(context, "simulate-daily"),
+  // Short runs of the long measurements in docs/reference/measurements.md.
+  samples: (context) => test(context, "sample"),
+  // Tests of single projects that boot machines or build a node's image.
+  machines: (context) => test(context, "test-machines", { parallel: 1 }),
+  // Two emulated machines without Kubernetes.
+  vm: ({ run }) =>
+    scenarios(run, "vm/machines", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" }),
+  lab: ({ run }) => scenarios(run, "lab"),
+  resilience: ({ run }) => scenarios(run, "resilience"),
+};
+
+export function runStage(name: StageName, context: StageContext): Promise<Counts> {
+  return isScenarios(name) ? scenarios(context.run, name.slice("scenarios:".length)) : STAGES[name](context);
 }
 
-/** The packages, and what they are made of: some unit tests run a real API server, and the lab boots them. */
-async function build(background: readonly BackgroundJob[]): Promise<Counts> {
-  for (const job of background) await job.done();
-  return check(process.execPath, ["tools/deb/build.ts"]);
+/** A check counts as one test. */
+async function check(run: Run, program: string, args: readonly string[]): Promise<Counts> {
+  const exitCode = await run(program, args);
+  return exitCode === 0 ? ONE_PASSED : oneFailed(`${[program, ...args].join(" ")} exited with ${exitCode}`);
 }
 
-/** Two emulated machines, without Kubernetes: minutes, where all of it takes half an hour (`make test-vm`). */
-function emulated(projects: readonly Project[]): Promise<Counts> {
-  return test(projects, "e2e-vm", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" });
-}
-
-/** A check has no cases to count: it held or it did not. */
-async function check(program: string, args: readonly string[]): Promise<Counts> {
-  return (await run(program, args)) === 0 ? ONE_PASSED : ONE_FAILED;
-}
-
-/** Runs a target of these projects through Nx, which replays what it has seen with the same inputs. */
+/** Runs a target in every project that has it. Nx replays cached results, including the results file. */
 async function test(
-  projects: readonly Project[],
+  { projects, run }: StageContext,
   target: string,
-  env: Readonly<Record<string, string>> = {},
+  options: { readonly only?: (project: string) => boolean; readonly parallel?: number } = {},
 ): Promise<Counts> {
-  if (projects.length === 0) throw new Error("no project has such tests");
-  for (const project of projects) rmSync(resultsFile(project), { force: true });
-  const parallel = Math.min(2, availableParallelism(), projects.length);
-  const args = [
+  const chosen = projects.filter(({ name, targets }) => target in targets && (options.only?.(name) ?? true));
+  if (chosen.length === 0) throw new Error(`no project has the target ${target}`);
+  const files = chosen.map((project) => resultsFile(project, target));
+  for (const file of files) rmSync(file, { force: true });
+  const parallel = Math.min(options.parallel ?? PARALLEL_PROJECTS, chosen.length);
+  const exitCode = await run("nx", [
     "run-many",
     `--targets=${target}`,
-    `--projects=${projects.map(({ name }) => name).join(",")}`,
+    `--projects=${chosen.map(({ name }) => name).join(",")}`,
     `--parallel=${parallel}`,
     "--nxBail=false",
-    // Two that run side by side are shown one after the other; one alone line by line.
     `--outputStyle=${parallel === 1 ? "stream-without-prefixes" : "static"}`,
-  ];
-  const exitCode = await run("nx", args, env);
-  return countsOf(projects.map(resultsFile), exitCode);
+  ]);
+  return countsOf(files, exitCode);
 }
 
-async function run(
-  program: string,
-  args: readonly string[],
+async function scenarios(
+  run: Run,
+  selector: string,
   env: Readonly<Record<string, string>> = {},
-): Promise<number> {
-  const { exitCode } = await execa(program, args, {
-    cwd: root,
-    env: { ...toolEnv, ...env },
-    stdin: "ignore",
-    stdout: "inherit",
-    stderr: "inherit",
-    reject: false,
-  });
-  return exitCode ?? 1;
+): Promise<Counts> {
+  const cwd = join(root, "e2e");
+  const file = join(cwd, "dist/test-results.json");
+  rmSync(file, { force: true });
+  const args = ["--conditions=@cluster-os/source", "run.ts", selector];
+  return countsOf([file], await run(process.execPath, args, { cwd, env }));
 }

@@ -8,6 +8,7 @@ export const root = join(import.meta.dirname, "../..");
 export const toolEnv = {
   ...process.env,
   PATH: `${join(root, "node_modules/.bin")}:${process.env["PATH"] ?? ""}`,
+  NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(root, "node_modules/.cache/node"),
 };
 
 export interface Project {
@@ -15,13 +16,13 @@ export interface Project {
   /** Relative to the root. */
   readonly folder: string;
   /** What Nx can run in it. */
-  readonly targets: readonly string[];
+  readonly targets: Readonly<Record<string, { readonly outputs?: readonly string[] }>>;
 }
 
 interface Graph {
   readonly graph: {
     readonly nodes: Readonly<
-      Record<string, { readonly data: { readonly root: string; readonly targets: object } }>
+      Record<string, { readonly data: { readonly root: string; readonly targets: Project["targets"] } }>
     >;
   };
 }
@@ -33,11 +34,12 @@ export async function listProjects(): Promise<readonly Project[]> {
   return Object.entries(nodes).map(([name, { data }]) => ({
     name,
     folder: data.root,
-    targets: Object.keys(data.targets),
+    targets: data.targets,
   }));
 }
 
-/** Where the reporter (tools/test/reporter.cjs) leaves a project's counts. */
-export function resultsFile(project: Project): string {
-  return join(root, project.folder, "dist/test-results.json");
+/** Where tools/test/reporter.cjs leaves a target's counts: the target's output of such a name, or the default file. */
+export function resultsFile({ folder, targets }: Project, target: string): string {
+  const output = targets[target]?.outputs?.find((path) => path.endsWith("-results.json"));
+  return join(root, (output ?? "{projectRoot}/dist/test-results.json").replace("{projectRoot}", folder));
 }

@@ -12,7 +12,10 @@ const mocha = join(dirname(createRequire(import.meta.url).resolve("mocha/package
 const reporter = join(root, "tools/test/reporter.cjs");
 const wholeMessages = join(root, "tools/test/whole-messages.ts");
 const options = process.argv.slice(2);
-const files = options.some((option) => option.endsWith(".ts")) ? [] : ["test/**/*.test.ts"];
+const namesFiles = options.some((option, at) => option.endsWith(".ts") && options[at - 1] !== "--ignore");
+const files = namesFiles ? [] : ["test/**/*.test.ts"];
+// Stripping types and compiling the same modules is most of what a short test run, or a program that it starts, costs.
+process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules/.cache/node");
 
 mkdirSync("dist", { recursive: true });
 const run = spawnSync(

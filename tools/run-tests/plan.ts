@@ -1,0 +1,70 @@
+/** Decides which stages run, and in which order. */
+
+/** Deterministic and CPU-bound, so they can run at low priority while the tests wait for timers and servers. */
+const BACKGROUND = ["format", "typecheck", "lint", "simulation"] as const;
+const FOREGROUND = ["builds", "unit", "repository"] as const;
+/** These run one at a time with the host to themselves. */
+const EXCLUSIVE = [
+  "smoke",
+  "mutants",
+  "daily-seeds",
+  "samples",
+  "machines",
+  "vm",
+  "lab",
+  "resilience",
+] as const;
+
+export const STAGE_NAMES = [...BACKGROUND, ...FOREGROUND, ...EXCLUSIVE] as const;
+export type NamedStage = (typeof STAGE_NAMES)[number];
+/** `scenarios:<selector>` runs what e2e/run.ts selects. */
+export type StageName = NamedStage | `scenarios:${string}`;
+
+/** `make test`. */
+const DEFAULT_STAGES: readonly StageName[] = [...BACKGROUND, ...FOREGROUND, "smoke"];
+
+/** `make test-full`. The selector `all` includes the stages smoke, lab and resilience. */
+const FULL_STAGES: readonly StageName[] = [
+  ...BACKGROUND,
+  ...FOREGROUND,
+  "mutants",
+  "daily-seeds",
+  "samples",
+  "machines",
+  "vm",
+  "scenarios:all",
+  "scenarios:compat",
+  "scenarios:vm",
+];
+
+export interface Plan {
+  /** Runs at the same time as `foreground`. */
+  readonly background: readonly StageName[];
+  readonly foreground: readonly StageName[];
+  /** Runs after both have finished. */
+  readonly exclusive: readonly StageName[];
+}
+
+export class UsageError extends Error {}
+
+/** The plan for a command line: stage names, `full`, or nothing for the default stages. */
+export function plan(args: readonly string[]): Plan {
+  const asked =
+    args.length === 0 ? DEFAULT_STAGES : args.flatMap((arg) => (arg === "full" ? FULL_STAGES : arg));
+  const unknown = asked.filter((name) => !isScenarios(name) && !STAGE_NAMES.some((known) => known === name));
+  if (unknown.length > 0) {
+    throw new UsageError(
+      `there is no stage ${unknown.join(", ")}; the stages are ${STAGE_NAMES.join(", ")}, scenarios:<selector> and full`,
+    );
+  }
+  const chosen = (names: readonly StageName[]): StageName[] => names.filter((name) => asked.includes(name));
+  const [background, foreground] = [chosen(BACKGROUND), chosen(FOREGROUND)];
+  const exclusive = [...chosen(EXCLUSIVE), ...new Set(asked.filter(isScenarios))];
+  return foreground.length === 0
+    ? { background: [], foreground: background, exclusive }
+    : { background, foreground, exclusive };
+}
+
+export function isScenarios(name: string): name is `scenarios:${string}` {
+  return /^scenarios:[^-]/.test(name);
+}
