@@ -18,7 +18,7 @@ hash() { sha256sum | cut -d ' ' -f 1; }
 lines() { cat "$@" | grep -v -e '^#' -e '^$' | LC_ALL=C sort; }
 
 packages=$(lines "$recipe/packages" | paste -s -d ,)
-machine_packages=$(lines "$recipe/packages" "$recipe/slurm-packages" | paste -s -d ,)
+machine_packages=$(lines "$recipe/packages" "$recipe/network-packages" "$recipe/slurm-packages" | paste -s -d ,)
 cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/root-tree"
 # Two steps with a key each: the packages take minutes, our own files a second or two.
 packages_key=$({ echo "$suite $packages" && cat "$here/packages.sh"; } | hash)
@@ -83,6 +83,7 @@ for unit in $(lines "$recipe/masked-units"); do ln -sf /dev/null "$root/etc/syst
 # Debian starts what it installs. Of SLURM nothing runs before node-agent says so, nor where there is none; SSH is for the one scenario that
 # logs in.
 systemctl --quiet --root="$root" disable munge.service sackd.service slurmctld.service slurmd.service slurmdbd.service slurmrestd.service ssh.service
+systemctl --quiet --root="$root" enable systemd-networkd.service systemd-resolved.service
 mkdir -p "$root/etc/systemd/system/sysinit.target.wants"
 ln -sf ../lab-cgroups.service "$root/etc/systemd/system/sysinit.target.wants/lab-cgroups.service"
 # Mount points of what a lab machine keeps on a real disk: an overlay cannot be the upper side of another overlay.

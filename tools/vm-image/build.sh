@@ -74,7 +74,7 @@ if [ "$1" != tools ]; then
   rm -f "$root"/etc/ssh/ssh_host_* "$root/var/lib/dbus/machine-id" "$root/etc/munge/munge.key"
   echo localhost >"$root/etc/hostname"
   printf '127.0.0.1 localhost\n::1 localhost\n' >"$root/etc/hosts"
-  : >"$root/etc/resolv.conf"
+  ln -s ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
   # Empty, not absent: each machine makes its own at its first boot.
   : >"$root/etc/machine-id"
   echo 'LABEL=cluster-os / ext4 defaults,noatime 0 1' >"$root/etc/fstab"

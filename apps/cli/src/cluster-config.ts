@@ -15,17 +15,20 @@ export interface ClusterConfigOptions {
   readonly failedServerGrace?: string;
   /** How many machines run the control plane at most: 1, 3 or 5. */
   readonly maxServers?: number;
+  /** YAML lines to append. */
+  readonly extraLines?: readonly string[];
 }
 
 /** The given file of machines that shall found a cluster together, with a join key that nobody had before. */
 export function clusterConfig(options: ClusterConfigOptions): string {
-  const { expect, rng, patience = 1, failedServerGrace, maxServers } = options;
+  const { expect, rng, patience = 1, failedServerGrace, maxServers, extraLines = [] } = options;
   const lines = [
     `joinKey: ${newJoinKey(rng)}`,
     ...(expect === undefined ? [] : [`expect: ${expect}`]),
     ...(patience === 1 ? [] : [`patience: ${patience}`]),
     ...(failedServerGrace === undefined ? [] : [`failedServerGrace: ${failedServerGrace}`]),
     ...(maxServers === undefined ? [] : [`maxServers: ${maxServers}`]),
+    ...extraLines,
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -15,6 +15,7 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
+import type { LanSettings } from "@cluster-os/lab";
 
 /** What a machine's bootstrap answers. */
 export interface LocalApi {
@@ -87,6 +88,8 @@ export interface LabUpOptions {
   readonly nodes: number;
   /** The text of every machine's /etc/cluster-os/cluster-os.yaml. */
   readonly config: string;
+  /** Adds a router and a laptop. Without it, nodes have only IPv6 link-local addresses. */
+  readonly lan?: LanSettings;
   /** Hears what was done, when it is done. */
   readonly onStep: (what: string) => void;
 }
@@ -109,6 +112,8 @@ export interface LabControl {
   /** Splits the network into groups of machines; those in no group are together in one more. */
   partition(groups: readonly (readonly number[])[]): Promise<void>;
   heal(): Promise<void>;
+  /** Runs a program on the lab's laptop, on this terminal, and returns its exit code. */
+  runOnLaptop(argv: readonly string[]): Promise<number>;
   /** Says whether there was anything to end. */
   down(): Promise<boolean>;
 }

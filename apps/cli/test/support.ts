@@ -167,6 +167,11 @@ export class FakeLab implements LabControl {
   partition = (groups: readonly (readonly number[])[]): Promise<void> =>
     Promise.resolve(void (this.groups = groups));
   heal = (): Promise<void> => Promise.resolve(void (this.groups = undefined));
+  readonly ranOnLaptop: (readonly string[])[] = [];
+  runOnLaptop = (argv: readonly string[]): Promise<number> => {
+    this.ranOnLaptop.push(argv);
+    return Promise.resolve(7);
+  };
   down = (): Promise<boolean> => {
     const wasThere = this.present.length > 0;
     this.present = [];

@@ -40,6 +40,40 @@ describe("up", () => {
     expect(config.expect).to.equal(3);
   });
 
+  it("puts the nodes behind a router unless a link-local network is asked for", async () => {
+    const lanOf = async (flags: string) => {
+      const lab = new FormingLab();
+      expect(await type(`up ${flags}`, { lab })).to.include({ exitCode: 0, stderr: "" });
+      return lab.booted[0]?.lan;
+    };
+    expect(await lanOf("--nodes 3")).to.deep.equal({ subnet: "192.168.77.0/24", leaseDelaySeconds: 3 });
+    expect(await lanOf("--lan-subnet 10.86.5.0/24 --lease-delay 0")).to.deep.equal({
+      subnet: "10.86.5.0/24",
+      leaseDelaySeconds: 0,
+    });
+    expect(await lanOf("--network link-local")).to.equal(undefined);
+  });
+
+  for (const [flags, message] of [
+    ["--network wifi", "must be lan or link-local"],
+    ["--lan-subnet 10.0.0.0/8", "is not a private IPv4 network with 24 bits"],
+    ["--network link-local --lease-delay 5", "need a router"],
+    ["--config-line nonsense", "the nodes' config file"],
+  ] as const) {
+    it(`refuses ${flags} before it boots anything`, async () => {
+      const lab = new FormingLab();
+      const { exitCode, stderr } = await type(`up ${flags}`, { lab });
+      expect({ exitCode, booted: lab.booted }).to.deep.equal({ exitCode: 2, booted: [] });
+      expect(stderr).to.include(message);
+    });
+  }
+
+  it("has a laptop on which shell runs a command", async () => {
+    const lab = new FormingLab();
+    expect(await type("shell laptop -- curl x", { lab })).to.include({ exitCode: 7 });
+    expect(lab.ranOnLaptop).to.deep.equal([["curl", "x"]]);
+  });
+
   it("gives emulated machines patience, and boots no others than nspawn's and QEMU's", async () => {
     const lab = new FormingLab();
     expect(await type("up --driver qemu", { lab })).to.include({ exitCode: 0, stderr: "" });
@@ -147,7 +181,7 @@ describe("up", () => {
     expect(await type("up --nodes 5", { lab })).to.include({
       exitCode: 2,
       stderr:
-        "cluster-os: 3 machines run already, not 5; end them first: cluster-os down\nusage: cluster-os up [--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--timeout SECONDS] [--mpi | --no-wait]\n",
+        "cluster-os: 3 machines run already, not 5; end them first: cluster-os down\nusage: cluster-os up [--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
     });
   });
 

@@ -42,7 +42,7 @@ export type FabricAction =
   | { readonly kind: "remove-namespace"; readonly namespace: string };
 
 /** The bridge of those that are in no group; the groups' bridges count from 1. */
-const COMMON_BRIDGE = "br0";
+export const COMMON_BRIDGE = "br0";
 
 /**
  * What has to be done so that exactly the wished machines have a cable, on the bridge of their group. A fabric has no

@@ -9,4 +9,7 @@ export type { LabOptions } from "./options.ts";
 export { LabError } from "./lab-error.ts";
 export type { Place } from "./machine-driver.ts";
 export type { LogOptions, Machine, MachineStatus } from "./machine.ts";
-export { DriverName } from "./state.ts";
+export { DEFAULT_LAN, LAN, lanOf, type Lan } from "./lan.ts";
+export type { Laptop } from "./laptop.ts";
+export type { Router, RouterOptions } from "./router.ts";
+export { DriverName, type LanSettings } from "./state.ts";

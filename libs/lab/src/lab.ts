@@ -12,14 +12,18 @@ import { NspawnDriver } from "./drivers/nspawn-driver.ts";
 import { QemuDriver } from "./drivers/qemu-driver.ts";
 import { makeSshKey } from "./drivers/ssh.ts";
 import { LabStore, readBootId } from "./drivers/store.ts";
+import { layLan } from "./drivers/lan.ts";
+import { lanOf, type LanSite } from "./lan.ts";
+import { Laptop } from "./laptop.ts";
+import { Router } from "./router.ts";
 import type { Artifacts } from "./artifacts.ts";
 import { LabError } from "./lab-error.ts";
 import type { MachineDriver } from "./machine-driver.ts";
 import { connect, Machine } from "./machine.ts";
 import { isFabric, labNames, type LabNames } from "./names.ts";
-import { findProblems } from "./preflight.ts";
+import { findProblems, LAN_PROGRAMS, PROGRAMS } from "./preflight.ts";
 import { ENTER_SCRIPT, LAUNCH_SCRIPT, TOOLS_SCRIPT } from "./scripts.ts";
-import type { CgroupMode, DriverName, LabState } from "./state.ts";
+import type { CgroupMode, DriverName, LabState, LanSettings } from "./state.ts";
 import type { LabOptions } from "./options.ts";
 
 /** What to boot, and from what: @see {@link Artifacts}. */
@@ -28,6 +32,8 @@ export type UpOptions = Artifacts & {
   readonly nodes: number;
   /** The content of /etc/cluster-os/cluster-os.yaml, the same for all; nothing else is written into a machine. */
   readonly config: string;
+  /** Adds a router and a laptop. Without it, machines have only IPv6 link-local addresses. */
+  readonly lan?: LanSettings;
   /** Chosen by what the host has, if left out. Emulated machines have version 2. */
   readonly cgroupMode?: CgroupMode;
   /** Hears of every step when it is done. */
@@ -35,7 +41,7 @@ export type UpOptions = Artifacts & {
 };
 
 /** What is to run, as far as one has to know it to say whether it can. */
-export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode"> & {
+export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode" | "lan"> & {
   readonly driver: DriverName;
   readonly memoryMib?: number;
 };
@@ -94,6 +100,7 @@ export class Lab {
       phase: "starting",
       bootId: await readBootId(),
       make,
+      ...(options.lan && { lan: options.lan }),
       groups: [],
       unplugged: [],
       madeNamespaceFolder: !(await isNamespaceFolderMounted()),
@@ -147,6 +154,19 @@ export class Lab {
     );
   }
 
+  /** The LAN's router. Its methods throw LabError in a lab without one. */
+  router(): Router {
+    return new Router(
+      () => this.#lanSite(),
+      () => this.machines(),
+    );
+  }
+
+  /** A computer on the LAN that is not a node. Its methods throw LabError in a lab without a router. */
+  laptop(): Laptop {
+    return new Laptop(() => this.#lanSite());
+  }
+
   /** Splits the network: machines see those of their group only. Machines in no group are together in one more. */
   async partition(groups: readonly (readonly number[])[]): Promise<void> {
     await this.#changeNetwork((lab) => ({ ...lab, groups: groups.map((group) => [...group]) }));
@@ -172,8 +192,20 @@ export class Lab {
     await connect(this.#names, lab);
   }
 
-  async #checkHost({ nodes, driver, memoryMib, cgroupMode }: Wanted): Promise<CgroupMode> {
-    const facts = await readHostFacts(this.#store.folder, await readCgroupFacts(), driver);
+  async #lanSite(): Promise<LanSite> {
+    const { lan } = await this.#requireLab();
+    if (lan === undefined) {
+      throw new LabError("this lab has a link-local network, without a router or a laptop", {
+        hint: "cluster-os down, then cluster-os up --network lan",
+      });
+    }
+    return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.folder };
+  }
+
+  async #checkHost({ nodes, driver, memoryMib, cgroupMode, lan }: Wanted): Promise<CgroupMode> {
+    if (lan) lanOf(lan.subnet);
+    const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
+    const facts = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
     const problems = findProblems(facts, { driver, machines: nodes, ...memory }, this.#store.folder);
     if (problems.length > 0) {
@@ -241,6 +273,7 @@ export class Lab {
         await this.#machine(number, driver).place(CONFIG_FILE, config, 0o600);
       }
       await connect(this.#names, lab, ...numbers);
+      if (lab.phase === "starting" && lab.lan) await layLan(await this.#lanSite());
       step("laid the network");
       // After the network, by which another lab's `down` sees that somebody still needs them.
       await raiseHostSettings();

@@ -1,6 +1,6 @@
 import { waitFor } from "@cluster-os/std/drivers";
 import { cleanMachine } from "./drivers/clean.ts";
-import type { ExecOptions, ExecResult } from "./drivers/enter.ts";
+import { requireSuccess, type ExecOptions, type ExecResult } from "./drivers/enter.ts";
 import { changeFabric, readFabric } from "./drivers/ip.ts";
 import { acquireLock } from "./drivers/lock.ts";
 import { isAlive, signalProcess } from "./drivers/processes.ts";
@@ -72,11 +72,16 @@ export class Machine {
 
   /** Runs a command that has to succeed, and gives what it wrote to standard output. */
   async run(argv: readonly string[], options: ExecOptions = {}): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.exec(argv, options);
-    if (exitCode === 0) return stdout;
-    throw new LabError(
-      `"${argv.join(" ")}" in ${this.name} ended with ${exitCode}: ${stderr.trim() || stdout.trim()}`,
-    );
+    return requireSuccess(this.name, argv, await this.exec(argv, options));
+  }
+
+  /** Its IPv4 address on the lab's LAN; undefined while it has no lease, and in a lab without a router. */
+  async lanAddress(): Promise<string | undefined> {
+    const { lan } = await this.#lab();
+    if (lan === undefined) return undefined;
+    const addresses = await this.run(["ip", "-oneline", "-4", "address", "show", "to", lan.subnet]);
+    // The mesh may have been given an overlapping range; only a lease is dynamic.
+    return /inet ([0-9.]+)\/.* dynamic /.exec(addresses)?.[1];
   }
 
   /** A login shell on the terminal of this process, or `argv` on it. Gives the exit code. */

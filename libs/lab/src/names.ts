@@ -5,6 +5,9 @@ import { LabError } from "./lab-error.ts";
 export interface LabNames {
   /** The network namespace that holds the bridges. */
   readonly fabric: string;
+  /** The network namespaces of the LAN's router and of the laptop on it. */
+  readonly router: string;
+  readonly laptop: string;
   /** A machine's network namespace, cgroup and nspawn name. */
   machine(number: number): string;
   /** The number of the machine that a name of this lab belongs to; undefined if it is no machine of this lab. */
@@ -21,6 +24,8 @@ export function labNames(lab: string): LabNames {
   const machines = new RegExp(`^cos-${lab}-m([1-9][0-9]*)$`);
   return {
     fabric: `cos-${lab}-fabric`,
+    router: `cos-${lab}-router`,
+    laptop: `cos-${lab}-laptop`,
     machine: (number) => `cos-${lab}-m${number}`,
     numberOf: (name) => {
       const digits = machines.exec(name)?.[1];

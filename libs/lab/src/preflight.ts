@@ -105,6 +105,7 @@ const PACKAGE_OF: Readonly<Record<string, string>> = {
   unshare: "util-linux",
   nsenter: "util-linux",
   mount: "mount",
+  dnsmasq: "dnsmasq-base",
 };
 
 /** Every program a lab calls on the host. QEMU itself comes with a tree of its own. */
@@ -112,6 +113,9 @@ export const PROGRAMS: Record<DriverName, readonly string[]> = {
   nspawn: ["systemd-nspawn", "ip", "unshare", "nsenter", "mount"],
   qemu: ["ip", "unshare", "nsenter", "mount"],
 };
+
+/** The programs of the LAN's router: DHCP and DNS, and a web server. */
+export const LAN_PROGRAMS: readonly string[] = ["dnsmasq", "python3"];
 
 function mebibytes(bytes: number): number {
   return Math.floor(bytes / 2 ** 20);

@@ -30,6 +30,9 @@ while [ "$status" = 133 ]; do
       if [ -e "$cgroup/cgroup.subtree_control" ]; then
         cgroup="$cgroup/boot-$boot"
         mkdir -p "$cgroup"
+      else
+        # A real reboot leaves no cgroups behind. The kubelet would spend seconds on each stale one.
+        find "$cgroup" -mindepth 1 -type d -delete || true
       fi
       echo 0 >"$cgroup/cgroup.procs"
     done <"$cgroups"
@@ -43,6 +46,16 @@ exit "$status"
 export const ENTER_SCRIPT = `#!/bin/sh
 set -eu
 while read -r cgroup; do echo 0 >"$cgroup/cgroup.procs"; done <"$1"
+shift
+exec "$@"
+`;
+
+/** laptop FOLDER COMMAND...: runs COMMAND in FOLDER/home with the resolver settings in FOLDER. Needs its own mount namespace. */
+export const LAPTOP_SCRIPT = `set -eu
+for file in resolv.conf nsswitch.conf; do
+  if [ -e "/etc/$file" ]; then mount --bind "$1/$file" "/etc/$file"; fi
+done
+cd "$1/home"
 shift
 exec "$@"
 `;

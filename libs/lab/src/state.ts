@@ -42,6 +42,15 @@ export const QemuMake = z.object({
 });
 export type QemuMake = z.infer<typeof QemuMake>;
 
+/** The IPv4 network of a lab that has a router. */
+export const LanSettings = z.object({
+  /** A private /24, such as "192.168.77.0/24". */
+  subnet: z.string(),
+  /** How long the router takes to offer a lease. */
+  leaseDelaySeconds: z.int().nonnegative(),
+});
+export type LanSettings = z.infer<typeof LanSettings>;
+
 /** What is recorded of a lab, before it is done: `down` finds everything by it after any crash. */
 export const LabState = z.object({
   version: z.literal(2),
@@ -50,6 +59,8 @@ export const LabState = z.object({
   /** The host's boot: after a restart of the host nothing of a lab runs any more. */
   bootId: z.string(),
   make: z.discriminatedUnion("driver", [NspawnMake, QemuMake]),
+  /** Absent if machines have only IPv6 link-local addresses. */
+  lan: LanSettings.optional(),
   /** Machines that see each other; machines in no group are together in one more. Empty: everybody sees everybody. */
   groups: z.array(z.array(z.int().positive())),
   /** Machines whose cable is pulled. */

@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findTree } from "../src/drivers/artifact-files.ts";
-import { Lab, LabError, type Machine, type UpOptions } from "../src/index.ts";
+import { DEFAULT_LAN, LAN, Lab, LabError, type Machine, type UpOptions } from "../src/index.ts";
 import { findTraces, hostFacts } from "./snapshot.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "../../..");
@@ -202,12 +202,19 @@ describe("a real lab", function () {
     const one = await machine(2);
     await one.waitBooted();
     const before = (await one.status()).leader;
+    const cgroup = await one.run([
+      "sh",
+      "-c",
+      "c=/sys/fs/cgroup; [ -d $c/memory ] && c=$c/memory; printf $c/stale",
+    ]);
+    await one.run(["mkdir", "-p", `${cgroup}/pod`]);
     await one.run(["systemctl", "reboot"]);
     await waitFor(async () => ![undefined, before].includes((await one.status()).leader), {
       what: "the new process 1",
       timeoutMs: 20_000,
     });
     expect(await one.waitBooted()).to.equal("running");
+    expect((await one.exec(["test", "-e", cgroup])).exitCode, "a cgroup of the previous boot").to.equal(1);
   });
 
   it("adds a machine to a running lab, from the layers it has", async () => {
@@ -264,6 +271,74 @@ describe("a real lab", function () {
     expect(String(error)).to.match(/m[12] ended before it booted/);
     await expectNoTraces();
     expect(await hostFacts()).to.deep.equal(hostBefore);
+  });
+
+  describe("on a LAN", () => {
+    const lease = (one: Machine) => waitFor(() => one.lanAddress(), { what: "a lease", timeoutMs: 40_000 });
+    const nameServerIs = (one: Machine, address: string | undefined) =>
+      waitFor(
+        async () => {
+          const { stdout } = await one.exec(["cat", "/run/systemd/resolve/resolv.conf"]);
+          return /^nameserver (.*)$/m.exec(stdout)?.[1] === address;
+        },
+        { what: `the name server ${address}`, timeoutMs: 40_000 },
+      );
+    const page = [
+      "curl",
+      "--fail",
+      "--silent",
+      "--show-error",
+      "--max-time",
+      "20",
+      `http://${LAN.outsideName}/`,
+    ];
+
+    before(async () => {
+      const machines = await lab.up({ ...options, lan: DEFAULT_LAN });
+      await Promise.all(machines.map((one) => one.waitBooted()));
+    });
+
+    it("gives each machine a lease, a default route and a name server", async () => {
+      const machines = await lab.machines();
+      expect(new Set(await Promise.all(machines.map(lease))).size).to.equal(2);
+      for (const one of machines) {
+        await nameServerIs(one, LAN.router);
+        expect(await one.run(["ip", "route", "show", "default"])).to.include(`via ${LAN.router}`);
+        expect(await one.run(page)).to.include(LAN.outsideName);
+      }
+    });
+
+    it("has a laptop that reaches the machines and the router", async () => {
+      await lab.laptop().run(["ping", "-c", "1", "-W", "10", await lease(await machine(1))]);
+      expect(await lab.laptop().run(page)).to.include(LAN.outsideName);
+    });
+
+    it("gives a machine its address again after a power cut", async () => {
+      const one = await machine(1);
+      const address = await lease(one);
+      await one.kill();
+      await one.start();
+      await one.waitBooted();
+      expect(await lease(one)).to.equal(address);
+    });
+
+    it("withdraws the name server, and moves it", async () => {
+      const one = await machine(2);
+      const address = await lease(one);
+      await lab.router().start({ nameServer: "none" });
+      await nameServerIs(one, undefined);
+      await lab.router().start({ nameServer: LAN.secondNameServer });
+      await nameServerIs(one, LAN.secondNameServer);
+      expect(await one.run(page)).to.include(LAN.outsideName);
+      expect(await lab.laptop().run(page)).to.include(LAN.outsideName);
+      expect(await one.lanAddress()).to.equal(address);
+    });
+
+    it("leaves nothing of the router and the laptop", async () => {
+      await lab.down();
+      await expectNoTraces();
+      expect((await execa("pgrep", ["-f", "--", `${work}/`], { reject: false })).stdout).to.equal("");
+    });
   });
 
   /** Process 1 of the host takes a moment to fetch the dead whose parent was killed. */

@@ -1,13 +1,14 @@
-import { durationMs } from "@cluster-os/api";
+import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
 import { clusterConfig } from "../cluster-config.ts";
 import { parseWhole, parseWords } from "../arguments.ts";
 import { UsageError, CommandError, type Command, type Context } from "../command.ts";
 import { describeMachine, isFormed, readyNodes, remember, whatHappened } from "../formation.ts";
 import { findServer, kubectlCommand, listClusterNodes, pickServer } from "../kubectl.ts";
+import { parseLan } from "../lab-network.ts";
 import { openProgress, type Progress } from "../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
 import { observe, requireLab } from "../site.ts";
-import type { LabDriver, LabMachine, Observation } from "../machines.ts";
+import type { LabDriver, LabMachine, LabUpOptions, Observation } from "../machines.ts";
 import { renderMesh } from "../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 
@@ -35,7 +36,7 @@ interface Pace {
 export const up: Command = {
   name: "up",
   usage:
-    "[--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--timeout SECONDS] [--mpi | --no-wait]",
+    "[--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
   summary: "boot N machines on this host (default 3) and wait until they are one cluster",
   details: [
     "--nodes N           how many machines, 1 to 50 (default 3)",
@@ -48,6 +49,12 @@ export const up: Command = {
     "--failed-server-grace TIME",
     "                    after how long a worker takes a lost server's place, for example 20s (default 5m). The variable",
     "                    CLUSTER_OS_FAILED_SERVER_GRACE changes the default.",
+    "--network KIND      lan: a router gives out IPv4 leases, a default route and a name server, and a laptop is on",
+    "                    the same network (default); link-local: a bare switch, with IPv6 link-local addresses only",
+    "--lan-subnet CIDR   the LAN's private /24 (default 192.168.77.0/24)",
+    "--lease-delay SECONDS",
+    "                    how long the router takes to offer a lease, 0 to 60 (default 3)",
+    "--config-line LINE  a line to append to every node's config file; can be repeated",
     "--mpi               at the end, an MPI job by SLURM over all of them",
     "--no-wait           only boot them; typed again without it, it waits",
     "",
@@ -61,6 +68,10 @@ export const up: Command = {
       expect: { type: "string" },
       "max-servers": { type: "string" },
       "failed-server-grace": { type: "string" },
+      network: { type: "string" },
+      "lan-subnet": { type: "string" },
+      "lease-delay": { type: "string" },
+      "config-line": { type: "string", multiple: true },
       mpi: { type: "boolean" },
       "no-wait": { type: "boolean" },
     });
@@ -73,9 +84,19 @@ export const up: Command = {
     const timeoutMs = parseWhole(values.timeout ?? String(pace.timeoutS), "--timeout", 1, 86_400) * 1000;
     const grace = parseGrace(values["failed-server-grace"] ?? context.lab.failedServerGrace);
     const maxServers = parseMaxServers(values["max-servers"]);
+    const lan = parseLan(values);
+    const config = clusterConfig({
+      expect: expect === 0 ? undefined : expect,
+      rng: context.rng,
+      patience: pace.patience,
+      ...(grace !== undefined && { failedServerGrace: grace }),
+      ...(maxServers !== undefined && { maxServers }),
+      extraLines: values["config-line"] ?? [],
+    });
+    checkConfig(config);
     requireLab(context);
     const progress = openProgress(context.stdout, () => context.clock.now());
-    const machines = await bootOrFind({ nodes, expect, driver, grace, maxServers, progress, context });
+    const machines = await bootOrFind({ driver, nodes, config, ...(lan && { lan }) }, progress, context);
     if (values["no-wait"] === true) {
       progress.end();
       return 0;
@@ -108,39 +129,26 @@ function parseMaxServers(text: string | undefined): number | undefined {
   throw new UsageError(`--max-servers is 1, 3 or 5, so that a majority is more than half, not "${text}"`);
 }
 
-interface Booting {
-  readonly nodes: number;
-  /** 0: no number. */
-  readonly expect: number;
-  readonly driver: LabDriver;
-  /** How long a lost server is waited for; by default as long as anywhere. */
-  readonly grace: string | undefined;
-  readonly maxServers: number | undefined;
-  readonly progress: Progress;
-  readonly context: Context;
+function checkConfig(config: string): void {
+  try {
+    parseConfigFile(config, "the nodes' config file");
+  } catch (error) {
+    if (error instanceof ConfigFileError) throw new UsageError(error.message);
+    throw error;
+  }
 }
 
-async function bootOrFind({
-  nodes,
-  expect,
-  driver,
-  grace,
-  maxServers,
-  progress,
-  context,
-}: Booting): Promise<readonly LabMachine[]> {
+async function bootOrFind(
+  options: Omit<LabUpOptions, "onStep">,
+  progress: Progress,
+  context: Context,
+): Promise<readonly LabMachine[]> {
+  const { nodes } = options;
   const found = await context.lab.machines();
   const running = (await observe(found)).filter(({ isRunning }) => isRunning).length;
   if (running === 0 || running < found.length) {
     // Also the remains of an `up` that was killed: the lab sweeps them away, or says that it is up.
-    const config = clusterConfig({
-      expect: expect === 0 ? undefined : expect,
-      rng: context.rng,
-      patience: PACE[driver].patience,
-      ...(grace !== undefined && { failedServerGrace: grace }),
-      ...(maxServers !== undefined && { maxServers }),
-    });
-    return context.lab.up({ driver, nodes, config, onStep: (what) => progress.step(what) });
+    return context.lab.up({ ...options, onStep: (what) => progress.step(what) });
   }
   if (found.length !== nodes) {
     throw new UsageError(
@@ -242,7 +250,7 @@ function suggest({ stdout, program }: Context): void {
 Try next:
   ${program} status
   ${program} kubectl get nodes,pods --all-namespaces -o wide
-  ${program} shell m1
+  ${program} shell m1     # or: shell laptop
   ${program} kill m1      # the others carry on; look at it with status, bring it back with start m1
   ${program} down
 `);

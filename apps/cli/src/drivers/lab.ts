@@ -36,7 +36,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     }),
     isPossible: repository !== undefined,
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
-    up: async ({ driver, nodes, config, onStep }: LabUpOptions) => {
+    up: async ({ driver, nodes, config, lan, onStep }: LabUpOptions) => {
       if (repository === undefined) {
         throw new CommandError("this installed program cannot build machines", {
           hint: "run it from a checkout",
@@ -44,14 +44,21 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
       }
       // Before minutes of building.
       const { memoryMib } = machineSizeFrom(env);
-      await lab.check({ nodes, driver, ...(driver === "qemu" ? { memoryMib } : {}) });
+      await lab.check({ nodes, driver, ...(lan && { lan }), ...(driver === "qemu" ? { memoryMib } : {}) });
       await buildLab(repository, driver, env, onStep);
       const artifacts = await findArtifacts(repository, env, driver);
-      const machines = await lab.up({ ...artifacts, nodes, config, onStep: ({ what }) => onStep(what) });
+      const machines = await lab.up({
+        ...artifacts,
+        nodes,
+        config,
+        ...(lan && { lan }),
+        onStep: ({ what }) => onStep(what),
+      });
       return machines.map((machine) => new RealLabMachine(machine));
     },
     partition: (groups) => lab.partition(groups),
     heal: () => lab.heal(),
+    runOnLaptop: (argv) => lab.laptop().shell(argv),
     down: () => lab.down(),
   };
 }

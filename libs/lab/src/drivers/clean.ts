@@ -31,6 +31,11 @@ export function cleanLab({ names, store }: CleanOptions): Promise<boolean> {
   return cleanUntilNothing(() => observeLab(names, store));
 }
 
+/** Kills every process in a network namespace. The namespace stays. */
+export async function emptyNamespace(namespace: string): Promise<void> {
+  await killAll(await living(await membersOfNamespaces(paths([namespace]))));
+}
+
 /** More rounds than births can happen between two looks; a machine is born once. */
 const MOST_ROUNDS = 10;
 
@@ -74,7 +79,7 @@ async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> 
     (name) => names.numberOf(name) !== undefined,
   );
   const namespaces = (await listNamespaces()).filter(
-    (name) => name === names.fabric || names.numberOf(name) !== undefined,
+    (name) => [names.fabric, names.router, names.laptop].includes(name) || names.numberOf(name) !== undefined,
   );
   return {
     processes: [

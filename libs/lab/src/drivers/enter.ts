@@ -28,6 +28,15 @@ export interface ExecResult {
   readonly stderr: string;
 }
 
+/** Returns the output of a command that had to succeed on the host called `where`. */
+export function requireSuccess(where: string, argv: readonly string[], result: ExecResult): string {
+  const { exitCode, stdout, stderr } = result;
+  if (exitCode === 0) return stdout;
+  throw new LabError(
+    `"${argv.join(" ")}" in ${where} ended with ${exitCode}: ${stderr.trim() || stdout.trim()}`,
+  );
+}
+
 export interface Entrance {
   readonly machine: string;
   readonly leader: ProcessRef;

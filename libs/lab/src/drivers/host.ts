@@ -3,8 +3,7 @@ import { access, readFile, stat, statfs } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { execa } from "execa";
 import { chooseCgroupMode } from "../cgroups.ts";
-import { PROGRAMS, type HostFacts } from "../preflight.ts";
-import type { DriverName } from "../state.ts";
+import type { HostFacts } from "../preflight.ts";
 import type { CgroupFacts } from "./cgroup-files.ts";
 import { readIfThere } from "./processes.ts";
 
@@ -12,12 +11,12 @@ import { readIfThere } from "./processes.ts";
 export async function readHostFacts(
   stateFolder: string,
   cgroups: CgroupFacts,
-  driver: DriverName,
+  programs: readonly string[],
 ): Promise<HostFacts> {
   const isRoot = process.geteuid?.() === 0;
   const [missing, filesystems, hasTun, canUnshare, canAddVeth, canAddBridge, ipv6, nullFacts] =
     await Promise.all([
-      missingPrograms(PROGRAMS[driver]),
+      missingPrograms(programs),
       readFile("/proc/filesystems", "utf8"),
       access("/dev/net/tun").then(
         () => true,

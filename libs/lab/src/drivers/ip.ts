@@ -159,7 +159,8 @@ function portName(machine: number): string {
   return `m${machine}`;
 }
 
-async function ip(args: readonly string[]): Promise<string> {
+/** Runs ip(8) and returns its output. */
+export async function ip(args: readonly string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await execa("ip", args, { reject: false });
   if (exitCode !== 0) throw new LabError(`ip ${args.join(" ")} failed: ${stderr?.trim() ?? ""}`);
   return stdout ?? "";

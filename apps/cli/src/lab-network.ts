@@ -1,0 +1,32 @@
+import { DEFAULT_LAN, LabError, lanOf, type LanSettings } from "@cluster-os/lab";
+import { parseWhole } from "./arguments.ts";
+import { UsageError } from "./command.ts";
+
+export interface NetworkFlags {
+  readonly network?: string | undefined;
+  readonly "lan-subnet"?: string | undefined;
+  readonly "lease-delay"?: string | undefined;
+}
+
+/** The LAN that the flags of `up` ask for; undefined for a link-local network. */
+export function parseLan(flags: NetworkFlags): LanSettings | undefined {
+  const { network = "lan", "lan-subnet": subnet, "lease-delay": delay } = flags;
+  if (network === "link-local") {
+    if (subnet === undefined && delay === undefined) return undefined;
+    throw new UsageError("--lan-subnet and --lease-delay need a router, and --network link-local has none");
+  }
+  if (network !== "lan") throw new UsageError(`--network must be lan or link-local, not "${network}"`);
+  return {
+    subnet: parseSubnet(subnet ?? DEFAULT_LAN.subnet),
+    leaseDelaySeconds: parseWhole(delay ?? String(DEFAULT_LAN.leaseDelaySeconds), "--lease-delay", 0, 60),
+  };
+}
+
+function parseSubnet(text: string): string {
+  try {
+    return lanOf(text).subnet;
+  } catch (error) {
+    if (error instanceof LabError) throw new UsageError(`--lan-subnet: ${error.message}`);
+    throw error;
+  }
+}

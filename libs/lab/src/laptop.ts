@@ -1,0 +1,55 @@
+import { join } from "node:path";
+import { requireSuccess, runProgram, type ExecOptions, type ExecResult } from "./drivers/enter.ts";
+import { NAMESPACES } from "./drivers/ip.ts";
+import type { LanSite } from "./lan.ts";
+import { machineEnvironment } from "./nspawn.ts";
+import { LAPTOP_SCRIPT } from "./scripts.ts";
+
+/** A user's computer on the lab's LAN. It has the host's programs and files, and its own network, resolver and home. */
+export class Laptop {
+  readonly name = "laptop";
+  readonly #site: () => Promise<LanSite>;
+
+  constructor(site: () => Promise<LanSite>) {
+    this.#site = site;
+  }
+
+  /** Runs a command and waits for it. Throws only if it could not be run; its own failure is the exit code. */
+  async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
+    const site = await this.#site();
+    const folder = join(site.folder, "laptop");
+    const terminal = options.isInteractive === true ? process.env["TERM"] : undefined;
+    const isolated = [
+      `--net=${NAMESPACES}/${site.names.laptop}`,
+      "unshare",
+      "--mount",
+      "--propagation=slave",
+    ];
+    return runProgram(
+      this.name,
+      "nsenter",
+      [...isolated, "sh", "-c", LAPTOP_SCRIPT, "laptop", folder, ...argv],
+      {
+        ...options,
+        // Debian's prompt shows debian_chroot, which tells this shell from the host's.
+        env: {
+          ...machineEnvironment(terminal),
+          HOME: join(folder, "home"),
+          debian_chroot: this.name,
+          ...options.env,
+        },
+      },
+    );
+  }
+
+  /** Runs a command that has to succeed, and returns its standard output. */
+  async run(argv: readonly string[], options: ExecOptions = {}): Promise<string> {
+    return requireSuccess(this.name, argv, await this.exec(argv, options));
+  }
+
+  /** Runs `argv` on the terminal of this process and returns its exit code. */
+  async shell(argv: readonly string[]): Promise<number> {
+    const streams = { stdin: "inherit", stdout: "inherit", stderr: "inherit" } as const;
+    return (await this.exec(argv, { ...streams, isInteractive: true })).exitCode;
+  }
+}
