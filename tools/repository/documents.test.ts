@@ -15,17 +15,36 @@ describe("documents", () => {
 
   for (const file of files.filter((name) => name.endsWith(".md"))) {
     it(`${file} links to what is there`, () => {
-      const missing = relativeLinks(read(file)).filter(
-        (link) => !existsSync(join(root, dirname(file), link)),
-      );
-      expect(missing).to.deep.equal([]);
+      const broken = relativeLinks(read(file)).filter((link) => !resolves(file, link));
+      expect(broken).to.deep.equal([]);
     });
   }
+
+  const indexes = [
+    { index: "docs/README.md", pages: /^docs\/(?!adr\/\d).*\.md$/ },
+    { index: "docs/adr/README.md", pages: /^docs\/adr\/\d.*\.md$/ },
+  ];
+  for (const { index, pages } of indexes) {
+    it(`${index} lists every page`, () => {
+      const listed = [index, ...relativeLinks(read(index)).map((link) => targetOf(index, link))];
+      expect(files.filter((file) => pages.test(file) && !listed.includes(file))).to.deep.equal([]);
+    });
+  }
+
+  it("a link needs its file, and its heading if it names one", () => {
+    const links = ["glossary.md#glossary", "#ports", "glossary.md#ports", "#glossary", "none.md"];
+    expect(links.filter((link) => resolves("docs/architecture.md", link))).to.deep.equal(links.slice(0, 2));
+  });
+
+  it("headings get GitHub's anchors", () => {
+    const text = "# SLURM's `status -o json`\n```sh\n# a comment\n```\n## 1. Start";
+    expect(anchorsOf(text)).to.deep.equal(["slurms-status--o-json", "1-start"]);
+  });
 
   it("relative links are found, others are not", () => {
     const text =
       '[a](b.md#part) ![c](d.png "title") [e](https://x.y/z.md) [f](#here) `[g](h.md)`\n```\n[i](j.md)\n```\n[k]: l/m.md';
-    expect(relativeLinks(text)).to.deep.equal(["b.md", "d.png", "l/m.md"]);
+    expect(relativeLinks(text)).to.deep.equal(["b.md#part", "d.png", "#here", "l/m.md"]);
   });
 });
 
@@ -67,13 +86,37 @@ describe("what is not committed", () => {
   });
 });
 
-/** Targets of links to files, without their fragment. Code is left out: it shows links, it does not make them. */
+/** Targets of links within the repository. Links inside code are examples, so they are left out. */
 function relativeLinks(markdown: string): readonly string[] {
-  const prose = markdown.replaceAll(/^```[\s\S]*?^```/gm, "").replaceAll(/`[^`\n]*`/g, "");
-  const targets = [...prose.matchAll(/\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s*(\S+)/gm)].map(
-    (match) => match[1] ?? match[2] ?? "",
+  const prose = withoutCodeBlocks(markdown).replaceAll(/`[^`\n]*`/g, "");
+  return [...prose.matchAll(/\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s*(\S+)/gm)]
+    .map((match) => match[1] ?? match[2] ?? "")
+    .filter((target) => !/^[a-z][a-z+.-]*:/i.test(target));
+}
+
+/** The path, from the repository's root, that a link in `file` points to. */
+function targetOf(file: string, link: string): string {
+  const path = link.replace(/#.*$/, "");
+  return path === "" ? file : join(dirname(file), path);
+}
+
+/** Whether the linked file exists and, for a Markdown page, has the linked heading. */
+function resolves(file: string, link: string): boolean {
+  const target = targetOf(file, link);
+  if (!existsSync(join(root, target))) return false;
+  const [, anchor] = link.split("#");
+  return anchor === undefined || !target.endsWith(".md") || anchorsOf(read(target)).includes(anchor);
+}
+
+function anchorsOf(markdown: string): readonly string[] {
+  return [...withoutCodeBlocks(markdown).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+      .replaceAll(" ", "-"),
   );
-  return targets
-    .filter((target) => !/^[a-z][a-z+.-]*:/i.test(target) && !target.startsWith("#"))
-    .map((target) => target.replace(/#.*$/, ""));
+}
+
+function withoutCodeBlocks(markdown: string): string {
+  return markdown.replaceAll(/^```[\s\S]*?^```/gm, "");
 }
