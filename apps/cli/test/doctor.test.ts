@@ -160,7 +160,7 @@ const CASES: readonly Case[] = [
       ),
     }),
     expected: [
-      'foreign-firewall error: the table "inet site" of this machine\'s nftables drops announcements of other',
+      'foreign-firewall error: the table "inet site" (chain in) on n-aaaaaaaaaa drops announcements of other',
     ],
   },
   {
@@ -175,6 +175,7 @@ const CASES: readonly Case[] = [
         "drop",
         [isPort("tcp", 8686), { accept: null }],
         [isPort("udp", 8686), { accept: null }],
+        [{ match: { op: "==", left: { meta: { key: "iifname" } }, right: "cos0" } }, { accept: null }],
         [isPort("udp", 51_820), { accept: null }],
       ),
     }),
@@ -375,6 +376,11 @@ const CASES: readonly Case[] = [
     name: "a mesh that sends smaller packets than its interface is set to",
     facts: says("path-too-narrow", "packets of 8920 bytes do not reach n-b"),
     expected: ["path-too-narrow warning: do not reach n-b"],
+  },
+  {
+    name: "a local network that overlaps the address plan",
+    facts: says("address-plan-overlap", "10.86.0.0/24 on eth0 overlaps the mesh"),
+    expected: ["address-plan-overlap error: 10.86.0.0/24 on eth0"],
   },
   {
     name: "what it has no name for",

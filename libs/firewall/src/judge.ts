@@ -123,7 +123,8 @@ function endOf(
     if (word === "accept") return "accept";
     if (DROPS.has(word)) return "drop";
     if (word === "return") return "return";
-    if (word === "vmap" || word === "queue") return "unknown";
+    if (word === "queue") return "unknown";
+    if (word === "vmap") return endOfMap(judging, statement[word] as VerdictMap, chain, depth);
     if (word === "xt" && isTarget(statement["xt"]))
       return JSON.stringify(statement["xt"]).includes("REJECT") ? "drop" : undefined;
     if (word !== "jump" && word !== "goto") continue;
@@ -134,6 +135,29 @@ function endOf(
     const end = next === undefined || depth >= DEEPEST ? "unknown" : walk(judging, next, depth + 1);
     if (end !== "return") return end;
     if (word === "goto") return "return";
+  }
+  return undefined;
+}
+
+interface VerdictMap {
+  readonly key: unknown;
+  /** The name of a map, or its entries. */
+  readonly data:
+    string | { readonly set: readonly (readonly [unknown, Readonly<Record<string, unknown>>])[] };
+}
+
+/** Evaluates an inline verdict map, such as `ct state vmap { established : accept }`. */
+function endOfMap(
+  judging: Judging,
+  { key, data }: VerdictMap,
+  chain: ChainEntry,
+  depth: number,
+): End | undefined {
+  if (typeof data === "string") return "unknown";
+  for (const [value, verdict] of data.set) {
+    const fit = fits(judging.packet, "==", key, value);
+    if (fit === undefined) return "unknown";
+    if (fit) return endOf(judging, [verdict], chain, depth);
   }
   return undefined;
 }

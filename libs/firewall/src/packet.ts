@@ -1,10 +1,10 @@
 import { addressBits } from "./address-bits.ts";
 
-/** A packet that arrives, as far as rules look at it. */
+/** The fields of a packet that rules can match. */
 export interface Packet {
-  readonly hook: "input" | "forward";
+  readonly hook: "input" | "forward" | "output";
   readonly iifname: string;
-  /** Only of a packet that goes through. */
+  /** Set for forwarded and outgoing packets. */
   readonly oifname?: string;
   readonly protocol: "tcp" | "udp" | "icmp" | "icmpv6" | "igmp";
   readonly source: string;
@@ -16,6 +16,8 @@ export interface Packet {
   readonly state: "new" | "established" | "related" | "invalid";
   /** The port that was asked for, of a packet whose destination a service has replaced. */
   readonly askedPort?: number;
+  /** The address before DNAT. Default: `destination`. */
+  readonly askedAddress?: string;
 }
 
 /**
@@ -60,6 +62,8 @@ function select(packet: Packet, left: unknown): Selected {
       return packet.askedPort === undefined ? "none" : "dnat";
     case "ct originalproto-dst":
       return packet.askedPort ?? packet.destinationPort;
+    case "ct originalip daddr":
+      return packet.source.includes(":") ? NOT_OF_PACKET : (packet.askedAddress ?? packet.destination);
     default:
       return undefined;
   }

@@ -3,6 +3,7 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { diagnose } from "../doctor/diagnose.ts";
 import { finding } from "../doctor/catalogue.ts";
+import type { MachineFacts } from "../doctor/facts.ts";
 import { gatherFacts, unread } from "../doctor/gather.ts";
 import { renderReport } from "../doctor/render.ts";
 import { findLabMachine, findSite } from "../site.ts";
@@ -26,7 +27,9 @@ export const doctor: Command = {
     );
     const format = parseFormat(values.output);
     const machines = await choose(positionals[0], context);
-    const reports = await Promise.all(machines.map((machine) => examine(machine, context)));
+    const gathered = await Promise.all(machines.map((machine) => gather(machine, context)));
+    const all = gathered.filter((facts) => facts !== undefined);
+    const reports = machines.map(({ name }, at) => report(name, gathered[at], all));
     context.stdout.write(
       format === "json" ? `${JSON.stringify(reports, undefined, 2)}\n` : renderReport(reports),
     );
@@ -40,18 +43,23 @@ async function choose(word: string | undefined, context: Context): Promise<reado
   return machines;
 }
 
-async function examine(machine: Machine, { clock, pollMs }: Context): Promise<DoctorReport[number]> {
-  if (!(await machine.isRunning()))
-    return {
-      machine: machine.name,
-      findings: [finding("machine-off", `${machine.name} is off`)],
-      unread: [],
-    };
-  const facts = await gatherFacts(machine, { nowMs: clock.wallTime(), againMs: 3 * pollMs });
+/** Returns undefined for a machine that is powered off. */
+async function gather(machine: Machine, { clock, pollMs }: Context): Promise<MachineFacts | undefined> {
+  if (!(await machine.isRunning())) return undefined;
+  return gatherFacts(machine, { nowMs: clock.wallTime(), againMs: 3 * pollMs });
+}
+
+function report(
+  machine: string,
+  facts: MachineFacts | undefined,
+  all: readonly MachineFacts[],
+): DoctorReport[number] {
+  if (!facts) return { machine, findings: [finding("machine-off", `${machine} is off`)], unread: [] };
+  const others = all.filter((other) => other !== facts);
   return {
-    machine: machine.name,
+    machine,
     ...(facts.status && { node: facts.status.name }),
-    findings: [...diagnose(facts)],
+    findings: [...diagnose(facts, others)],
     unread: [...unread(facts)],
   };
 }

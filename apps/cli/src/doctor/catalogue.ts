@@ -33,9 +33,16 @@ export const CATALOGUE = {
   "foreign-firewall": {
     severity: "error",
     means:
-      "rules of this machine that are not Cluster-OS's keep out what the members must hear of each other",
+      "a firewall that Cluster-OS does not manage blocks traffic between nodes, and Cluster-OS never changes such rules",
     remedy:
-      "have that table accept UDP and TCP port 8686 and UDP port 51820 (or `gossipPort`, `wireguardPort`), over IPv6 too; or remove it: Cluster-OS brings a firewall of its own",
+      "allow UDP and TCP port 8686 and UDP port 51820 (or `gossipPort`, `wireguardPort`) over IPv4 and IPv6, and all input and forwarded traffic from the interfaces cos0 and cni0; or disable that firewall, because Cluster-OS has its own",
+  },
+  "address-plan-overlap": {
+    severity: "error",
+    means:
+      "a local network overlaps the cluster's mesh, pod or service network, so some addresses are routed to the wrong one",
+    remedy:
+      "renumber the local network (on the router or DHCP server), or create a new cluster with other networks in the config file; an existing cluster cannot change its networks",
   },
   "firewall-failed": {
     severity: "warning",

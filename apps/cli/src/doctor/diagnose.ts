@@ -2,6 +2,7 @@ import type { Finding } from "./catalogue.ts";
 import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
+import { checkConnections } from "./checks/connections.ts";
 import { checkKernel, checkResources } from "./checks/machine.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
 import { checkProblems } from "./checks/problems.ts";
@@ -9,7 +10,7 @@ import { checkUnits } from "./checks/units.ts";
 import type { MachineFacts } from "./facts.ts";
 
 /** From the bottom up: what is found first is often the cause of what comes after it. */
-const CHECKS: readonly ((facts: MachineFacts) => readonly Finding[])[] = [
+const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) => readonly Finding[])[] = [
   checkKernel,
   checkResources,
   checkLinks,
@@ -17,6 +18,7 @@ const CHECKS: readonly ((facts: MachineFacts) => readonly Finding[])[] = [
   checkClock,
   checkProblems,
   checkForeignFirewall,
+  checkConnections,
   checkDiscovery,
   checkMesh,
   checkPaths,
@@ -25,9 +27,12 @@ const CHECKS: readonly ((facts: MachineFacts) => readonly Finding[])[] = [
   checkKubernetes,
 ];
 
-/** What is wrong on one machine, causes before their effects; errors and warnings in that order. Pure. */
-export function diagnose(facts: MachineFacts): readonly Finding[] {
-  const findings = CHECKS.flatMap((check) => check(facts));
+/**
+ * Returns the findings of one node: errors before warnings, causes before effects. `others` are the facts of the other
+ * nodes, which only a lab host can gather.
+ */
+export function diagnose(facts: MachineFacts, others: readonly MachineFacts[] = []): readonly Finding[] {
+  const findings = CHECKS.flatMap((check) => check(facts, others));
   return [
     ...findings.filter(({ severity }) => severity === "error"),
     ...findings.filter(({ severity }) => severity === "warning"),

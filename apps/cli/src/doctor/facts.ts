@@ -1,6 +1,7 @@
 import type { ClusterStatus, NodeStatus } from "@cluster-os/api";
 import type { PathCarries } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
+import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
 
 /** A systemd unit as systemd sees it. */
 export interface UnitFacts {
@@ -48,6 +49,24 @@ export interface PathFacts {
   readonly carries: PathCarries;
 }
 
+/** The result of one TCP connection attempt. `refused` is a TCP reset, which proves that the path is open. */
+export type ProbeResult = "open" | "refused" | "rejected" | "unreachable" | "timeout";
+
+/** TCP connection attempts from this node to one peer. */
+export interface ConnectionFacts {
+  readonly peer: string;
+  readonly probes: readonly { readonly flow: Flow; readonly result: ProbeResult }[];
+  /** The networks on which the peer responded to anything, ping included. Empty for a node that is off. */
+  readonly respondsOn: readonly FlowPath[];
+}
+
+/** The `filter` table as one of the iptables-save programs prints it. */
+export interface IptablesFacts {
+  /** The program that changes these rules: iptables, ip6tables, iptables-legacy or ip6tables-legacy. */
+  readonly program: string;
+  readonly rules: string;
+}
+
 export interface DiskFacts {
   /** Where it is mounted. */
   readonly path: string;
@@ -90,6 +109,13 @@ export interface MachineFacts {
   readonly paths: readonly PathFacts[] | undefined;
   /** `nft --json list ruleset`. */
   readonly packetFilter: string | undefined;
+  readonly iptables?: readonly IptablesFacts[];
+  /** The ports on the LAN; the defaults if absent. */
+  readonly ports?: LanPorts;
+  /** Absent if this node has no peers, or the connections could not be tried. */
+  readonly connections?: readonly ConnectionFacts[] | undefined;
+  /** This node's address on its pod bridge; absent until it has run a pod. */
+  readonly podGateway?: string | undefined;
   readonly memory: { readonly totalBytes: number; readonly availableBytes: number } | undefined;
   readonly disks: readonly DiskFacts[] | undefined;
   readonly kernel: KernelFacts | undefined;

@@ -8,6 +8,8 @@ import type { CertificateFacts, MachineFacts, UnitFacts } from "./facts.ts";
 import { parseControllers, parseDisks, parseInterfaces, parseMemory, parseUnits } from "./parse.ts";
 import { lookAtNeighbours } from "./neighbours.ts";
 import { lookAtPaths } from "./paths.ts";
+import { gatherFirewall } from "./firewall/gather.ts";
+import { readFrom } from "./read.ts";
 
 const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 const CERTIFICATES = [
@@ -44,41 +46,30 @@ export async function gatherFacts(
     ({ status }) => status !== undefined,
     againMs,
   );
-  const [
-    units,
-    interfaces,
-    neighbours,
-    paths,
-    packetFilter,
-    memory,
-    disks,
-    kernel,
-    clock,
-    certificates,
-    api,
-  ] = await Promise.all([
-    gatherUnits(machine),
-    gatherInterfaces(machine, bootstrap.status?.discovery.interfaces ?? []),
-    lookAtNeighbours(machine, bootstrap.status),
-    lookAtPaths(machine, bootstrap.status?.mesh?.peers ?? []),
-    read("nft", "--json", "list", "ruleset"),
-    read("cat", "/proc/meminfo").then((text) => text && parseMemory(text)),
-    // Paths that are not there are an error of df's, and the others are told all the same.
-    readFrom(machine, ["df", "--block-size=1", "--output=target,size,avail", ...FOLDERS], true).then(
-      (text) => text && parseDisks(text),
-    ),
-    gatherKernel(machine),
-    gatherClock(machine),
-    gatherCertificates(machine),
-    askApi(machine, againMs),
-  ]);
+  const [units, interfaces, neighbours, paths, firewall, memory, disks, kernel, clock, certificates, api] =
+    await Promise.all([
+      gatherUnits(machine),
+      gatherInterfaces(machine, bootstrap.status?.discovery.interfaces ?? []),
+      lookAtNeighbours(machine, bootstrap.status),
+      lookAtPaths(machine, bootstrap.status?.mesh?.peers ?? []),
+      gatherFirewall(machine, bootstrap.status),
+      read("cat", "/proc/meminfo").then((text) => text && parseMemory(text)),
+      // Paths that are not there are an error of df's, and the others are told all the same.
+      readFrom(machine, ["df", "--block-size=1", "--output=target,size,avail", ...FOLDERS], true).then(
+        (text) => text && parseDisks(text),
+      ),
+      gatherKernel(machine),
+      gatherClock(machine),
+      gatherCertificates(machine),
+      askApi(machine, againMs),
+    ]);
   return {
     ...bootstrap,
     units,
     interfaces,
     neighbours,
     paths,
-    packetFilter: packetFilter?.startsWith("{") ? packetFilter : undefined,
+    ...firewall,
     memory: memory || undefined,
     disks: disks || undefined,
     kernel,
@@ -222,18 +213,4 @@ async function settled<T>(look: () => Promise<T>, isWell: (seen: T) => boolean, 
     seen = await look();
   }
   return seen;
-}
-
-/** What a program wrote; undefined if it failed or is not there. With `isLenient`, also what a failed one wrote. */
-async function readFrom(
-  machine: Machine,
-  argv: readonly string[],
-  isLenient: boolean = false,
-): Promise<string | undefined> {
-  try {
-    const { exitCode, stdout } = await machine.capture(argv);
-    return exitCode === 0 || isLenient ? stdout : undefined;
-  } catch {
-    return undefined;
-  }
 }

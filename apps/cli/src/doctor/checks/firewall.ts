@@ -1,63 +1,102 @@
 import type { NodeStatus } from "@cluster-os/api";
-import { judge, TABLE, type Packet } from "@cluster-os/firewall";
+import type { Packet } from "@cluster-os/firewall";
 import { finding, type Finding } from "../catalogue.ts";
 import type { MachineFacts } from "../facts.ts";
+import { findBlockers, readChains, type ForeignChain } from "../firewall/blockers.ts";
+import {
+  DEFAULT_PORTS,
+  forwarded,
+  incoming,
+  lanFlows,
+  linkTo,
+  MESH_FLOWS,
+  POD_FLOW,
+  type Flow,
+} from "../firewall/flows.ts";
+import { describeChain, remedyFor } from "../firewall/remedy.ts";
 
-/** Where others listen unless the given file says otherwise; which it does is not known here. */
-const GOSSIP_PORT = 8686;
-const WIREGUARD_PORT = 51_820;
-const BEACONS = "ff02::c05:8686";
+const BEACON_GROUP = "ff02::c05:8686";
 
-/**
- * Rules that are not ours, and keep the cluster's packets out: named where they certainly do, and where it cannot be told, only
- * if nobody is heard.
- */
-export function checkForeignFirewall({ packetFilter, interfaces, status }: MachineFacts): readonly Finding[] {
-  if (packetFilter === undefined || !interfaces) return [];
-  const isSilent = status !== undefined && isUnheard(status.discovery);
-  return interfaces
-    .filter(({ isUp }) => isUp)
-    .flatMap(({ name, addresses }) => {
-      const own = addresses.find((address) => address.startsWith("fe80:")) ?? "fe80::1";
-      return packetsOn(name, own).flatMap(({ what, packet }) => {
-        const { judgement, table } = judge(packetFilter, packet, (place) => place.table === TABLE.name);
-        if (judgement === "drop")
-          return [
-            finding(
-              "foreign-firewall",
-              `the table "${table}" of this machine's nftables drops ${what} on ${name}`,
-            ),
-          ];
-        if (judgement === "accept" || !isSilent) return [];
-        const doubt = `the table "${table}" of this machine's nftables may drop ${what} on ${name}, and nobody is heard`;
-        return [finding("foreign-firewall", doubt, { severity: "warning" })];
-      });
-    })
-    .slice(0, 1);
+/** Traffic that has to get into or through this node. */
+interface Needed {
+  readonly flow: Flow;
+  readonly interface: string;
+  /** The node that sends it, if it is a known peer. */
+  readonly peer?: string;
+  readonly packets: readonly Packet[];
 }
 
-/** It has announced itself for a while, and heard nobody for a minute. */
+/**
+ * Reports this node's foreign rules that drop incoming or forwarded cluster traffic. Rules that cannot be evaluated are
+ * reported only while the node discovers no other node.
+ */
+export function checkForeignFirewall(facts: MachineFacts): readonly Finding[] {
+  const { status } = facts;
+  const needed = [...neededOnLan(facts), ...neededFromPeers(facts)];
+  const node = status?.name ?? "this node";
+  return readChains(facts).flatMap((chain) => {
+    const blocked = needed.flatMap((one) =>
+      findBlockers([chain], one.packets).map(({ isCertain }) => ({ ...one, isCertain })),
+    );
+    const dropped = blocked.filter(({ isCertain }) => isCertain);
+    if (dropped.length > 0) return [report(chain, node, "drops", dropped)];
+    const doubtful = blocked.filter(({ flow }) => flow.path === "lan");
+    if (doubtful.length === 0 || !status || !isUnheard(status.discovery)) return [];
+    const doubt = report(chain, node, "may drop", doubtful);
+    return [
+      { ...doubt, severity: "warning", what: `${doubt.what}, and no other node is discovered` } as const,
+    ];
+  });
+}
+
+function report(chain: ForeignChain, node: string, verb: string, blocked: readonly Needed[]): Finding {
+  const traffic = [...Map.groupBy(blocked, (one) => one.interface)].map(([name, some]) => {
+    const flows = new Set(some.map(({ flow }) => flow.name));
+    const peers = [...new Set(some.flatMap(({ peer }) => peer ?? []))];
+    const more = peers.length > 3 ? ` and ${peers.length - 3} more` : "";
+    return `${[...flows].join(", ")} on ${name}${peers.length === 0 ? "" : ` from ${peers.slice(0, 3).join(", ")}${more}`}`;
+  });
+  return finding("foreign-firewall", `${describeChain(chain)} on ${node} ${verb} ${traffic.join("; ")}`, {
+    remedy: remedyFor(
+      chain,
+      blocked.map(({ flow }) => flow),
+      node,
+    ),
+  });
+}
+
+/** The node has sent beacons for a while and received none for a minute. */
 function isUnheard({ beaconsSent, silentForMs = Infinity }: NodeStatus["discovery"]): boolean {
   return beaconsSent >= 20 && silentForMs > 60_000;
 }
 
-function packetsOn(iifname: string, destination: string): readonly { what: string; packet: Packet }[] {
-  const packet = {
-    hook: "input",
-    iifname,
-    source: "fe80::2",
-    destination,
-    sourcePort: 40_000,
-    state: "new",
-  } as const;
-  const gossip = { ...packet, destinationPort: GOSSIP_PORT } as const;
-  return [
-    { what: "announcements of other machines", packet: { ...gossip, protocol: "udp", destination: BEACONS } },
-    { what: "gossip (UDP 8686)", packet: { ...gossip, protocol: "udp" } },
-    { what: "gossip (TCP 8686)", packet: { ...gossip, protocol: "tcp" } },
-    {
-      what: "WireGuard (UDP 51820)",
-      packet: { ...packet, protocol: "udp", destinationPort: WIREGUARD_PORT },
-    },
-  ];
+/** What any new node sends over IPv6 link-local, before this one knows it. */
+function neededOnLan({ interfaces = [], ports = DEFAULT_PORTS }: MachineFacts): readonly Needed[] {
+  const flows = lanFlows(ports);
+  const beacons = {
+    ...flows.gossipUdp,
+    name: `announcements of other machines (multicast UDP ${ports.gossip})`,
+  };
+  return interfaces
+    .filter(({ isUp }) => isUp)
+    .flatMap(({ name, addresses }) => {
+      const own = addresses.find((address) => address.startsWith("fe80:")) ?? "fe80::1";
+      return [beacons, ...Object.values(flows)].map((flow) => {
+        const link = { interface: name, local: flow === beacons ? BEACON_GROUP : own, remote: "fe80::2" };
+        return { flow, interface: name, packets: [incoming(flow, link)] };
+      });
+    });
+}
+
+function neededFromPeers({ status, podGateway, ports = DEFAULT_PORTS }: MachineFacts): readonly Needed[] {
+  if (!status?.mesh) return [];
+  return status.mesh.peers.flatMap((peer) =>
+    [...Object.values(lanFlows(ports)), ...MESH_FLOWS, POD_FLOW].flatMap((flow) => {
+      const link = linkTo(status, peer, flow.path);
+      if (!link) return [];
+      const about = { flow, interface: link.interface, peer: peer.name };
+      if (flow !== POD_FLOW) return [{ ...about, packets: [incoming(flow, link)] }];
+      return podGateway === undefined ? [] : [{ ...about, packets: forwarded(podGateway, link) }];
+    }),
+  );
 }

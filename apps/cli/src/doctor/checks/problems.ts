@@ -12,6 +12,7 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
   "state-unwritable": "state-unwritable",
   "etcd-full": "etcd-full",
   "path-too-narrow": "path-too-narrow",
+  "address-plan-overlap": "address-plan-overlap",
 };
 
 export function checkProblems(facts: MachineFacts): readonly Finding[] {
