@@ -4,6 +4,7 @@ import { REPOSITORY, type PackageName } from "./args.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { K3S_VERSION } from "../k3s/program.ts";
 import { renderManifests } from "./chart.ts";
+import { stageNetworkDefaults } from "./network-defaults.ts";
 import * as parts from "./parts.ts";
 import { programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
 
@@ -105,6 +106,7 @@ export async function stageSlurm(root: string, units: Units): Promise<void> {
   await place(join(sources, "preset.conf"), preset, 0o644);
   const sshd = join(root, "etc/ssh/sshd_config.d/60-cluster-os-slurm.conf");
   await place(join(sources, "sshd.conf"), sshd, 0o644);
+  await stageNetworkDefaults(root);
   await stageUnits(root, units);
   await requireCalledPrograms(root, units);
   await stageDocumentation(root, "cluster-os-slurm");

@@ -88,6 +88,10 @@ SwitchName=core Switches=<%= switches.map(({ name }) => name).join(",") %>
 <% } -%>
 `;
 
-/** Empty: Debian's own includes a folder that may not be there, and complains. */
+/**
+ * Loads the plugins that a node's own package ships. A pattern that matches no file is no error, so a node with an older
+ * package runs its jobs without them. A missing directory is an error, and this one exists on every node.
+ */
 export const PLUGSTACK_CONF = `# Rendered by slurm-operator; a change here is lost.
+include /usr/lib/cluster-os/plugstack-*.conf
 `;

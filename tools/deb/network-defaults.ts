@@ -1,0 +1,48 @@
+import { chmod, copyFile, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { execa } from "execa";
+import { REPOSITORY } from "./args.ts";
+
+const SOURCES = join(REPOSITORY, "infra/deb/cluster-os-slurm");
+const PROGRAM = join(SOURCES, "network-defaults");
+const MESH_INTERFACE = "cos0";
+
+/** Lays out below `root` what points communication libraries at the mesh: in jobs, login shells and SSH commands. */
+export async function stageNetworkDefaults(root: string): Promise<void> {
+  const place = async (path: string, mode: number, create: (file: string) => Promise<unknown>) => {
+    const file = join(root, path);
+    await mkdir(dirname(file), { recursive: true });
+    await create(file);
+    await chmod(file, mode);
+  };
+  const copyOf = (name: string) => (file: string) => copyFile(join(SOURCES, name), file);
+  await place("usr/lib/cluster-os/libexec/network-defaults", 0o755, copyOf("network-defaults"));
+  await place("usr/lib/cluster-os/plugstack-network.conf", 0o644, copyOf("plugstack.conf"));
+  await place("usr/lib/cluster-os/spank/task-environment.so", 0o644, compilePlugin);
+  await place("etc/profile.d/cluster-os-network.sh", 0o644, copyOf("profile.sh"));
+  await place("etc/ssh/sshd_config.d/90-cluster-os-network.conf", 0o644, async (file) =>
+    writeFile(file, await sshdConfig()),
+  );
+}
+
+function compilePlugin(file: string): Promise<unknown> {
+  const flags = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "-s"];
+  return execa("gcc", [...flags, "-o", file, "task-environment.c"], { cwd: SOURCES });
+}
+
+/** A command that is run through SSH reads no profile, so sshd sets the defaults. A login shell then refines them. */
+async function sshdConfig(): Promise<string> {
+  const { stdout: names } = await execa("sh", [PROGRAM, "--list"], { lines: true });
+  const defaults = names.map((name) => `${name}=${MESH_INTERFACE}`);
+  return [
+    "# Points MPI and other communication libraries at the Cluster-OS mesh. sshd uses only the first SetEnv line it reads.",
+    `SetEnv ${defaults.join(" ")} CLUSTER_OS_NETWORK_DEFAULTS=${defaults.join(";")};`,
+    "",
+  ].join("\n");
+}
+
+if (import.meta.main) {
+  const [root] = process.argv.slice(2);
+  if (root === undefined) throw new Error("usage: node tools/deb/network-defaults.ts DIRECTORY");
+  await stageNetworkDefaults(resolve(root));
+}
