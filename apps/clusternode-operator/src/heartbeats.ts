@@ -1,4 +1,4 @@
-import { AGENT_LEASE_SECONDS } from "@cluster-os/api";
+import { AGENT_LEASE_SECONDS, bootIdOfLeaseHolder } from "@cluster-os/api";
 import type { Lease } from "@cluster-os/kube";
 import { judgeHeartbeat, sight, type Heartbeat, type Sighting } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
@@ -6,6 +6,7 @@ import type { Instant } from "@cluster-os/std";
 interface Seen {
   readonly sighting: Sighting;
   readonly durationMs: number;
+  readonly bootId: string | undefined;
 }
 
 /**
@@ -37,8 +38,14 @@ export class Heartbeats {
     const sighting = sight(before?.sighting, lease?.spec?.renewTime, now);
     const durationMs = (lease?.spec?.leaseDurationSeconds ?? AGENT_LEASE_SECONDS) * 1000;
     const was = this.judge(node, now);
-    this.#seen.set(node, { sighting, durationMs });
-    return !before || was !== this.judge(node, now);
+    const bootId = bootIdOfLeaseHolder(lease?.spec?.holderIdentity);
+    this.#seen.set(node, { sighting, durationMs, bootId });
+    return !before || before.bootId !== bootId || was !== this.judge(node, now);
+  }
+
+  /** The boot ID in the node's Lease, if it has one. */
+  bootIdOf(node: string): string | undefined {
+    return this.#seen.get(node)?.bootId;
   }
 
   judge(node: string, now: Instant): Heartbeat {
@@ -68,8 +75,8 @@ export class Heartbeats {
 
   /** Whoever did not look for a while, or was not to judge until now, begins to watch anew. */
   restart(now: Instant): void {
-    for (const [node, { sighting, durationMs }] of this.#seen) {
-      this.#seen.set(node, { sighting: sight(undefined, sighting.value, now), durationMs });
+    for (const [node, seen] of this.#seen) {
+      this.#seen.set(node, { ...seen, sighting: sight(undefined, seen.sighting.value, now) });
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { ClusterNodeObject } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
+import { healthOf } from "./plan/kubernetes-node.ts";
 
 /**
  * What of a ClusterNode is looked at here. The rest - hardware, addresses, the mesh - is most of it, and of a thousand
@@ -14,7 +15,8 @@ export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): Clu
   };
 }
 
-/** What of a Kubernetes Node is looked at here: not what its kubelet reports. */
-export function keepOfNode({ apiVersion, kind, metadata, spec }: Node): Node {
-  return { apiVersion, kind, metadata, ...(spec !== undefined && { spec }) };
+/** The part of a Kubernetes Node that the operator caches. Of the kubelet's report, that is only the Node's health. */
+export function keepOfNode(node: Node): Node {
+  const { apiVersion, kind, metadata, spec } = node;
+  return { apiVersion, kind, metadata, ...(spec !== undefined && { spec }), status: healthOf(node) };
 }

@@ -123,11 +123,13 @@ export function createOperator(options: OperatorOptions): Manager {
 function isNodeWorthALook(change: Change<Node>): boolean {
   if (change.kind !== "updated") return true;
   const { object, previous } = change;
-  const view = ({ metadata: { labels, annotations }, spec }: Node) => ({
+  const view = ({ metadata: { labels, annotations }, spec, status }: Node) => ({
     labels,
     annotations,
     unschedulable: spec?.unschedulable,
     taints: spec?.taints,
+    // keepOfNode has reduced it to the Node's health.
+    status,
   });
   return !isDeepStrictEqual(view(object), view(previous));
 }

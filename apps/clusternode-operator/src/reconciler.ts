@@ -42,7 +42,7 @@ export class NodeReconciler {
     const clusterNode = clusterNodes.get(name);
     if (!clusterNode) return DONE;
     const heartbeat = heartbeats.judge(name, clock.now());
-    const observed = { clusterNode, node: nodes.get(name), heartbeat };
+    const observed = { clusterNode, node: nodes.get(name), heartbeat, bootId: heartbeats.bootIdOf(name) };
     const nowIso = new Date(Math.floor(clock.wallTime() / 1000) * 1000).toISOString().replace(".000Z", "Z");
     for (const action of planNode(observed, nowIso)) await this.#act(action, observed, nowIso, signal);
     // Silence makes no event: it has to be looked for.

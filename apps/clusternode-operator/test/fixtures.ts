@@ -59,6 +59,7 @@ export function kubernetesNode(change: Partial<Node> = {}): Node {
     kind: "Node",
     metadata: { name: "n-a", resourceVersion: "7", labels: { "kubernetes.io/os": "linux" } },
     spec: {},
+    status: { conditions: [{ type: "Ready", status: "True" }] },
     ...change,
   };
 }

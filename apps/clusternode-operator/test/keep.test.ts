@@ -23,9 +23,18 @@ describe("what the operator keeps", () => {
     expect(keepOfClusterNode(bare)).to.deep.equal(bare);
   });
 
-  it("of a Node is not what its kubelet reports", () => {
+  it("of a Node is its health, and nothing else that its kubelet reports", () => {
     const node = kubernetesNode({ spec: { unschedulable: true } });
-    expect(keepOfNode({ ...node, status: { images: [] } } as typeof node)).to.deep.equal(node);
+    const ready = { type: "Ready", status: "False", message: "runtime is down" };
+    const conditions = [
+      { type: "DiskPressure", status: "False" },
+      { ...ready, lastHeartbeatTime: NOW },
+    ];
+    const status = { images: [], nodeInfo: { bootID: "b1", kubeletVersion: "v1" }, conditions };
+    expect(keepOfNode({ ...node, status })).to.deep.equal({
+      ...node,
+      status: { nodeInfo: { bootID: "b1" }, conditions: [ready] },
+    });
   });
 
   for (const heartbeat of ["fresh", "expired", "never", "unjudged"] as const) {

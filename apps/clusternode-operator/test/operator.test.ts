@@ -1,5 +1,6 @@
 import {
   agentAccessObjects,
+  agentLeaseHolder,
   agentLeaseName,
   CLUSTER_NODE_FINALIZER,
   ClusterNode,
@@ -105,6 +106,10 @@ describe("clusternode-operator on a real API server", function () {
   };
   const setSpec = (spec: object) => admin.patch(NODES, { name: NAME }, { spec });
   const kubernetesNode = () => admin.get(RESOURCES.node, { name: NAME });
+  const reportNode = (bootID: string) => {
+    const status = { nodeInfo: { bootID }, conditions: [{ type: "Ready", status: "True" }] };
+    return admin.patch(RESOURCES.node, { name: NAME }, { status }, { subresource: "status" });
+  };
   const leaseRef = { name: agentLeaseName(NAME), namespace: NAMESPACE };
   const renew = () =>
     admin.patch(RESOURCES.lease, leaseRef, {
@@ -145,11 +150,23 @@ describe("clusternode-operator on a real API server", function () {
       },
     );
     const node = { apiVersion: "v1", kind: "Node", metadata: { name: NAME, labels: { rack: "theirs" } } };
-    await admin.create(RESOURCES.node, node);
     startHeart();
+    await waitFor(() => conditionIs("Ready", "False", "KubernetesNodeMissing"), within("a missing Node"));
+    await admin.create(RESOURCES.node, node);
+    await waitFor(() => conditionIs("Ready", "False", "KubernetesNodeNotReady"), within("a new Node"));
+    await reportNode("boot-1");
     await waitFor(() => conditionIs("Ready", "True", "NodeReady"), within("Ready"));
     await waitFor(() => conditionIs("SpecApplied", "True", "Applied"), within("SpecApplied"));
     expect((await kubernetesNode()).metadata.labels).to.include({ "node-role.kubernetes.io/worker": "" });
+  });
+
+  it("is not Ready after a reboot until the kubelet has reported from the new boot", async () => {
+    await admin.patch(RESOURCES.lease, leaseRef, {
+      spec: { holderIdentity: agentLeaseHolder(NAME, "boot-2") },
+    });
+    await waitFor(() => conditionIs("Ready", "False", "KubernetesNodeStale"), within("a stale Node"));
+    await reportNode("boot-2");
+    await waitFor(() => conditionIs("Ready", "True", "NodeReady"), within("Ready"));
   });
 
   it("writes nothing while nothing changes but heartbeats", async () => {

@@ -2,6 +2,7 @@ import { repeat } from "@cluster-os/reconcile/drivers";
 import type { AgentCertificateAnswer, NodeStatus } from "@cluster-os/api";
 import type { Credentials as TlsCredentials } from "@cluster-os/replication/drivers";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
+import { delay } from "@cluster-os/std/drivers";
 import { Access, type Credentials } from "./access.ts";
 import type { AgentKube } from "./kube.ts";
 import { Reporter, type MachineReader } from "./report/reporter.ts";
@@ -53,6 +54,11 @@ export interface AgentPace {
   /** Renewal of the Lease: a third of its life, so that two may fail in a row. */
   readonly heartbeatMs: number;
   readonly reportMs: number;
+  /**
+   * How long the first heartbeat waits for the first report, so that it does not revive conditions from before a reboot.
+   * The limit keeps the Lease from expiring when node-agent merely restarts.
+   */
+  readonly firstReportMs: number;
   /** How often the API is asked whether the ClusterNode is still as it was left. */
   readonly rereadMs: number;
   /** Looks for changes of SLURM, and at the controller's Lease. Not slowed by patience: a switch of keys has its instant. */
@@ -65,6 +71,7 @@ const PACE: AgentPace = {
   accessMs: 2000,
   heartbeatMs: 5000,
   reportMs: 5000,
+  firstReportMs: 3000,
   rereadMs: 30_000,
   slurmMs: 500,
   takeOverMs: 100,
@@ -113,7 +120,14 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   const loop = (name: string, everyMs: number, round: (until: AbortSignal) => Promise<void>) =>
     repeat({ name, everyMs: everyMs * patience, round, clock, rng, logger }, signal);
   const heartbeat = (until: AbortSignal) => access.use((kube) => kube.renewLease(clock.wallTime(), until));
-  const report = (until: AbortSignal) => access.use((kube) => reporter.round(kube, until));
+  const reported = new AbortController();
+  const report = (until: AbortSignal) =>
+    access.use(async (kube) => {
+      await reporter.round(kube, until);
+      reported.abort();
+    });
+  const firstReport = () =>
+    delay(pace.firstReportMs * patience, AbortSignal.any([signal, reported.signal])).catch(() => undefined);
   const often = (name: string, round: (until: AbortSignal) => Promise<number | void>) =>
     repeat({ name, everyMs: pace.slurmMs, round, clock, rng, logger }, signal);
   const hurried = (name: string, round: (until: AbortSignal) => Promise<void>) =>
@@ -132,7 +146,7 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   await access.opened(signal);
   await Promise.all([
     keepAccess,
-    loop("heartbeat", pace.heartbeatMs, heartbeat),
+    firstReport().then(() => loop("heartbeat", pace.heartbeatMs, heartbeat)),
     loop("report", pace.reportMs, report),
     ...(role ? slurmLoops(role) : []),
   ]);

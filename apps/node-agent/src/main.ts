@@ -1,7 +1,7 @@
 /** node-agent: reports this machine as a ClusterNode. systemd unit cluster-os-node-agent. */
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { readCapabilities, readVersions } from "@cluster-os/hardware";
-import { createLogger, onShutdown, systemClock, systemRng } from "@cluster-os/std/drivers";
+import { createLogger, onShutdown, readFileIfExists, systemClock, systemRng } from "@cluster-os/std/drivers";
 import { canSetClock, readTracking } from "@cluster-os/time/drivers";
 import { runAgent } from "./agent.ts";
 import { openKube } from "./drivers/kube.ts";
@@ -19,6 +19,8 @@ const shared = { clock: systemClock, rng: systemRng, logger };
 
 logger.info("node-agent starts", { pid: process.pid });
 const patience = await askPatience(shared, signal);
+// The kubelet reports the content of the same file as the Node's bootID.
+const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();
 await runAgent(
   {
     bootstrap: new LocalApiClient({ patience }),
@@ -28,7 +30,7 @@ await runAgent(
       isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, patience),
       clock: async (until) => ({ tracking: await readTracking(until), canSetClock: await canSetClock() }),
     },
-    openKube: (credentials) => openKube(credentials, { ...shared, patience }),
+    openKube: (credentials) => openKube(credentials, { ...shared, patience, bootId }),
     ...((await hasSlurm()) && { slurm: { machine: slurmMachine(logger), openState: openSlurmState } }),
     patience,
     ...shared,

@@ -144,6 +144,32 @@ describe("node-agent on a real API server", function () {
     await waitFor(async () => (await renewTime()) !== before, { what: "a renewal", timeoutMs: 10_000 });
   });
 
+  it("sends its first heartbeat, with the boot ID, after its first report", async () => {
+    const before = await renewTime();
+    let duringReport: string | undefined;
+    const kubelet = async () => Boolean((duringReport ??= `at ${await renewTime()}`));
+    agent = startAgent(bootstrap.path, kubelet, 600_000);
+    await waitFor(async () => (await renewTime()) !== before, { what: "a renewal", timeoutMs: 30_000 });
+    expect(duringReport).to.equal(`at ${before}`);
+    const holder = [
+      "get",
+      "lease",
+      agentLeaseName(NODE_NAME),
+      "-n",
+      NAMESPACE,
+      "-o",
+      "jsonpath={.spec.holderIdentity}",
+    ];
+    expect(await kubectl(holder)).to.equal(`${NODE_NAME}_boot-1`);
+  });
+
+  it("sends heartbeats although it cannot report", async () => {
+    const before = await renewTime();
+    agent = startAgent(bootstrap.path, () => Promise.reject(new Error("no report")));
+    await waitFor(async () => (await renewTime()) !== before, { what: "a renewal", timeoutMs: 30_000 });
+    expect((await readNode()).status?.conditions).to.equal(undefined);
+  });
+
   it("writes nothing while nothing changes, not even when it is restarted", async () => {
     agent = startAgent(bootstrap.path);
     const { metadata } = await reported("a report", isComplete);
@@ -266,7 +292,7 @@ interface RunningAgent {
 }
 
 /** The agent as main.ts runs it, ten times as fast, and with a machine that is known. */
-function startAgent(socketPath: string): RunningAgent {
+function startAgent(socketPath: string, kubelet = async () => true, firstReportMs = 300): RunningAgent {
   const stopping = new AbortController();
   const lines: {
     readonly level: string;
@@ -279,15 +305,20 @@ function startAgent(socketPath: string): RunningAgent {
       machine: {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
-        isKubeletHealthy: async () => true,
+        isKubeletHealthy: kubelet,
         clock: async () => CLOCK,
       },
       openKube: (credentials) =>
-        openKube(credentials, { clock: systemClock, rng: systemRng, logger: recorder(lines) }),
+        openKube(credentials, {
+          clock: systemClock,
+          rng: systemRng,
+          logger: recorder(lines),
+          bootId: "boot-1",
+        }),
       clock: systemClock,
       rng: systemRng,
       logger: recorder(lines),
-      pace: { accessMs: 100, heartbeatMs: 500, reportMs: 300, rereadMs: 2000 },
+      pace: { accessMs: 100, heartbeatMs: 500, reportMs: 300, rereadMs: 2000, firstReportMs },
     },
     stopping.signal,
   );

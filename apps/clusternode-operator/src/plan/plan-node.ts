@@ -22,6 +22,8 @@ export interface NodeObserved {
   /** Kubernetes' own object of the same name, if there is one. */
   readonly node: Node | undefined;
   readonly heartbeat: Heartbeat;
+  /** The boot ID that node-agent reports in its Lease. */
+  readonly bootId?: string | undefined;
 }
 
 /** What is to be done for one machine, in order. Nothing, if all is as wished. */
@@ -80,9 +82,10 @@ function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[]
 
 /** Writes the operator's conditions where they differ from what is there. */
 function planConditions(observed: NodeObserved, applied: Verdict, nowIso: string): readonly NodeAction[] {
-  const { clusterNode, heartbeat } = observed;
+  const { clusterNode, heartbeat, node, bootId } = observed;
   const before = clusterNode.status?.conditions ?? [];
-  const ready = heartbeat === "unjudged" ? undefined : planReadiness({ heartbeat, conditions: before });
+  const ready =
+    heartbeat === "unjudged" ? undefined : planReadiness({ heartbeat, conditions: before, node, bootId });
   const observedGeneration = clusterNode.metadata.generation ?? 0;
   const verdicts = { ...(ready && { Ready: ready }), SpecApplied: applied };
   const after = Object.entries(verdicts).reduce<readonly Condition[]>(

@@ -1,5 +1,7 @@
 import type { Condition } from "@cluster-os/api";
+import type { Node } from "@cluster-os/kube";
 import type { Heartbeat } from "@cluster-os/reconcile";
+import { kubernetesNodeProblem } from "./kubernetes-node.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** One condition, as far as readiness needs it. */
@@ -11,6 +13,9 @@ export interface ReadinessObserved {
   readonly heartbeat: Exclude<Heartbeat, "unjudged">;
   /** The conditions that others report of the machine. */
   readonly conditions: readonly ConditionView[];
+  readonly node: Node | undefined;
+  /** The boot ID that node-agent reports in its Lease. */
+  readonly bootId?: string | undefined;
 }
 
 /** Conditions that must be True before a node is Ready, in the order in which a person would look at them. */
@@ -47,5 +52,8 @@ export function planReadiness(observed: ReadinessObserved): Verdict {
     const message = condition?.message ?? `condition ${type} is not reported`;
     return { status: "False", reason: condition?.reason ?? `${type}Missing`, message };
   }
+  // Checked last: slurm-operator takes these reasons to mean that everything above is healthy.
+  const problem = kubernetesNodeProblem(observed.node, observed.bootId);
+  if (problem) return problem;
   return { status: "True", reason: "NodeReady", message: "heartbeat, mesh and Kubernetes are in order" };
 }

@@ -1,5 +1,6 @@
 import {
   AGENT_LEASE_SECONDS,
+  agentLeaseHolder,
   agentLeaseName,
   CLUSTER_NODE_API_VERSION,
   ClusterNode,
@@ -26,11 +27,13 @@ export interface OpenOptions {
   readonly logger: Logger;
   /** How many times slower than usual the machine is: every call may take so many times longer. Default 1. */
   readonly patience?: number;
+  /** The kernel's boot ID. With it, clusternode-operator recognizes a Node status from before a reboot. */
+  readonly bootId?: string | undefined;
 }
 
 /** Opens the API with a certificate in memory. */
 export function openKube(credentials: Credentials, options: OpenOptions): AgentKube {
-  const { clock, rng, logger, patience = 1 } = options;
+  const { clock, rng, logger, patience = 1, bootId } = options;
   const { server, caPem, certificatePem, keyPem, nodeName: name } = credentials;
   const client = new KubeClient(
     { server, ca: caPem, credentials: { cert: certificatePem, key: keyPem } },
@@ -48,7 +51,7 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
     renewLease: async (wallTimeMs, signal) => {
       const renewTime = microTime(wallTimeMs);
       const leaseDurationSeconds = Math.ceil(AGENT_LEASE_SECONDS * patience);
-      const spec = { holderIdentity: name, leaseDurationSeconds, renewTime };
+      const spec = { holderIdentity: agentLeaseHolder(name, bootId), leaseDurationSeconds, renewTime };
       await client.patch(RESOURCES.lease, lease, { spec }, { signal });
     },
     slurm: () => (slurm ??= new SlurmWatch({ client, clock, rng, logger })),

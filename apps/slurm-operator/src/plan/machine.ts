@@ -1,11 +1,16 @@
-import { findCondition, type ClusterNodeObject, type SlurmNodeStatus } from "@cluster-os/api";
+import {
+  findCondition,
+  KUBERNETES_NODE_REASONS,
+  type ClusterNodeObject,
+  type SlurmNodeStatus,
+} from "@cluster-os/api";
 
 /** One machine that may take part, as the API shows it. */
 export interface Machine {
   readonly name: string;
   readonly address: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
-  /** Its node-agent renews its lease, and all else of it is in order. */
+  /** The ClusterNode is Ready, or would be but for its Kubernetes Node, which SLURM does not need. */
   readonly isReady: boolean;
   /** Since when that is so or not so, in milliseconds of the wall clock; 0 where nobody said. */
   readonly since: number;
@@ -27,12 +32,13 @@ export function machineOf(
   const { metadata, spec, status } = node;
   const labels = spec?.labels ?? {};
   const ready = findCondition(status?.conditions, "Ready");
+  const lacksOnlyPods = Object.values(KUBERNETES_NODE_REASONS).some((reason) => reason === ready?.reason);
   const isLeaving = metadata.deletionTimestamp !== undefined || spec?.admission === "Revoked";
   return {
     name: metadata.name,
     address: status?.addresses?.find(({ type }) => type === "Mesh")?.address,
     labels,
-    isReady: ready?.status === "True" && !isLeaving,
+    isReady: (ready?.status === "True" || lacksOnlyPods) && !isLeaving,
     since: ready ? Date.parse(ready.lastTransitionTime) : 0,
     isCordoned: isCordoned || spec?.unschedulable === true,
     isGone: isLeaving || ready?.reason === "Left",

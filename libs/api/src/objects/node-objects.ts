@@ -39,6 +39,16 @@ export function nodeLeaseObject(nodeName: string): PlainObject {
   };
 }
 
+/** `holderIdentity` of a node's Lease: the node's name and, after an underscore, the kernel's boot ID. */
+export function agentLeaseHolder(nodeName: string, bootId: string | undefined): string {
+  return bootId === undefined ? nodeName : `${nodeName}_${bootId}`;
+}
+
+/** The boot ID in {@link agentLeaseHolder}. Undefined if there is none, as with an older node-agent. */
+export function bootIdOfLeaseHolder(holder: string | undefined): string | undefined {
+  return holder?.split("_")[1];
+}
+
 /**
  * Takes an index for a node: creating an object is atomic, so the name goes to one node only (design D4). Immutable, so
  * that nobody takes it over by an update.

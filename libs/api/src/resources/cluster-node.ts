@@ -196,6 +196,16 @@ export const CLUSTER_NODE_CONDITIONS = [
 ] as const;
 export type ClusterNodeCondition = (typeof CLUSTER_NODE_CONDITIONS)[number];
 
+/**
+ * Reasons for Ready=False that concern only the Kubernetes Node. The node's heartbeat, mesh and kubelet are healthy, so
+ * it can run everything but pods.
+ */
+export const KUBERNETES_NODE_REASONS = {
+  missing: "KubernetesNodeMissing",
+  notReady: "KubernetesNodeNotReady",
+  stale: "KubernetesNodeStale",
+} as const;
+
 export const ClusterNode = {
   group: "cluster-os.dev",
   version: "v1alpha1",
