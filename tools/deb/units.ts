@@ -27,6 +27,7 @@ const OWNERS: Readonly<Record<string, PackageName>> = {
   "tell-completions": "cluster-os-slurm",
   "cluster-os-completions.socket": "cluster-os-slurm",
   "cluster-os-completions@.service": "cluster-os-slurm",
+  "cluster-os-slurm-directories.service": "cluster-os-slurm",
   "cluster-os-slurmctld.service": "cluster-os-slurm",
   "cluster-os-slurmdbd.service": "cluster-os-slurm",
   "cluster-os-slurmrestd.service": "cluster-os-slurm",

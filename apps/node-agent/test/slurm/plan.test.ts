@@ -149,18 +149,34 @@ describe("slurm: files", () => {
     expect(withSlurmNames(once, undefined)).to.equal(once);
   });
 
+  it("leaves /etc/hosts alone when another program has added lines after ours", () => {
+    const hosts = `${withSlurmNames("127.0.0.1 localhost\n", "10.86.0.1")}10.86.0.2 n-b\n`;
+    expect(withSlurmNames(hosts, "10.86.0.1")).to.equal(hosts);
+  });
+
+  it("removes the controller's name from other lines of /etc/hosts", () => {
+    const hosts = "10.86.0.9 slurmctl\n10.0.0.1\tnas slurmctl # mine\n# slurmctl\n";
+    expect(withSlurmNames(hosts, "10.86.0.1")).to.equal(
+      withSlurmNames("10.0.0.1 nas # mine\n# slurmctl\n", "10.86.0.1"),
+    );
+    expect(withSlurmNames(hosts, "10.86.0.1")).to.match(/^10\.0\.0\.1 nas # mine\n# slurmctl\n10\.86\.0\.1 /);
+  });
+
   it("slurmd says what jobs may use", () => {
     const settings = { cpus: 3, memoryMib: 1024, features: ["a", "b"], gres: "gpu:2" };
-    const text = slurmdEnvironment(settings, "munge");
+    const text = slurmdEnvironment("n-a", settings, "munge");
     expect(text).to.include(
-      `SLURMD_OPTIONS="-Z --conf-server slurmctl --conf 'CPUs=3 RealMemory=1024 Feature=a,b Gres=gpu:2'"\n`,
+      `SLURMD_OPTIONS="-Z -N n-a --conf-server slurmctl --conf 'CPUs=3 RealMemory=1024 Feature=a,b Gres=gpu:2'"\n`,
     );
   });
 });
 
 describe("slurm: the signer in the environment of daemons", () => {
   const settings = { cpus: 1, memoryMib: 1, features: [] };
-  const texts = (auth: "munge" | "slurm") => [slurmdEnvironment(settings, auth), daemonEnvironment(auth)];
+  const texts = (auth: "munge" | "slurm") => [
+    slurmdEnvironment("n-a", settings, auth),
+    daemonEnvironment(auth),
+  ];
 
   it("where keys of auth/slurm are, if they sign", () => {
     for (const text of texts("slurm")) expect(text).to.match(/^SLURM_SACK_JWKS=\/etc\/slurm\/slurm\.jwks$/m);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { SLURM_CONTROLLER_ALIAS, type SlurmClusterSpec, type SlurmNodeSettings } from "@cluster-os/api";
 
 const MARK = "# cluster-os: slurm";
@@ -25,24 +26,44 @@ export function daemonEnvironment(auth: Signer): string {
 }
 
 /**
- * /etc/hosts with the controller's name leading to its machine, and a name for 0.0.0.0: slurmd asks for that at its start,
- * and waits ten seconds where no name server answers. Without an address the controller's line stays as it was: one
- * is being chosen, and the last one may come back. The rest stays as it is.
+ * /etc/hosts with the controller's name, and a name for 0.0.0.0: slurmd looks that up at startup, and waits ten seconds
+ * if no name server responds. Without an address, as during an election, the controller's line is kept.
+ *
+ * A correct file is returned unchanged, wherever the lines are, because bootstrap maintains lines in it too.
  */
 export function withSlurmNames(hosts: string, controllerAddress: string | undefined): string {
   const lines = hosts.split("\n");
-  const before = lines.find((line) => line.endsWith(`${SLURM_CONTROLLER_ALIAS} ${MARK}`));
+  const own = lines.filter((line) => line.endsWith(MARK));
+  const address = controllerAddress ?? controllerAddressIn(hosts);
+  const controller = address === undefined ? [] : [`${address} ${SLURM_CONTROLLER_ALIAS} ${MARK}`];
+  const desired = [...controller, `0.0.0.0 anyaddr ${MARK}`];
   const others = lines.filter((line) => !line.endsWith(MARK));
-  while (others.at(-1) === "") others.pop();
-  const controller =
-    controllerAddress === undefined ? before : `${controllerAddress} ${SLURM_CONTROLLER_ALIAS} ${MARK}`;
-  return [...others, ...(controller === undefined ? [] : [controller]), `0.0.0.0 anyaddr ${MARK}`, ""].join(
-    "\n",
-  );
+  const kept = address === undefined ? others : others.flatMap(withoutControllerName);
+  if (isDeepStrictEqual(own, desired) && isDeepStrictEqual(kept, others)) return hosts;
+  while (kept.at(-1) === "") kept.pop();
+  return [...kept, ...desired, ""].join("\n");
 }
 
-/** The environment of slurmd's unit: it registers by itself, with what jobs may use of this machine. */
+/** The controller's address in the line that {@link withSlurmNames} wrote. */
+export function controllerAddressIn(hosts: string): string | undefined {
+  const line = hosts.split("\n").find((one) => one.endsWith(` ${SLURM_CONTROLLER_ALIAS} ${MARK}`));
+  return line?.split(" ")[0];
+}
+
+/** Another line with the controller's name, such as ours without its comment, would still be used after a failover. */
+function withoutControllerName(line: string): readonly string[] {
+  const [entry = "", ...comment] = line.split("#");
+  const words = entry.trim().split(/\s+/);
+  if (!words.includes(SLURM_CONTROLLER_ALIAS)) return [line];
+  const rest = words.filter((word) => word !== SLURM_CONTROLLER_ALIAS);
+  return rest.length > 1
+    ? [[...rest, ...(comment.length > 0 ? [`#${comment.join("#")}`] : [])].join(" ")]
+    : [];
+}
+
+/** The environment of slurmd's unit. slurmd registers itself under the node's name, whatever the host name is. */
 export function slurmdEnvironment(
+  nodeName: string,
   { cpus, memoryMib, features, gres }: SlurmNodeSettings,
   auth: Signer,
 ): string {
@@ -52,6 +73,6 @@ export function slurmdEnvironment(
     ...(features.length > 0 ? [`Feature=${features.join(",")}`] : []),
     ...(gres === undefined ? [] : [`Gres=${gres}`]),
   ];
-  const options = `-Z --conf-server ${SLURM_CONTROLLER_ALIAS} --conf '${settings.join(" ")}'`;
+  const options = `-Z -N ${nodeName} --conf-server ${SLURM_CONTROLLER_ALIAS} --conf '${settings.join(" ")}'`;
   return environmentOf(auth, [`SLURMD_OPTIONS="${options}"`]);
 }

@@ -69,7 +69,7 @@ export function planSlurm(
   const signer = planSigner(observed, wish, wallTimeMs);
   const { actions: accounts, problems } = planAccounts(observed.people, wish.users);
   const names = withSlurmNames(hosts, wish.controllerAddress);
-  const environment = slurmdEnvironment(wish.settings, wish.auth);
+  const environment = slurmdEnvironment(wish.nodeName, wish.settings, wish.auth);
   const isNewEnvironment = environment !== observed.environment;
   return {
     actions: [

@@ -36,6 +36,7 @@ export interface Self {
 
 /** What this machine is to be in SLURM. */
 export interface SlurmWish {
+  readonly nodeName: string;
   readonly auth: SlurmClusterSpec["auth"];
   readonly keys: SlurmKeys;
   readonly settings: SlurmNodeSettings;
@@ -92,6 +93,7 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
       ? activeController?.address
       : undefined;
   return {
+    nodeName: self.name,
     auth: spec.auth,
     keys,
     settings,

@@ -24,15 +24,18 @@ const TRIAL_MS = 30_000;
 export const RECONFIGURE_MS = 15_000;
 
 export async function observeConfiguration(): Promise<ConfigObserved & { readonly signer?: Signer }> {
-  const [configHash, files, configRecord] = await Promise.all([
+  const [configHash, files, configRecord, environment] = await Promise.all([
     readHash(SLURM_PATHS.controller),
     readTexts(SLURM_PATHS.controller),
     readRecord(),
+    readFileIfExists(SLURM_PATHS.controllerEnvironment),
   ]);
   if (configHash === undefined) return { configRecord };
   return {
     configHash,
-    isConfigTorn: hashOfFiles(files) !== configHash,
+    isConfigTorn:
+      hashOfFiles(files) !== configHash ||
+      environment?.toString("utf8") !== daemonEnvironment(signerOf(files)),
     signer: signerOf(files),
     configRecord,
   };

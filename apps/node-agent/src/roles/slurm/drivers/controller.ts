@@ -24,7 +24,7 @@ import type { ControllerWish } from "../wish.ts";
 import { keepCompletions } from "./completions.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { DATABASE_UNIT, observeDatabaseDigest } from "./database.ts";
-import { readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
+import { readSecret, readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
 import {
   CONTROLLER_ENVIRONMENT,
   CONTROLLER_UNIT,
@@ -45,10 +45,17 @@ export async function observeController(signal: AbortSignal): Promise<Omit<Contr
     unit,
     fencer: status,
     ...(await observeConfiguration()),
-    tokenKeyDigest: await readTokenKeyDigest(SLURM_PATHS.controller),
+    tokenKeyDigest: await observeTokenKey(),
     rest: { unit: rest, address: await restAddress() },
     database: { unit: database, digest: await observeDatabaseDigest() },
   };
+}
+
+/** The digest of the token key that slurmctld has loaded; undefined if the key file no longer holds that key. */
+async function observeTokenKey(): Promise<string | undefined> {
+  const key = await readSecret(SLURM_PATHS.controllerKey, "slurm");
+  const loaded = await readTokenKeyDigest(SLURM_PATHS.controller);
+  return key && tokenKeyDigest(key) === loaded ? loaded : undefined;
 }
 
 /**

@@ -7,7 +7,7 @@ import { execa } from "execa";
 import type { ConfigFiles } from "../configuration.ts";
 import { databaseDigest, type DatabaseSetting } from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
-import { SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
+import { readSecret, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
 import { actUnit } from "./units.ts";
 
 export const DATABASE_UNIT = "cluster-os-slurmdbd.service";
@@ -17,7 +17,7 @@ const ANSWER_MS = 10_000;
 
 /** Of what slurmdbd was begun with. */
 export async function observeDatabaseDigest(): Promise<string | undefined> {
-  const conf = await readFileIfExists(SLURM_PATHS.database);
+  const conf = await readSecret(SLURM_PATHS.database, "slurm", 0o600);
   return conf && databaseDigest(conf.toString("utf8"));
 }
 

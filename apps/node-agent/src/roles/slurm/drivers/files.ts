@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
-import { open, readdir, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { JWKS_PATH } from "../files.ts";
 
@@ -62,6 +62,7 @@ export async function writeSecret(
 ): Promise<void> {
   const { uid, gid } = await ownerOf(user);
   const draft = `${path}.draft`;
+  await mkdir(dirname(path), { recursive: true });
   await rm(draft, { force: true });
   const file = await open(draft, constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY, mode);
   try {
@@ -73,6 +74,16 @@ export async function writeSecret(
     await file.close();
   }
   await rename(draft, path);
+}
+
+/**
+ * Reads what {@link writeSecret} wrote. A file whose owner or mode was changed counts as missing, so that it is written
+ * again: munged and SLURM do not start with it.
+ */
+export async function readSecret(path: string, user: string, mode = 0o400): Promise<Buffer | undefined> {
+  const found = await stat(path).catch(() => undefined);
+  if (!found || (found.mode & 0o777) !== mode || found.uid !== (await ownerOf(user)).uid) return undefined;
+  return readFileIfExists(path);
 }
 
 /** The files of a folder whose names do not begin with a dot, as texts by name. */

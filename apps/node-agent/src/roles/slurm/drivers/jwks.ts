@@ -5,7 +5,7 @@ import { readFileIfExists, systemClock, waitFor, writeFileAtomic } from "@cluste
 import type { JwksSeen } from "../jwks.ts";
 import type { KeysAtWork } from "../keys.ts";
 import { haveSecretsRead } from "./controller.ts";
-import { SLURM_PATHS, writeSecret } from "./files.ts";
+import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 import { actUnit, mainPid, unitStates } from "./units.ts";
 
 /** A daemon begins anew within a second; what takes longer is looked at again in the next round. */
@@ -14,7 +14,10 @@ const RELOAD_MS = 3000;
 const MS_PER_TICK = 10;
 
 export async function observeJwks(): Promise<JwksSeen> {
-  const [text, atWork] = await Promise.all([SLURM_PATHS.jwks, SLURM_PATHS.jwksAtWork].map(readFileIfExists));
+  const [text, atWork] = await Promise.all([
+    readSecret(SLURM_PATHS.jwks, "slurm"),
+    readFileIfExists(SLURM_PATHS.jwksAtWork),
+  ]);
   const [signing, ...others] = atWork?.toString("utf8").trim().split("\n") ?? [];
   return { text: text?.toString("utf8"), atWork: signing === undefined ? undefined : { signing, others } };
 }

@@ -3,6 +3,7 @@ import type { Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { rm, stat } from "node:fs/promises";
 import { cpus } from "node:os";
+import { controllerAddressIn, withSlurmNames } from "../files.ts";
 import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../plan.ts";
 import type { SlurmMachine } from "../role.ts";
 import { actAccount, readAccounts } from "./accounts.ts";
@@ -10,7 +11,7 @@ import { applyConfig, noteConfig, putInPlace } from "./configuration.ts";
 import { manage, observeController, useTokenKey, viewOf } from "./controller.ts";
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
 import { DATABASE_UNIT, startDatabase } from "./database.ts";
-import { SLURM_PATHS, writeSecret } from "./files.ts";
+import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
 import { pauseMessages } from "./pause.ts";
 import { CONTROLLER_UNIT, fencer } from "./programs.ts";
@@ -81,9 +82,10 @@ export function slurmMachine(logger: Logger): SlurmMachine {
 }
 
 async function observe(signal: AbortSignal): Promise<SlurmObserved> {
-  const [current, next, hosts, environment] = await Promise.all(
-    [SLURM_PATHS.key, SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
-  );
+  const [current, next, hosts, environment] = await Promise.all([
+    readSecret(SLURM_PATHS.key, "munge"),
+    ...[SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
+  ]);
   return {
     keyFiles: { current, next },
     jwks: await observeJwks(),
@@ -110,8 +112,7 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     case "drop-staged-key":
       return rm(SLURM_PATHS.nextKey, { force: true });
     case "write-hosts":
-      await writeFileIfChanged(SLURM_PATHS.hosts, action.text, { mode: 0o644 });
-      return;
+      return writeHosts(controllerAddressIn(action.text));
     case "write-environment":
       await writeFileIfChanged(SLURM_PATHS.environment, action.text, { mode: 0o644 });
       return;
@@ -137,4 +138,10 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     default:
       return actAccount(action);
   }
+}
+
+/** Reads the file again first, to keep what bootstrap wrote since the plan was made. */
+async function writeHosts(controllerAddress: string | undefined): Promise<void> {
+  const hosts = (await readFileIfExists(SLURM_PATHS.hosts))?.toString("utf8") ?? "";
+  await writeFileIfChanged(SLURM_PATHS.hosts, withSlurmNames(hosts, controllerAddress), { mode: 0o644 });
 }

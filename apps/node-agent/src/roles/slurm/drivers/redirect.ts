@@ -9,7 +9,7 @@ const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" 
 
 /** What was written last, and how nft lists it: an nft with another spelling is to cause no writes. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
-/** Nobody else has a reason to touch it. */
+/** A table that another program flushed is noticed after at most this long. */
 const listings = new Remembered<Ruleset | undefined>(15_000, systemClock);
 
 export async function writeRedirect(ruleset: Ruleset): Promise<void> {
@@ -28,7 +28,7 @@ export async function writeRedirect(ruleset: Ruleset): Promise<void> {
 export async function observeRedirect(): Promise<Pick<SlurmObserved, "redirect" | "redirectProblem">> {
   try {
     const listed = await listings.get("", () => redirect.observe());
-    return { redirect: written && isSameRuleset(listed, written.listed) ? written.ruleset : listed };
+    return { redirect: written?.listed && isSameRuleset(listed, written.listed) ? written.ruleset : listed };
   } catch (error) {
     return { redirectProblem: describeError(error) };
   }

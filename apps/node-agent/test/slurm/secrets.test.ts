@@ -1,0 +1,37 @@
+import { chmod, chown, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import { expect } from "chai";
+import { readSecret, writeSecret } from "../../src/roles/slurm/drivers/files.ts";
+
+describe("slurm: a key file that another program changed", () => {
+  const { username, uid, gid } = userInfo();
+  const key = Buffer.from("key");
+  let folder: string;
+  let path: string;
+
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), "slurm-secret-"));
+    path = join(folder, "removed", "key");
+    await writeSecret(path, key, username);
+  });
+
+  afterEach(() => rm(folder, { recursive: true }));
+
+  it("is written although its directory is missing", async () => {
+    expect(await readSecret(path, username)).to.deep.equal(key);
+  });
+
+  it("counts as missing with another mode, until it is written again", async () => {
+    await chmod(path, 0o644);
+    expect(await readSecret(path, username)).to.equal(undefined);
+    await writeSecret(path, key, username);
+    expect(await readSecret(path, username)).to.deep.equal(key);
+  });
+
+  it("counts as missing with another owner", async function () {
+    if (uid !== 0) return this.skip();
+    await chown(path, 1, gid);
+    expect(await readSecret(path, username)).to.equal(undefined);
+  });
+});
