@@ -1,11 +1,31 @@
 import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
-import { clusterNodes, nodeNameOf } from "./nodes.ts";
+import { clusterNodes, meshAddressOf, nodeNameOf } from "./nodes.ts";
 
 /** Machines of a cluster with one more than it has servers. */
 export interface Parts {
   readonly servers: readonly Machine[];
   readonly worker: Machine;
+}
+
+/** A lab machine and the node that it is. */
+export interface LabNode {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly meshAddress: string;
+}
+
+/** The nodes of a running cluster, in the order of their machines. */
+export async function labNodes(lab: Lab): Promise<readonly LabNode[]> {
+  const addresses = new Map((await clusterNodes()).map((node) => [node.metadata.name, meshAddressOf(node)]));
+  return Promise.all(
+    (await lab.machines()).map(async (machine) => {
+      const name = await nodeNameOf(machine.number);
+      const meshAddress = addresses.get(name);
+      if (!meshAddress) throw new Error(`${machine.name} (${name}) has no ClusterNode with a mesh address`);
+      return { machine, name, meshAddress };
+    }),
+  );
 }
 
 /** Which machine became what. */

@@ -73,3 +73,12 @@ export async function timed(
   await waitFor(condition, { what, timeoutMs, everyMs: 500 });
   console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
 }
+
+/** Repeats a check until it no longer throws, and prints how long that took. A timeout reports the check's last failure. */
+export async function eventually(
+  what: string,
+  check: () => Promise<unknown>,
+  timeoutMs = MINUTE_MS,
+): Promise<void> {
+  await timed(what, () => check().then(() => true), timeoutMs);
+}

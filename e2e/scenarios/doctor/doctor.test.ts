@@ -1,13 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
-import { DoctorReport, type DoctorFinding, type NodeStatus } from "@cluster-os/api";
+import { type NodeStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { addCard, actAsRouter, keepApart } from "../../support/cable.ts";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { examine, found } from "../../support/doctor.ts";
 import { cableAddressOf } from "../../support/firewall.ts";
 import { endLab } from "../../support/scenario.ts";
 
@@ -32,7 +33,8 @@ describe("doctor names the cause", function () {
     this.timeout(15 * MINUTE_MS);
     await must(["down"]);
     // Its machines go on when it stops waiting: what they form is taken apart below.
-    await clusterOs(["up", "--nodes", "2", "--timeout", "1"]);
+    // The tests below build their own routers and broken networks on the bare link.
+    await clusterOs(["up", "--nodes", "2", "--network", "link-local", "--timeout", "1"]);
     await begin(1, keys[0]);
     await begin(2, keys[1]);
   });
@@ -50,22 +52,6 @@ describe("doctor names the cause", function () {
     await machine.run(["find", "/var/lib/cluster-os", "-mindepth", "1", "-delete"]);
     await machine.run(["systemctl", "start", BOOTSTRAP]);
     return machine;
-  }
-
-  async function examine(machine: string): Promise<readonly DoctorFinding[]> {
-    const { exitCode, stdout } = await clusterOs(["doctor", machine, "-o", "json"]);
-    const [report] = DoctorReport.parse(JSON.parse(stdout));
-    expect(exitCode, "1 if there are findings").to.equal(report?.findings.length === 0 ? 0 : 1);
-    return report?.findings ?? [];
-  }
-
-  /** The first finding of that kind, once there is one. */
-  function found(machine: string, kind: string, timeoutMs = 30_000): Promise<DoctorFinding> {
-    return waitFor(async () => (await examine(machine)).find((one) => one.kind === kind), {
-      what: `the finding ${kind} of ${machine}`,
-      timeoutMs,
-      everyMs: 500,
-    });
   }
 
   async function status(machine: Machine): Promise<NodeStatus> {

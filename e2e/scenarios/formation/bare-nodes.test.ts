@@ -23,6 +23,7 @@ import { describeSecrets } from "../../support/secrets/scan.ts";
 const MINUTE_MS = 60_000;
 const MACHINES = [1, 2, 3] as const;
 
+/** On a bare switch: no router, no DHCP and no name server. */
 describe("bare nodes become a cluster", function () {
   this.timeout(5 * MINUTE_MS);
 
@@ -35,7 +36,7 @@ describe("bare nodes become a cluster", function () {
     this.timeout(15 * MINUTE_MS);
     await must(["down"]);
     bare = await hostState();
-    printed = await must(["up", "--nodes", "3", "--timeout", "780"]);
+    printed = await must(["up", "--nodes", "3", "--network", "link-local", "--timeout", "780"]);
   });
 
   after(endLab);

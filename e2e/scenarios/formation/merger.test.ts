@@ -13,7 +13,8 @@ describe("two pairs of machines that do not hear each other while they boot", fu
 
   beforeEach("each pair founds a cluster", async () => {
     await must(["down"]);
-    await must(["up", "--nodes", "2", "--expect", "0", "--no-wait"]);
+    // A partition would leave the router on one side only, so neither pair has one.
+    await must(["up", "--nodes", "2", "--expect", "0", "--network", "link-local", "--no-wait"]);
     left = await lab.machines();
     const config = await left[0]!.run(["cat", "/etc/cluster-os/cluster-os.yaml"]);
     await lab.partition([

@@ -1,10 +1,10 @@
-import { readFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { findArtifacts, type Lab, type Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { giveClockBack, setClock, takeClock } from "../../support/clock.ts";
 import { machineOf } from "../../support/machines.ts";
+import { installPackages } from "../../support/packages.ts";
 import { timed } from "../../support/scenario.ts";
 import { haveJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
 import {
@@ -33,11 +33,7 @@ const HARMLESS: readonly (readonly [string, (machine: Machine) => Promise<unknow
 /** Installs the very packages once more, as an upgrade does: their daemons begin anew. */
 async function upgrade(machine: Machine): Promise<void> {
   const { debs } = await findArtifacts(REPOSITORY, process.env);
-  const there = debs.map((path) => `/run/${basename(path)}`);
-  for (const [at, path] of debs.entries())
-    await machine.run(["dd", `of=${there[at]}`, "status=none"], { stdin: await readFile(path) });
-  await machine.run(["dpkg", "--force-unsafe-io", "--install", ...there]);
-  await machine.run(["rm", ...there]);
+  await installPackages(machine, debs);
 }
 
 /** What befalls the processes that keep slurmctld at work, on its own machine. SLURM takes jobs on all `nodes`, and nothing else runs. */

@@ -2,46 +2,42 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
-import { nodeNameOf } from "../../support/nodes.ts";
+import { labNodes, type LabNode } from "../../support/machines.ts";
 import { bootAnew } from "../../support/scenario.ts";
 
 export const NODES = 4;
 
-/** A lab machine and the name of its node. */
-export interface SmokeNode {
-  readonly machine: Machine;
-  readonly name: string;
-}
-
 /** What the steps share. */
 export class SmokeCluster {
   readonly lab = new Lab({ name: LAB });
-  nodes: readonly SmokeNode[] = [];
+  nodes: readonly LabNode[] = [];
   /** What `cluster-os up` printed. */
   upOutput = "";
   #hostBefore: HostState | undefined;
-  #lost: SmokeNode | undefined;
+  #lost: LabNode | undefined;
 
   async boot(): Promise<void> {
     await must(["down"]);
     this.#hostBefore = await hostState();
     this.upOutput = await bootAnew(NODES, "--failed-server-grace", "20s", "--mpi");
-    const machines = await this.lab.machines();
-    this.nodes = await Promise.all(
-      machines.map(async (machine) => ({ machine, name: await nodeNameOf(machine.number) })),
-    );
+    this.nodes = await labNodes(this.lab);
   }
 
   get hostBefore(): HostState {
     return this.#hostBefore ?? expect.fail("the cluster has not booted");
   }
 
+  /** The node on machine m1. */
+  get first(): LabNode {
+    return this.nodes[0] ?? expect.fail("the cluster has not booted");
+  }
+
   /** The server that loses its power, returns as a worker and is revoked. */
-  get lost(): SmokeNode {
+  get lost(): LabNode {
     return this.#lost ?? expect.fail("this step needs the power cut before it");
   }
 
-  set lost(node: SmokeNode) {
+  set lost(node: LabNode) {
     this.#lost = node;
   }
 
@@ -55,7 +51,7 @@ export class SmokeCluster {
     return this.survivors[0] ?? expect.fail("the cluster has not booted");
   }
 
-  node(name: string | undefined): SmokeNode {
+  node(name: string | undefined): LabNode {
     return this.nodes.find((node) => node.name === name) ?? expect.fail(`there is no node ${name}`);
   }
 }

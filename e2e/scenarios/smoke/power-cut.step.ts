@@ -1,15 +1,15 @@
 import { expect } from "chai";
 import { patch } from "../../support/cluster-os.ts";
-import { findParts } from "../../support/machines.ts";
+import { findParts, type LabNode } from "../../support/machines.ts";
 import { etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { writes } from "../../support/own-api.ts";
 import { timed } from "../../support/scenario.ts";
 import { isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { findSlurmctld, jobState, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
-import type { SmokeCluster, SmokeNode } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 export function powerCut(cluster: SmokeCluster): void {
-  let worker: SmokeNode;
+  let worker: LabNode;
   let held = "";
   let running = "";
 
@@ -62,7 +62,7 @@ export function powerCut(cluster: SmokeCluster): void {
 }
 
 /** The server that runs SLURM's controller. If the worker runs it, it is moved first, so that one power cut hits etcd and SLURM. */
-async function controllerOnServer(cluster: SmokeCluster, worker: SmokeNode): Promise<SmokeNode> {
+async function controllerOnServer(cluster: SmokeCluster, worker: LabNode): Promise<LabNode> {
   if ((await activeController()) === worker.name) {
     const { replicas = [] } = (await slurmCluster()).status ?? {};
     const { name, machine } = cluster.node(replicas.find(({ node }) => node !== worker.name)?.node);

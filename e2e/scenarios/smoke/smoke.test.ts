@@ -5,6 +5,7 @@
 import { endLab, MINUTE_MS } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
 import { formation } from "./formation.step.ts";
+import { network } from "./network.step.ts";
 import { nodeReturn } from "./node-return.step.ts";
 import { powerCut } from "./power-cut.step.ts";
 import { restart } from "./restart.step.ts";
@@ -14,7 +15,18 @@ import { service } from "./service.step.ts";
 import { teardown } from "./teardown.step.ts";
 import { userJob } from "./user-job.step.ts";
 
-const STEPS = { formation, service, userJob, restart, powerCut, nodeReturn, revocation, secrets, teardown };
+const STEPS = {
+  formation,
+  service,
+  network,
+  userJob,
+  restart,
+  powerCut,
+  nodeReturn,
+  revocation,
+  secrets,
+  teardown,
+};
 
 describe("smoke: the life of a four-node cluster", function () {
   this.timeout(5 * MINUTE_MS);

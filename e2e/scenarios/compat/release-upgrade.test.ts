@@ -1,0 +1,159 @@
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { DEFAULT_LAN, findArtifacts, Lab, treeBuilds, type Artifacts, type Machine } from "@cluster-os/lab";
+import { expect } from "chai";
+import { execa } from "execa";
+import { applyExample, kubectlJson, LAB, must, patch } from "../../support/cluster-os.ts";
+import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
+import { writes } from "../../support/own-api.ts";
+import { installPackages } from "../../support/packages.ts";
+import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { asUser, jobState, onMachine, USER, waitForIdle, waitForUser } from "../../support/slurm.ts";
+import { autopilotLeader, becomeWell, rolesOf, statuses } from "../../support/well.ts";
+import { RELEASE, releasedPackages } from "./released-packages.ts";
+
+const REPOSITORY = join(import.meta.dirname, "../../..");
+/** Three servers and a worker. */
+const NODES = 4;
+const TEXT = "written before the upgrade";
+
+describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`, function () {
+  this.timeout(10 * MINUTE_MS);
+  // Each test builds on the ones before it.
+  this.bail(true);
+
+  const lab = new Lab({ name: LAB });
+  let current: Artifacts;
+  let identitiesBefore: unknown;
+  let heldJob = "";
+
+  before("four nodes boot with the released packages", async function () {
+    // Without a cache, both builds compile Kubernetes.
+    this.timeout(120 * MINUTE_MS);
+    await must(["down"]);
+    const debs = await releasedPackages(REPOSITORY, RELEASE);
+    current = await buildCurrent();
+    const config = `joinKey: ${randomBytes(32).toString("base64")}\nexpect: ${NODES}\n`;
+    await lab.up({ ...current, debs, nodes: NODES, config, lan: DEFAULT_LAN });
+    // It finds the machines running, and waits until they are Ready.
+    await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
+    await becomeWell(lab);
+  });
+
+  after(endLab);
+
+  it("the release takes a user, a file, an object and a held job", async () => {
+    await applyExample("slurmcluster.yaml");
+    await waitForUser(await lab.machines());
+    await must(["shell", "m1", "--", "su", "-", USER, "-c", "cat >notes.txt"], { input: TEXT });
+    await must(["kubectl", "create", "configmap", "notes", `--from-literal=text=${TEXT}`]);
+    heldJob = await asUser(1, "sbatch", "--parsable", "--chdir=/tmp", "--hold", "--wrap=true");
+    expect(await jobState(await lab.machine(1), heldJob)).to.equal("PENDING");
+    identitiesBefore = await identities(lab);
+  });
+
+  it("old and new nodes work together after each `dpkg --install`, with the leader last", async function () {
+    this.timeout(30 * MINUTE_MS);
+    let remaining = await lab.machines();
+    while (remaining.length > 0) {
+      const leader = await autopilotLeader(lab);
+      const next = remaining.find(({ number }) => number !== leader.number) ?? leader;
+      remaining = remaining.filter(({ number }) => number !== next.number);
+      console.log(`        (upgrading ${next.name}; the leader is ${leader.name})`);
+      await upgrade(next, current.debs);
+      await becomeWell(lab);
+      for (const server of (await rolesOf(lab)).servers)
+        await timed(`a write on ${server.name}`, () => writes(server));
+      await timed("the held job", async () => (await jobState(next, heldJob)) === "PENDING");
+    }
+  });
+
+  it("the cluster has the new resource definitions and runs its operators", async () => {
+    const openPorts = ["30080/tcp"];
+    // The release does not know this field, and its API server would drop it.
+    await eventually(
+      "a new field",
+      async () => {
+        await patch("clusterconfiguration", "cluster", { spec: { openPorts } });
+        const { spec } = await kubectlJson<{ spec: object }>("get", "clusterconfiguration", "cluster");
+        expect(spec).to.deep.include({ openPorts });
+      },
+      3 * MINUTE_MS,
+    );
+    for (const operator of ["clusternode-operator", "slurm-operator"])
+      await must([
+        "kubectl",
+        "rollout",
+        "status",
+        "--namespace=cluster-os",
+        "--timeout=180s",
+        `deployment/${operator}`,
+      ]);
+    await becomeWell(lab);
+  });
+
+  it("every node has the same cluster, node ID, name, index and mesh address", async () => {
+    expect(await identities(lab)).to.deep.equal(identitiesBefore);
+  });
+
+  it("the user, the file and the object are there", async () => {
+    for (const { number } of await lab.machines())
+      expect(await onMachine(number, "id", "--user", USER)).to.equal("2000");
+    expect(await onMachine(1, "su", "-", USER, "-c", "cat notes.txt")).to.equal(TEXT);
+    const { data } = await kubectlJson<{ data: unknown }>("get", "configmap", "notes");
+    expect(data).to.deep.equal({ text: TEXT });
+  });
+
+  it("the held job runs when its owner releases it, and a new job runs on every node", async () => {
+    const machine = await lab.machine(1);
+    await waitForIdle(await lab.machines());
+    await timed("the held job", async () => (await jobState(machine, heldJob)) === "PENDING");
+    await asUser(1, "scontrol", "release", heldJob);
+    await timed("its end", async () => (await jobState(machine, heldJob)) === "COMPLETED");
+    const hosts = await asUser(1, "srun", "--chdir=/tmp", `--nodes=${NODES}`, "hostname");
+    expect(hosts.split("\n")).to.have.members((await clusterNodes()).map(({ metadata }) => metadata.name));
+  });
+});
+
+/** Builds what `cluster-os up` would boot. */
+async function buildCurrent(): Promise<Artifacts> {
+  const options = { cwd: REPOSITORY, stderr: "inherit" } as const;
+  for (const [script, ...args] of treeBuilds("nspawn", process.env))
+    await execa(join(REPOSITORY, script), args, options);
+  await execa(process.execPath, ["tools/deb/build.ts"], options);
+  return findArtifacts(REPOSITORY, process.env);
+}
+
+/** Both builds may have the same version number, so the restart of the daemons is what shows that the packages were replaced. */
+async function upgrade(machine: Machine, debs: readonly string[]): Promise<void> {
+  const daemons = ["cluster-os-bootstrap", "cluster-os-node-agent"];
+  const runOf = (unit: string) =>
+    machine.run(["systemctl", "show", "--property=InvocationID", "--value", unit]);
+  const before = await Promise.all(daemons.map(runOf));
+  await installPackages(machine, debs);
+  for (const [at, unit] of daemons.entries())
+    expect(await runOf(unit), `the run of ${unit} on ${machine.name}`).to.not.equal(before[at]);
+}
+
+/** Who each node is, by its own account and by its ClusterNode. */
+async function identities(lab: Lab): Promise<unknown> {
+  const own = (await statuses(lab)).map(
+    ({ machine, status: { clusterId, nodeId, name, index, address } }) => ({
+      machine: machine.name,
+      clusterId,
+      nodeId,
+      name,
+      index,
+      address,
+    }),
+  );
+  const objects = (await clusterNodes()).map((node) => ({
+    name: node.metadata.name,
+    uid: node.metadata.uid,
+    nodeId: node.status?.nodeID,
+    address: meshAddressOf(node),
+  }));
+  expect(own).to.have.length(NODES);
+  expect(objects.map(({ nodeId }) => nodeId)).to.have.members(own.map(({ nodeId }) => nodeId));
+  return { own, objects };
+}

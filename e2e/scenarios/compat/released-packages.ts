@@ -1,0 +1,82 @@
+/** Builds the Debian packages of a released commit with that commit's own build. */
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
+import { execa } from "execa";
+
+/** The release from which a cluster must be upgradable. */
+export const RELEASE = "2597a4ce92ef8485b622f04175bdb1d3a3bc18a4";
+
+/** In the order of installation. */
+const PACKAGES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"];
+
+/** The cache of all builds, as in tools/deb/args.ts. The release's build shares it, and so reuses what has not changed. */
+const CACHE =
+  process.env["CLUSTER_OS_CACHE"] ??
+  join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
+
+/** The package files of a commit of `repository`. They are built once, and then come from the cache. */
+export async function releasedPackages(
+  repository: string,
+  commit: string,
+  cache = CACHE,
+): Promise<readonly string[]> {
+  const releases = join(cache, "release");
+  const folder = join(releases, commit);
+  if (!existsSync(folder)) {
+    await requireCommit(repository, commit);
+    await mkdir(releases, { recursive: true });
+    const draft = await mkdtemp(join(releases, "draft."));
+    try {
+      await rename(await build(repository, commit, draft), folder);
+    } finally {
+      await rm(draft, { recursive: true, force: true });
+    }
+  }
+  const files = await readdir(folder);
+  return PACKAGES.map((name) => {
+    const file = files.find((one) => one.startsWith(`${name}_`));
+    if (file === undefined)
+      throw new Error(`${folder} has no package ${name}; remove the folder to rebuild it`);
+    return join(folder, file);
+  });
+}
+
+async function requireCommit(repository: string, commit: string): Promise<void> {
+  const { failed } = await execa("git", ["cat-file", "-e", `${commit}^{commit}`], {
+    cwd: repository,
+    reject: false,
+  });
+  if (!failed) return;
+  throw new Error(
+    `cannot build the released packages: commit ${commit} is not in ${repository}. ` +
+      "A shallow clone or a source archive lacks it. Run `git fetch --unshallow`, or use a full clone.",
+  );
+}
+
+/** Gives the folder with the packages, which is inside `draft`. */
+async function build(repository: string, commit: string, draft: string): Promise<string> {
+  const [archive, source, out] = [join(draft, "source.tar"), join(draft, "source"), join(draft, "packages")];
+  console.log(`    building the packages of commit ${commit.slice(0, 7)}, once`);
+  // File modes are part of the cache keys, so they must be those of a checkout.
+  await execa("git", ["-c", "tar.umask=022", "archive", `--output=${archive}`, commit], { cwd: repository });
+  await mkdir(source);
+  await execa("tar", ["--extract", `--file=${archive}`, `--directory=${source}`]);
+  // Debian's npm finds its modules only with Debian's Node, so the workspace's Node leaves the PATH.
+  const system = (process.env["PATH"] ?? "")
+    .split(delimiter)
+    .filter((one) => !one.endsWith("node_modules/.bin"));
+  await execa("npm", ["ci", "--no-audit", "--no-fund"], {
+    cwd: source,
+    env: { PATH: system.join(delimiter) },
+  });
+  const bin = join(source, "node_modules/.bin");
+  const env = { PATH: [bin, process.env["PATH"]].join(delimiter) };
+  await execa(join(bin, "node"), ["tools/deb/build.ts", "--out", out], {
+    cwd: source,
+    env,
+    stderr: "inherit",
+  });
+  return out;
+}

@@ -1,0 +1,35 @@
+import { expect } from "chai";
+import { findingKinds, found } from "../../support/doctor.ts";
+import { eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { becomeWell } from "../../support/well.ts";
+import type { LanCluster } from "./lan-cluster.ts";
+
+/** It lets gossip and WireGuard pass on the LAN, so only a real connection over the mesh shows the fault. */
+const TABLE = `table inet site {
+  chain input {
+    type filter hook input priority 0;
+    iifname "cos0" drop
+  }
+}
+`;
+
+export function describeForeignFirewall({ lab, node }: LanCluster): void {
+  it("names an administrator's nftables table that drops traffic between nodes", async () => {
+    const { machine } = node(2);
+    const expectNoFinding = async () =>
+      expect(await findingKinds(machine.name)).to.not.include("foreign-firewall");
+    await becomeWell(lab);
+    await expectNoFinding();
+    await machine.run(["nft", "--file", "-"], { stdin: Buffer.from(TABLE) });
+    try {
+      const finding = await found(machine.name, "foreign-firewall", MINUTE_MS);
+      expect(finding.severity).to.equal("error");
+      expect(finding.what).to.include("inet site");
+    } finally {
+      // Fails if the node has removed the table, which is not its own.
+      await machine.run(["nft", "delete", "table", "inet", "site"]);
+    }
+    await eventually("the end of the finding", expectNoFinding);
+    await becomeWell(lab);
+  });
+}

@@ -1,0 +1,26 @@
+import { DoctorReport, type DoctorFinding } from "@cluster-os/api";
+import { waitFor } from "@cluster-os/std/drivers";
+import { expect } from "chai";
+import { clusterOs } from "./cluster-os.ts";
+
+/** What `cluster-os doctor` finds on a machine. */
+export async function examine(machine: string): Promise<readonly DoctorFinding[]> {
+  const { exitCode, stdout } = await clusterOs(["doctor", machine, "-o", "json"]);
+  const [report] = DoctorReport.parse(JSON.parse(stdout));
+  expect(exitCode, "1 if there are findings").to.equal(report?.findings.length === 0 ? 0 : 1);
+  return report?.findings ?? [];
+}
+
+/** The kinds of those findings. */
+export async function findingKinds(machine: string): Promise<readonly string[]> {
+  return (await examine(machine)).map(({ kind }) => kind);
+}
+
+/** The first finding of that kind, once there is one. */
+export function found(machine: string, kind: string, timeoutMs = 30_000): Promise<DoctorFinding> {
+  return waitFor(async () => (await examine(machine)).find((one) => one.kind === kind), {
+    what: `the finding ${kind} of ${machine}`,
+    timeoutMs,
+    everyMs: 500,
+  });
+}
