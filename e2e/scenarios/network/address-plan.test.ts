@@ -8,8 +8,8 @@ import { bootAnew, endLab, eventually, MINUTE_MS } from "../../support/scenario.
 
 /** Inside 10.86.0.0/16, the mesh network of the default plan. */
 const SUBNET = "10.86.5.0/24";
-/** Later than two nodes find each other over link-local addresses. In seconds. */
-const LEASE_DELAY_S = 10;
+/** Longer than two nodes take to find each other over link-local addresses, and well within the founders' wait for a lease. In seconds. */
+const LEASE_DELAY_S = 6;
 
 describe("a LAN inside the default address plan, whose leases arrive late", function () {
   this.timeout(5 * MINUTE_MS);

@@ -1,6 +1,6 @@
 import { expect } from "chai";
-import { findingKinds, found } from "../../support/doctor.ts";
-import { eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { examine, findingKinds } from "../../support/doctor.ts";
+import { eventually } from "../../support/scenario.ts";
 import { becomeWell } from "../../support/well.ts";
 import type { LanCluster } from "./lan-cluster.ts";
 
@@ -22,9 +22,12 @@ export function describeForeignFirewall({ lab, node }: LanCluster): void {
     await expectNoFinding();
     await machine.run(["nft", "--file", "-"], { stdin: Buffer.from(TABLE) });
     try {
-      const finding = await found(machine.name, "foreign-firewall", MINUTE_MS);
-      expect(finding.severity).to.equal("error");
-      expect(finding.what).to.include("inet site");
+      await eventually("an error that names the table", async () => {
+        const errors = (await examine(machine.name)).filter(
+          ({ kind, severity }) => kind === "foreign-firewall" && severity === "error",
+        );
+        expect(errors.map(({ what }) => what).join("\n")).to.include('the table "inet site"');
+      });
     } finally {
       // Fails if the node has removed the table, which is not its own.
       await machine.run(["nft", "delete", "table", "inet", "site"]);
