@@ -35,6 +35,13 @@ export interface NodePlacement extends MachinePlacement {
   readonly servers: readonly ServerAddress[];
 }
 
+/** An entry of `openPorts`, both ends included. */
+export interface OpenPorts {
+  readonly protocol: "tcp" | "udp";
+  readonly first: number;
+  readonly last: number;
+}
+
 /** What the balancer of a machine is told. */
 export type BalancerPlacement = Pick<NodePlacement, "meshAddress" | "podNetwork" | "servers">;
 
@@ -156,6 +163,14 @@ export interface Distribution {
   joinWorker(request: JoinWorkerRequest, signal: AbortSignal): Promise<void>;
   /** Brings up again, after a reboot and a changed placement too, what this machine already is. Idempotent. */
   resume(placement: NodePlacement, signal: AbortSignal): Promise<void>;
+  /**
+   * On a node that has joined: restores the kernel parameters, files, packet rules and units that Kubernetes needs, and serves
+   * the node ports among `openPorts` on all local addresses. Call it every ten seconds or more often, never during an act. It
+   * writes only what differs, and logs each repair.
+   */
+  repair(openPorts: readonly OpenPorts[], signal: AbortSignal): Promise<void>;
+  /** The name servers that this node uses now, without those on loopback or link-local addresses. Only reads files. */
+  nameservers(): Promise<readonly string[]>;
   /** Makes this worker a server in place: its pods keep running. */
   promote(request: JoinServerRequest, signal: AbortSignal): Promise<void>;
   /** Makes this server a worker in place: its other pods keep running. Refused for the last member of etcd. */
@@ -213,7 +228,7 @@ export interface Distribution {
   readmit(request: ReadmissionRequest, signal: AbortSignal): Promise<void>;
   /** Takes that away again, once it is granted. */
   endReadmission(): Promise<void>;
-  /** On a worker, after a {@link restore} elsewhere: has the kubelet make its Node if there is none, as it does at its start only. Pods go on. */
+  /** Restarts the kubelet, which creates a missing Node only when it starts. Pods keep running. */
   registerAnew(signal: AbortSignal): Promise<void>;
   /** Has the images of the installed package taken in, and resolves when they are. Repeating it costs little. */
   loadImages(signal: AbortSignal): Promise<void>;

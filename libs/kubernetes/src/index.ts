@@ -14,6 +14,7 @@ export type {
   NetworkPlan,
   LostMember,
   NodePlacement,
+  OpenPorts,
   ReadmissionRequest,
   RestoreRequest,
   RestoreSource,
@@ -24,5 +25,8 @@ export { KubernetesError } from "./errors.ts";
 export type { CertificateState } from "./plan/certificates.ts";
 export { compareVersions, parseVersion, type KubernetesVersion } from "./plan/versions.ts";
 export { NoDistributionError, type DistributionName } from "./plan/choice.ts";
+export { upstreamNameservers } from "./plan/nameservers.ts";
+export { withNodeDns, type NodeDns } from "./render/corefile.ts";
+export { withApiName } from "./render/hosts.ts";
 export { patientPods, PATIENCE_VARIABLE } from "./render/patient-pods.ts";
-export { API_URL } from "./settings.ts";
+export { API_URL, LABELS_OF_SERVERS } from "./settings.ts";

@@ -26,6 +26,8 @@ export const PATHS = {
   balancerSocket: "/run/cluster-os-balancer/haproxy.sock",
   placement: `${STATE_FOLDER}/placement.json`,
   servers: `${STATE_FOLDER}/servers.json`,
+  /** Read by the kubelet's unit. */
+  kubeletEnvironment: `${STATE_FOLDER}/kubelet.env`,
   patches: `${STATE_FOLDER}/patches`,
   logs: "/var/log/cluster-os",
   hosts: "/etc/hosts",

@@ -144,6 +144,8 @@ export class PretendedKubernetes implements Distribution {
   prepare = nothing;
   setAside = nothing;
   resume = nothing;
+  repair = nothing;
+  nameservers = () => Promise.resolve([]);
   removeMember = nothing;
   removeVoter = nothing;
   makeRoom = nothing;

@@ -1,5 +1,7 @@
 import type { NetworkPlan } from "../distribution.ts";
+import { upstreamNameservers } from "../plan/nameservers.ts";
 import { CLUSTER_DOMAIN, COREDNS_IMAGE } from "../settings.ts";
+import { withNodeDns } from "./corefile.ts";
 import { dnsAddress } from "./networks.ts";
 
 const LABELS = { "k8s-app": "kube-dns" };
@@ -10,6 +12,10 @@ const META = { namespace: "kube-system", name: "coredns", labels: LABELS };
  * none, they are refused at once, instead of after a time-out.
  */
 export function renderClusterDns(plan: NetworkPlan, nameservers: readonly string[]): readonly object[] {
+  const Corefile = withNodeDns(corefile(), {
+    nodes: [],
+    nameservers: upstreamNameservers(nameservers, plan),
+  });
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: META },
     {
@@ -28,13 +34,13 @@ export function renderClusterDns(plan: NetworkPlan, nameservers: readonly string
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "system:coredns" },
       subjects: [{ kind: "ServiceAccount", namespace: META.namespace, name: META.name }],
     },
-    { apiVersion: "v1", kind: "ConfigMap", metadata: META, data: { Corefile: corefile(nameservers) } },
+    { apiVersion: "v1", kind: "ConfigMap", metadata: META, data: { Corefile } },
     service(dnsAddress(plan)),
     daemonSet(),
   ];
 }
 
-function corefile(nameservers: readonly string[]): string {
+function corefile(): string {
   return [
     ".:53 {",
     "    errors",
@@ -48,10 +54,8 @@ function corefile(nameservers: readonly string[]): string {
     "        ttl 30",
     "    }",
     "    prometheus :9153",
-    ...(nameservers.length > 0 ? [`    forward . ${nameservers.join(" ")}`] : []),
     "    cache 30",
     "    loop",
-    "    reload",
     "    loadbalance",
     "}",
     "",

@@ -18,3 +18,8 @@ export function kubeletSettings(patience: number): Readonly<Record<string, unkno
     },
   };
 }
+
+/** Pins the node's name. kubeadm does so only where it differs from the host name, which another program may change later. */
+export function renderKubeletEnvironment(nodeName: string): string {
+  return `KUBELET_NAME_ARGS=--hostname-override=${nodeName}\n`;
+}

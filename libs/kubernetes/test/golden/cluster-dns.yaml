@@ -66,11 +66,15 @@ data:
             ttl 30
         }
         prometheus :9153
-        forward . 192.168.1.1
         cache 30
         loop
-        reload
         loadbalance
+        # BEGIN cluster-os: changes in this section are overwritten
+        reload 4s
+        forward . 192.168.1.1 {
+            policy sequential
+        }
+        # END cluster-os
     }
 ---
 apiVersion: v1

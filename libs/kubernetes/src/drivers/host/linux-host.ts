@@ -17,10 +17,11 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { canLowerOomScore, reachableNameservers, type MachineFacts } from "../../machine.ts";
+import { canLowerOomScore, type MachineFacts } from "../../machine.ts";
 import type { FilePatch } from "../../plan/etcd-log.ts";
 import type { Command, CommandResult, Host } from "./host.ts";
 import { downloadHttps, requestHttps } from "./https.ts";
+import { readNameservers } from "./resolver.ts";
 
 /** CGROUP2_SUPER_MAGIC (linux/magic.h): what statfs(2) says of /sys/fs/cgroup where version 2 is mounted. */
 const CGROUP2_MAGIC = 0x63677270;
@@ -134,8 +135,6 @@ async function setKernelParameter(name: string, value: string): Promise<boolean>
 
 async function inspect(): Promise<MachineFacts> {
   const { type } = await statfs("/sys/fs/cgroup");
-  // systemd-resolved lists the real servers here, and itself in /etc/resolv.conf.
-  const resolved = await readFileIfExists("/run/systemd/resolve/resolv.conf");
   const resolvConf = await readFileIfExists("/etc/resolv.conf");
   const appArmor = await readFileIfExists("/sys/module/apparmor/parameters/enabled");
   return {
@@ -143,7 +142,7 @@ async function inspect(): Promise<MachineFacts> {
     canLowerOomScore: canLowerOomScore(await readFile("/proc/self/status", "utf8")),
     hasAppArmor: appArmor?.toString("utf8").trim() === "Y",
     hasResolvConf: resolvConf !== undefined,
-    nameservers: reachableNameservers((resolved ?? resolvConf)?.toString("utf8") ?? ""),
+    nameservers: await readNameservers(),
   };
 }
 

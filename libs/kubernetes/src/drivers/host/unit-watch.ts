@@ -3,7 +3,7 @@ import type { Context } from "../context.ts";
 import type { Host } from "./host.ts";
 
 /** systemd has a link here, for journald, named after each unit that is neither inactive nor failed (src/core/unit.c). */
-const LINKS = "/run/systemd/units";
+export const UNIT_LINKS = "/run/systemd/units";
 const TRUE_MS = 15_000;
 
 /**
@@ -21,7 +21,7 @@ export function unitWatch(options: {
       const command = { file: "systemctl", args: ["is-active", "--quiet", unit], timeoutMs: 5000 };
       return (await host.run(command, signal)).exitCode === 0;
     };
-    if ((await host.list(LINKS)).includes(`invocation:${unit}`))
+    if ((await host.list(UNIT_LINKS)).includes(`invocation:${unit}`))
       return answers.get(unit, ask, (isActive) => isActive);
     answers.forget();
     return ask();

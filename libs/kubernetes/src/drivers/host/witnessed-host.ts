@@ -5,7 +5,7 @@ import type { Command, Host } from "./host.ts";
 /** Commands that leave a machine as it is, if it is as it should be. Whatever is not among them counts as a change. */
 const LOOKS = [
   /^systemctl (--no-block )?(start|is-active) /,
-  /^iptables .* -C /,
+  /^iptables .* -[CS] /,
   /^modprobe /,
   /^ctr -n k8s\.io (containers|tasks) list/,
   new RegExp(`^${K3S.linkImages} `),

@@ -2,12 +2,13 @@ import type { Distribution, NodePlacement } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { K3S } from "../../k3s-settings.ts";
 import { PROVIDERS } from "../../plan/choice.ts";
-import { renderAgentConfig, renderServerConfig } from "../../render/k3s.ts";
-import { PATHS } from "../../settings.ts";
+import { renderAgentConfig, renderResolvConf, renderServerConfig } from "../../render/k3s.ts";
+import { PATHS, UNITS } from "../../settings.ts";
 import type { Context } from "../context.ts";
 import { makeRoom } from "../etcd/make-room.ts";
 import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
+import { HostRepair } from "../repair/host-repair.ts";
 import { readStatus } from "../status.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { issueKubeconfig, mintCredentials } from "./credentials.ts";
@@ -25,6 +26,10 @@ const K3S_GUIDE = "see `k3s etcd-snapshot` and `k3s server --cluster-reset`, and
 /** k3s: one program that is server or agent, with a container runtime and etcd of its own. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareK3s);
+  const repair = new HostRepair(context, {
+    units: async () => [UNITS.balancer, (await lookAtK3s(context)).unit],
+    files: async () => ({ [K3S.resolvConf]: renderResolvConf(await context.host.inspect()) }),
+  });
   return {
     name: "k3s",
     package: PROVIDERS.k3s.package,
@@ -33,6 +38,8 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     initServer: (request, signal) => initServer(context, request, signal),
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
+    repair: (openPorts, signal) => repair.round(openPorts, signal),
+    nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
     removeMember: (nodeName, signal) => removeMember(context, nodeName, signal),
@@ -52,7 +59,10 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     kubeletAccess: () => Promise.resolve("good"),
     readmit: () => Promise.reject(new KubernetesError("k3s makes its own certificates when it starts")),
     endReadmission: () => Promise.resolve(),
-    registerAnew: (signal) => startK3sUnattended(context, "worker", "restart", signal),
+    registerAnew: async (signal) => {
+      const { kind } = await lookAtK3s(context);
+      await startK3sUnattended(context, kind === "server" ? "server" : "worker", "restart", signal);
+    },
     // k3s takes its images in itself, when it starts.
     loadImages: () => Promise.resolve(),
     upgrade: (part, signal) => upgrade(context, part, signal),

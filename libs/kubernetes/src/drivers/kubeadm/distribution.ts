@@ -2,6 +2,8 @@ import type { Distribution } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { PROVIDERS } from "../../plan/choice.ts";
 import { PATHS, UNITS } from "../../settings.ts";
+import { renderKubeletEnvironment } from "../../render/kubelet.ts";
+import { HostRepair } from "../repair/host-repair.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { systemctl } from "../host/programs.ts";
 import { chooseCorruptionCheck } from "./corruption-check.ts";
@@ -24,6 +26,11 @@ import { loadImages, readVersions, upgrade } from "./upgrade.ts";
 export function kubeadmDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareRuntime);
   const { balancer, prepare } = context;
+  const repair = new HostRepair(context, {
+    units: () => Promise.resolve([UNITS.containerd, UNITS.balancer, UNITS.kubelet]),
+    files: ({ nodeName }) =>
+      Promise.resolve({ [PATHS.kubeletEnvironment]: renderKubeletEnvironment(nodeName) }),
+  });
   return {
     name: "kubeadm",
     package: PROVIDERS.kubeadm.package,
@@ -32,6 +39,8 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     initServer: (request, signal) => initServer(context, request, signal),
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
+    repair: (openPorts, signal) => repair.round(openPorts, signal),
+    nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
     removeMember: (nodeName, signal) => removeMember(context, nodeName, signal),

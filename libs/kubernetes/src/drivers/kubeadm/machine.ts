@@ -5,10 +5,12 @@ import { StoredPlacement } from "../../placement.ts";
 import { renderCniConfig } from "../../render/cni.ts";
 import { renderContainerdConfig } from "../../render/containerd.ts";
 import { withApiName } from "../../render/hosts.ts";
+import { renderKubeletEnvironment } from "../../render/kubelet.ts";
 import { renderPatches } from "../../render/patches.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
+import { setNodePorts } from "../repair/packet-rules.ts";
 import { installedVersion, kubeletVersion, linkKubelet, noteKubelet } from "./version.ts";
 
 /** An import reads and writes some hundreds of megabytes; on a USB stick that takes its time. */
@@ -39,6 +41,7 @@ export async function placeKubeadm(
   for (const [name, patch] of Object.entries(patches)) {
     await host.writeFile(`${PATHS.patches}/${name}`, patch, 0o644);
   }
+  await host.writeFile(PATHS.kubeletEnvironment, renderKubeletEnvironment(placement.nodeName), 0o644);
   if ((await kubeletVersion(context)) === undefined) {
     await linkKubelet(context);
     await noteKubelet(context, await installedVersion(context));
@@ -93,6 +96,7 @@ export async function closeForwarding(
   for (const { table, chain, match } of firewallRules(placement, context.meshInterface)) {
     await attempt(context, "iptables", ["-w", "-t", table, "-D", chain, ...match], signal);
   }
+  await setNodePorts(context, [], signal);
 }
 
 /** The placement this machine was last given; an error if it never was. */
