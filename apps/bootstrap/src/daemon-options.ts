@@ -7,6 +7,7 @@ import type { LinkDriver } from "@cluster-os/mesh/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import type { ClusterSettings } from "./cluster-settings.ts";
 import type { FirewallFacts } from "./firewall/firewall-wish.ts";
+import type { HostNames } from "./host/host-name.ts";
 import type { MachineCapabilities } from "./host/machine.ts";
 import type { MeshInterface } from "./mesh/interface.ts";
 import type { Settings } from "./settings.ts";
@@ -22,6 +23,7 @@ export interface DaemonOptions {
   readonly keys: NodeKeys;
   readonly capabilities: MachineCapabilities;
   readonly version: string;
+  readonly names: Pick<HostNames, "keep">;
   readonly mesh: MeshInterface;
   readonly link: LinkDriver;
   /** Sends a packet to each mesh address. */

@@ -1,5 +1,6 @@
 import { nextGeneration } from "@cluster-os/admission";
 import type { ClusterConfigFile, KubernetesState } from "@cluster-os/api";
+import { parsePortRange } from "@cluster-os/firewall";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { NodeKeys } from "@cluster-os/identity/drivers";
 import type { Distribution, KubernetesStatus, RestoreSource } from "@cluster-os/kubernetes";
@@ -34,6 +35,7 @@ import { OtherServers } from "./kubernetes/other-servers.ts";
 import { ownTurn } from "./kubernetes/own-turn.ts";
 import { peerHandlers } from "./kubernetes/peer-handlers.ts";
 import { Readmission } from "./kubernetes/readmission.ts";
+import { REGISTER_TOPIC, Registration } from "./kubernetes/registration.ts";
 import { Renewal } from "./kubernetes/renewal.ts";
 import { readRestorationId, restorationId } from "./kubernetes/restoration.ts";
 import { SlotReturn } from "./kubernetes/slot-return.ts";
@@ -80,6 +82,7 @@ export class KubernetesPart implements AsyncDisposable {
   readonly #slot: SlotReturn;
   readonly #renewal: Renewal;
   readonly #readmission: Readmission;
+  readonly #registration: Registration;
   readonly controlPlane: ControlPlane;
   /** How far this clock is from the servers'. */
   readonly clocks: ClockWatch;
@@ -135,6 +138,11 @@ export class KubernetesPart implements AsyncDisposable {
       step: (name) => options.steps.reach(name),
       logger: logger.child({ part: "readmission" }),
     });
+    this.#registration = new Registration({
+      distribution,
+      isServer: (nodeId) => view.isServer(nodeId),
+      logger: logger.child({ part: "kubernetes" }),
+    });
     this.#controller = this.#makeController();
     this.snapshots = new SnapshotKeeper({
       ...options,
@@ -161,6 +169,7 @@ export class KubernetesPart implements AsyncDisposable {
       kubeconfigPath: settings.kubeconfigPath,
       manifestsPath: settings.manifestsPath,
       isReady: () => this.state === "ready" && this.role === "server" && view.isServer(this.#self),
+      askToRegister: (nodeId) => this.#askToRegister(nodeId),
       trust,
       settings: options.clusterSettings,
       otherClusters: options.otherClusters,
@@ -275,6 +284,18 @@ export class KubernetesPart implements AsyncDisposable {
     return { kube: () => this.controlPlane.kube, rng: this.#options.rng };
   }
 
+  get #openPorts() {
+    return (this.#options.config.openPorts ?? []).flatMap((text) => parsePortRange(text) ?? []);
+  }
+
+  async #askToRegister(to: NodeId): Promise<void> {
+    const { view, patience } = this.#options;
+    const address = view.find(to)?.meshAddress;
+    if (address === undefined) return;
+    const signal = AbortSignal.timeout(10_000 * patience);
+    await this.#peers.ask({ to, address, topic: REGISTER_TOPIC, body: new Uint8Array(), signal });
+  }
+
   #makeController(): KubernetesController {
     const { distribution, settings, view, meshMtu, agent, steps, logger, onState, onJoined } = this.#options;
     return new KubernetesController({
@@ -297,6 +318,8 @@ export class KubernetesPart implements AsyncDisposable {
         }),
       mayBegin: (signal) => this.clocks.mayBegin(signal),
       maintain: async (status, signal) => {
+        await distribution.repair(this.#openPorts, signal);
+        await this.#registration.round(this.state === "ready", signal);
         if (status.isEtcdFull) await distribution.makeRoom(signal);
         // First: what is started anew with other certificates is started by the kubelet.
         await this.#readmission.round(status.kind, signal);
@@ -324,6 +347,7 @@ export class KubernetesPart implements AsyncDisposable {
         controlPlane: this.controlPlane,
         snapshots: this.snapshots,
         upgrade: this.upgrade,
+        registration: this.#registration,
         trust: this.#options.trust,
         clock: this.#options.clock,
         rng,

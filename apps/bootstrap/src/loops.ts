@@ -39,6 +39,7 @@ export class Loops implements AsyncDisposable {
   readonly snapshots: Loop;
   readonly upgrade: Loop;
   readonly time: Loop;
+  readonly #names: Loop;
   readonly #peers: Loop;
   readonly #pathWatch: PathWatch;
 
@@ -65,13 +66,20 @@ export class Loops implements AsyncDisposable {
         logger: logger.child({ part: name }),
       });
     this.mesh = loop("mesh", 10_000, (signal) => mesh.round(signal));
+    this.#names = loop("names", 10_000, async () => {
+      if (!view.isLoaded) return 200;
+      await machine.names.keep(view.nodeAddresses());
+    });
     // Most news of members is nothing to the mesh, whose round starts programs: at a new ring key every member has some.
     const self = machine.keys.identity.nodeId;
     const peers = () => [meshView(view, self), meshPeers(view, self)];
     this.#peers = loop(
       "peers",
       60_000,
-      whenChanged(peers, () => this.mesh.poke()),
+      whenChanged(peers, () => {
+        this.mesh.poke();
+        this.#names.poke();
+      }),
     );
     this.underlay = loop("underlay", 1_500, () => underlay.round());
     this.paths = loop("paths", 15_000, (signal) => this.#pathWatch.round(signal));
@@ -105,6 +113,7 @@ export class Loops implements AsyncDisposable {
     const { mesh, underlay, paths, meshKeys, firewall, time } = this;
     const { kubernetes, controlPlane, snapshots, upgrade } = this;
     const all = [
+      this.#names,
       this.#peers,
       mesh,
       underlay,

@@ -22,7 +22,7 @@ import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { ClusterSettings } from "./cluster-settings.ts";
 import { Daemon } from "./daemon.ts";
-import { setHostName } from "./host/host-name.ts";
+import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/machine.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
 import { SYSTEM_SETTINGS as settings } from "./settings.ts";
@@ -40,7 +40,8 @@ async function main(): Promise<void> {
   const logger = createLogger({ level: config.logLevel ?? "info" });
   const keys = await loadOrCreateKeys(settings.identityFolder, systemRng);
   const name = nodeName(keys.identity.nodeId);
-  await setHostName(name);
+  const names = new HostNames(SYSTEM_NAMES, name, logger.child({ part: "names" }));
+  await names.keepHostName();
   steps.reach("identity");
   logger.info("starts", {
     node: name,
@@ -61,6 +62,7 @@ async function main(): Promise<void> {
     keys,
     capabilities: await readCapabilities(),
     version: packageJson.version,
+    names,
     mesh: await openMeshInterface({
       kernel: new KernelWireGuard(),
       userspace: new UserspaceWireGuard({
@@ -81,7 +83,8 @@ async function main(): Promise<void> {
     },
     readConfig,
     // After its answer is out.
-    onDeparture: (hasLeft) => setImmediate(() => stop(daemon, hasLeft ? EXIT_DEPARTED : 1)),
+    onDeparture: (hasLeft) =>
+      setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),
     onDissolution: () => setImmediate(() => stop(daemon, 0)),
     distribution: await openDistribution(config.kubernetes, {
       host: witnessedHost(patientHost(linuxHost, config.patience ?? 1), (change) =>
@@ -115,6 +118,16 @@ function stopOnSignal(daemon: AsyncDisposable, logger: Logger): void {
     logger.info("stops", { signal });
     stop(daemon, 0);
   });
+}
+
+/** The mesh is gone, so the node's own name returns to the loopback address. */
+function stopDeparted(daemon: AsyncDisposable, names: HostNames, logger: Logger): void {
+  void names
+    .keep([])
+    .catch((error: unknown) =>
+      logger.warn("could not remove the node names", { error: describeError(error) }),
+    )
+    .finally(() => stop(daemon, EXIT_DEPARTED));
 }
 
 function stop(daemon: AsyncDisposable, exitCode: number): void {

@@ -1,5 +1,6 @@
 import type { RevocationPayload } from "@cluster-os/admission";
 import type { NodeProtocol } from "@cluster-os/formation";
+import type { ServerAddress } from "@cluster-os/kubernetes";
 import type { Member } from "@cluster-os/membership";
 import { meshAddress, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
@@ -29,6 +30,11 @@ export class View {
 
   constructor(protocol: NodeProtocol) {
     this.#protocol = protocol;
+  }
+
+  /** False until the protocol has read its stored state. Until then a member looks like a new node. */
+  get isLoaded(): boolean {
+    return this.#protocol.status.lifecycle !== "init";
   }
 
   get addressPlan(): AddressPlan | undefined {
@@ -67,6 +73,15 @@ export class View {
     );
     const entries = this.#protocol.roster?.entries() ?? [];
     return entries.map(({ nodeId, index }) => ({ nodeId, index, hasLeft: left.has(nodeId) }));
+  }
+
+  /** Name and mesh address of every admitted node, reachable or not, lowest index first. Revoked nodes are not admitted. */
+  nodeAddresses(): readonly ServerAddress[] {
+    const entries = this.#protocol.roster?.entries() ?? [];
+    return entries.map(({ nodeId, index }) => ({
+      nodeName: nodeName(nodeId),
+      address: this.#addressOf(index),
+    }));
   }
 
   isRevoked(nodeId: NodeId): boolean {
@@ -118,15 +133,21 @@ export class View {
     return this.members().find(({ member }) => member.nodeId === nodeId);
   }
 
+  /** Live members that report Kubernetes as ready under `epoch`, lowest index first. */
+  readyMembers(epoch: number): readonly PlacedMember[] {
+    return this.members().filter(
+      ({ member: { status, description } }) =>
+        status === "alive" &&
+        description?.kubernetes.state === "ready" &&
+        description.kubernetes.epoch === epoch,
+    );
+  }
+
   /** Live servers that say their API server answers under `epoch`, lowest index first. */
   readyServers(epoch: number): readonly NodeId[] {
     return (
-      this.members()
-        .filter(({ member }) => member.status === "alive" && this.isServer(member.nodeId))
-        .filter(
-          ({ member }) =>
-            member.description?.kubernetes.state === "ready" && member.description.kubernetes.epoch === epoch,
-        )
+      this.readyMembers(epoch)
+        .filter(({ member }) => this.isServer(member.nodeId))
         // One that is to become a server is a worker still.
         .filter(({ member }) => member.description?.roles.includes("server"))
         .map(({ member }) => member.nodeId)

@@ -1,26 +1,63 @@
-import { execa } from "execa";
+import { withApiName, type ServerAddress } from "@cluster-os/kubernetes";
+import { CHANGE_FIELD, type Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { execa } from "execa";
+import { withNodeNames } from "./hosts-file.ts";
+import { editSharedFile } from "./shared-file.ts";
 
-/**
- * Gives this machine the name that follows from its key, now and at each boot. Every service that asks for the host
- * name - kubelet, SLURM, a shell prompt - then agrees with the cluster.
- */
-export async function setHostName(name: string): Promise<void> {
-  await writeFileIfChanged("/etc/hostname", `${name}\n`, { mode: 0o644 });
-  const current = (await readFileIfExists("/proc/sys/kernel/hostname"))?.toString("utf8").trim();
-  if (current !== name) await execa("hostname", [name]);
-  const hosts = (await readFileIfExists("/etc/hosts"))?.toString("utf8") ?? "";
-  await writeFileIfChanged("/etc/hosts", withOwnName(hosts, name), { mode: 0o644 });
+/** Where a host keeps its names. */
+export interface NameStore {
+  readonly hostnamePath: string;
+  readonly hostsPath: string;
+  readonly kernelName: () => Promise<string | undefined>;
+  readonly setKernelName: (name: string) => Promise<unknown>;
 }
 
-const MARK = "# cluster-os: this machine";
+export const SYSTEM_NAMES: NameStore = {
+  hostnamePath: "/etc/hostname",
+  hostsPath: "/etc/hosts",
+  kernelName: async () => (await readFileIfExists("/proc/sys/kernel/hostname"))?.toString("utf8").trim(),
+  setKernelName: (name) => execa("hostname", [name]),
+};
 
-/** `hosts` with exactly one line of ours, which resolves the own name where there is no name service. Others have lines there, too. */
-export function withOwnName(hosts: string, name: string): string {
-  const entry = `127.0.1.1 ${name} ${MARK}`;
-  const lines = hosts.split("\n");
-  const others = lines.filter((line) => !line.endsWith(MARK));
-  if (lines.includes(entry) && others.length === lines.length - 1) return hosts;
-  while (others.at(-1) === "") others.pop();
-  return [...others, entry, ""].join("\n");
+/** Names belong to mesh addresses, so their changes are counted with those of the mesh. */
+const CHANGE = { [CHANGE_FIELD]: "mesh" };
+
+/**
+ * Keeps the host name that follows from this node's key, and the cluster's names in /etc/hosts. It needs no Kubernetes API,
+ * and writes only what differs.
+ */
+export class HostNames {
+  readonly #store: NameStore;
+  readonly #name: string;
+  readonly #logger: Logger;
+
+  constructor(store: NameStore, name: string, logger: Logger) {
+    this.#store = store;
+    this.#name = name;
+    this.#logger = logger;
+  }
+
+  /** `nodes` are all nodes of the cluster with their mesh addresses; none while this node is not a member. */
+  async keep(nodes: readonly ServerAddress[]): Promise<void> {
+    const path = this.#store.hostsPath;
+    try {
+      if (await editSharedFile(path, (hosts) => withApiName(withNodeNames(hosts, this.#name, nodes))))
+        this.#logger.info("updated the cluster's names in the hosts file", { ...CHANGE, path });
+    } finally {
+      await this.keepHostName();
+    }
+  }
+
+  async keepHostName(): Promise<void> {
+    const { hostnamePath: path, kernelName, setKernelName } = this.#store;
+    const name = this.#name;
+    const found = await kernelName();
+    if (found !== name) {
+      await setKernelName(name);
+      this.#logger.info("set the host name to the node's name", { ...CHANGE, name, found });
+    }
+    if (await writeFileIfChanged(path, `${name}\n`, { mode: 0o644 }))
+      this.#logger.info("wrote the node's name to the host name file", { ...CHANGE, path });
+  }
 }

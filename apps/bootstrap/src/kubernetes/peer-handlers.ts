@@ -12,6 +12,7 @@ import type { UpgradePart } from "../upgrade/of-machine.ts";
 import type { View } from "../view.ts";
 import { CREDENTIALS_TOPIC, credentialsHandler, JOIN_DONE_TOPIC, joinDoneHandler } from "./credentials.ts";
 import { namedMembers } from "./observe.ts";
+import { REGISTER_TOPIC, type Registration } from "./registration.ts";
 import { STEP_DOWN_TOPIC, stepDownHandler } from "./step-down.ts";
 
 export interface PeerHandlersOptions {
@@ -20,6 +21,7 @@ export interface PeerHandlersOptions {
   readonly controlPlane: ControlPlane;
   readonly snapshots: SnapshotKeeper;
   readonly upgrade: UpgradePart;
+  readonly registration: Registration;
   readonly trust: Pick<Trust, "authoritySeed">;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -45,6 +47,7 @@ export function peerHandlers(options: PeerHandlersOptions): Readonly<Record<stri
     }),
     [STEP_DOWN_TOPIC]: stepDownHandler(server),
     [JOIN_DONE_TOPIC]: joinDoneHandler(slot),
+    [REGISTER_TOPIC]: options.registration.handler,
     [CLOCK_TOPIC]: clockHandler(clock),
     [CERTIFICATE_TOPIC]: certificateHandler({ kube: () => controlPlane.kube, rng }),
     ...snapshots.handlers,

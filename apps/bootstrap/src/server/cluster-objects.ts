@@ -58,12 +58,15 @@ export class ClusterObjects {
     this.#made.clear();
   }
 
-  async round(wallTime: number): Promise<void> {
+  /** Returns the Kubernetes Nodes as it found them. */
+  async round(wallTime: number): Promise<readonly Node[]> {
     for (const entry of this.#options.roster()) {
       if (!this.#made.has(entry.nodeId)) await this.#make(entry);
     }
-    await this.#keepNodes();
+    const { items: nodes } = await this.#options.kube.list(RESOURCES.node);
+    await this.#keepNodes(nodes);
     await this.#judge(wallTime);
+    return nodes;
   }
 
   async #make(entry: { readonly nodeId: NodeId; readonly index: number }): Promise<void> {
@@ -92,10 +95,10 @@ export class ClusterObjects {
   }
 
   /** Kubernetes' own objects: a pod network for a new one, and none for a machine that has left. */
-  async #keepNodes(): Promise<void> {
-    const { kube, events, roster, removeMember, logger } = this.#options;
+  async #keepNodes(nodes: readonly Node[]): Promise<void> {
+    const { events, roster, removeMember, logger } = this.#options;
     const entries = new Map(roster().map((entry) => [nodeName(entry.nodeId), entry]));
-    for (const node of (await kube.list(RESOURCES.node)).items) {
+    for (const node of nodes) {
       const { name } = node.metadata;
       const entry = entries.get(name);
       if (entry?.hasLeft) {

@@ -2,7 +2,7 @@ import { NAMESPACE, serverUser, SERVERS_GROUP } from "@cluster-os/api";
 import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";
-import type { Distribution } from "@cluster-os/kubernetes";
+import { LABELS_OF_SERVERS, type Distribution } from "@cluster-os/kubernetes";
 import type { KubeClient } from "@cluster-os/kube";
 import { MAX_INDEX } from "@cluster-os/mesh";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
@@ -15,6 +15,7 @@ import { Applications } from "./admission/applications.ts";
 import { Autopilot, type AutopilotOptions, type AutopilotView } from "./autopilot/autopilot.ts";
 import { eventsOf, type AutopilotAct } from "./autopilot/events.ts";
 import { ConfigurationObject } from "./cluster-configuration.ts";
+import { ClusterDns } from "./cluster-dns.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import { Desk, type Trust } from "./admission/desk.ts";
 import { install, readInstalled, readManifests } from "./installation.ts";
@@ -23,6 +24,7 @@ import { openKube } from "./kube.ts";
 import { HeldLease } from "./leadership.ts";
 import type { Merger, OtherClusters } from "./merge/merger.ts";
 import { NodeEvents } from "./node-events.ts";
+import { NodeRestoration } from "./node-restoration.ts";
 import { openMerger } from "./merge/open.ts";
 import { RolesObject } from "./autopilot/roles-object.ts";
 
@@ -40,6 +42,8 @@ export interface ControlPlaneOptions {
   readonly manifestsPath: string;
   /** Whether this machine's API server answers. */
   readonly isReady: () => boolean;
+  /** Asks a member to register its Kubernetes Node again. */
+  readonly askToRegister: (nodeId: NodeId) => Promise<void>;
   readonly trust: Trust;
   readonly settings: ClusterSettings;
   readonly otherClusters: OtherClusters;
@@ -66,6 +70,9 @@ export class ControlPlane {
   #slot: JoinSlot | undefined;
   #lease: HeldLease | undefined;
   #objects: ClusterObjects | undefined;
+  #restoration: NodeRestoration | undefined;
+  #dns: ClusterDns | undefined;
+  #dnsError: string | undefined;
   #desk: Desk | undefined;
   #events: NodeEvents | undefined;
   #configuration: ConfigurationObject | undefined;
@@ -164,6 +171,20 @@ export class ControlPlane {
     });
     await this.#desk?.applicants.ask(this.#options.clock.wallTime());
     await this.#lead(signal);
+    await this.#keepDns();
+  }
+
+  /** A failure must not delay the next round, in which the leader renews its Lease. */
+  async #keepDns(): Promise<void> {
+    const { clock, logger } = this.#options;
+    try {
+      await this.#dns?.round(clock.now(), this.#isLeader);
+    } catch (cause) {
+      const error = describeError(cause);
+      if (error !== this.#dnsError)
+        logger.warn("could not update the cluster's DNS; trying again", { error });
+      this.#dnsError = error;
+    }
   }
 
   /** Only the holder of the control Lease writes what concerns all nodes. */
@@ -174,6 +195,7 @@ export class ControlPlane {
     if (isLeader !== this.#isLeader) logger.info(isLeader ? "leads the cluster's objects" : "follows");
     if (isLeader && !this.#isLeader) {
       this.#objects?.restart();
+      this.#restoration?.restart();
       this.#desk?.restart();
       this.#merger?.restart();
     }
@@ -182,7 +204,8 @@ export class ControlPlane {
     await this.#keepRoles(isLeader, signal);
     if (!isLeader) return;
     if ((await this.#desk?.round(clock.wallTime())) === false) return this.#abdicate();
-    await this.#objects?.round(clock.wallTime());
+    const nodes = await this.#objects?.round(clock.wallTime());
+    if (nodes) await this.#restoration?.round(nodes, clock.now());
     await this.#merger?.round();
     if (!this.#isInstalled) await this.#install();
     await this.#configuration?.keep(this.#autopilot.view, clock.wallTime(), this.#merger?.verdict);
@@ -263,6 +286,23 @@ export class ControlPlane {
       exposedBy: () => this.#desk?.revocations.exposedBy ?? [],
       removeMember,
       logger,
+    });
+    this.#restoration = new NodeRestoration({
+      ...this.#options,
+      kube,
+      readyMembers: () => view.readyMembers(view.epoch.epoch).map(({ member }) => member.nodeId),
+      readyServers: () => view.readyServers(view.epoch.epoch),
+      // A k3s server labels its own Node when it starts.
+      serverLabels: distribution.name === "kubeadm" ? LABELS_OF_SERVERS : [],
+    });
+    this.#dns = new ClusterDns({
+      ...this.#options,
+      kube,
+      self: holder,
+      addressPlan,
+      nameservers: () => distribution.nameservers(),
+      servers: () => view.servers.filter((id) => view.find(id)?.member.status !== "failed").map(nodeName),
+      nodes: () => view.nodeAddresses(),
     });
     this.#desk = new Desk({
       kube,

@@ -81,6 +81,7 @@ async function start() {
     capabilities: { cpu: 1, memoryBytes: 2 ** 30, gpus: 0 },
     version: "0.0.0",
     mesh: { implementation: "userspace", device, ensure: startWireGuard, remove: stopWireGuard },
+    names: { keep: nothing },
     link: new IpLink(),
     nudge,
     ping,

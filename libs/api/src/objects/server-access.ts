@@ -56,6 +56,17 @@ export function serverAccessObjects(): readonly PlainObject[] {
       subject,
       rules: [{ apiGroups: ["events.k8s.io"], resources: ["events"], verbs: ["create", "patch"] }],
     }),
+    // The leader keeps CoreDNS's configuration, and annotates its pods so that their kubelets deliver it at once.
+    ...grant({
+      name: SERVERS_GROUP,
+      namespace: "kube-system",
+      labels: MANAGED_BY,
+      subject,
+      rules: [
+        { apiGroups: [""], resources: ["configmaps"], resourceNames: ["coredns"], verbs: ["get", "update"] },
+        { apiGroups: [""], resources: ["pods"], verbs: ["list", "patch"] },
+      ],
+    }),
     ...grant({
       name: SERVERS_GROUP,
       namespace: NAMESPACE,

@@ -1,0 +1,97 @@
+import { createHash } from "node:crypto";
+import { MANAGED_BY, NAMESPACE } from "@cluster-os/api";
+import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
+import { upstreamNameservers, withNodeDns, type NetworkPlan, type NodeDns } from "@cluster-os/kubernetes";
+import type { Logger } from "@cluster-os/std";
+import { createOnce, FIELD_MANAGER } from "./kube.ts";
+
+/** Each server's current name servers, by node name. */
+const REPORTS = { namespace: NAMESPACE, name: "name-servers" };
+const COREDNS = { namespace: "kube-system", name: "coredns" };
+const COREDNS_PODS = { namespace: COREDNS.namespace, labelSelector: "k8s-app=kube-dns" };
+const DIGEST_ANNOTATION = "cluster-os.dev/corefile";
+
+const CHECK_MS = 8_000;
+
+export interface ClusterDnsOptions {
+  readonly kube: KubeClient;
+  /** This server's node name. */
+  readonly self: string;
+  readonly addressPlan: NetworkPlan;
+  /** This server's name servers. */
+  readonly nameservers: () => Promise<readonly string[]>;
+  /** Names of the servers whose name servers count, in a stable order. CoreDNS runs on these. */
+  readonly servers: () => readonly string[];
+  readonly nodes: () => NodeDns["nodes"];
+  readonly patience: number;
+  readonly logger: Logger;
+}
+
+/**
+ * Keeps node names and upstream name servers in CoreDNS's configuration, which CoreDNS reloads without a restart. Every server
+ * reports its own name servers, and the leader writes the configuration.
+ */
+export class ClusterDns {
+  readonly #options: ClusterDnsOptions;
+  #checkedAt = -Infinity;
+  /** Digest of a Corefile that was written and that the pods have not been told of. */
+  #unannounced: string | undefined;
+
+  constructor(options: ClusterDnsOptions) {
+    this.#options = options;
+  }
+
+  async round(now: number, isLeader: boolean): Promise<void> {
+    // One round after the write, so that the kubelets' caches have the new ConfigMap.
+    if (this.#unannounced !== undefined) await this.#announce(this.#unannounced);
+    if (now - this.#checkedAt < CHECK_MS * this.#options.patience) return;
+    this.#checkedAt = now;
+    const reports = await this.#report();
+    if (isLeader) await this.#configure(reports);
+  }
+
+  /** Returns the reports of all servers. */
+  async #report(): Promise<NonNullable<ConfigMap["data"]>> {
+    const { kube, self, addressPlan, nameservers, logger } = this.#options;
+    const found = await nameservers();
+    const usable = upstreamNameservers(found, addressPlan);
+    const data = { [self]: usable.join(" ") };
+    const present = await kube.find(RESOURCES.configMap, REPORTS);
+    if (present?.data !== undefined && present.data[self] === data[self]) return present.data;
+    if (!present) {
+      const metadata = { ...REPORTS, labels: MANAGED_BY };
+      await createOnce(kube, { apiVersion: "v1", kind: "ConfigMap", metadata });
+    }
+    const written = await kube.patch(RESOURCES.configMap, REPORTS, { data }, { fieldManager: FIELD_MANAGER });
+    if (usable.length > 0) logger.info("reported this node's name servers", { nameservers: usable });
+    else logger.warn("this node has no IPv4 name server that pods can use for outside names", { found });
+    return written.data ?? data;
+  }
+
+  async #configure(reports: NonNullable<ConfigMap["data"]>): Promise<void> {
+    const { kube, addressPlan, servers, nodes, logger } = this.#options;
+    const present = await kube.find(RESOURCES.configMap, COREDNS);
+    const before = present?.data?.["Corefile"];
+    if (!present || before === undefined) return;
+    const reported = servers().flatMap((name) => reports[name]?.split(" ") ?? []);
+    const dns = { nodes: nodes(), nameservers: upstreamNameservers(reported, addressPlan) };
+    const Corefile = withNodeDns(before, dns);
+    if (Corefile === before) return;
+    const next = { ...present, data: { ...present.data, Corefile } };
+    await kube.replace(RESOURCES.configMap, next);
+    this.#unannounced = createHash("sha256").update(Corefile).digest("hex").slice(0, 16);
+    logger.info("updated the cluster's DNS", { nameservers: dns.nameservers, nodes: dns.nodes.length });
+  }
+
+  /** A kubelet refreshes a pod's ConfigMap volume when the pod changes, and otherwise only every 60 to 90 s. */
+  async #announce(digest: string): Promise<void> {
+    const { kube } = this.#options;
+    this.#unannounced = undefined;
+    const patch = { metadata: { annotations: { [DIGEST_ANNOTATION]: digest } } };
+    for (const { metadata } of (await kube.list(RESOURCES.pod, COREDNS_PODS)).items) {
+      await kube
+        .patch(RESOURCES.pod, metadata, patch, { fieldManager: FIELD_MANAGER })
+        .catch(when<unknown>((error) => error.isNotFound, undefined));
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import { nodeName, type NodeId } from "@cluster-os/identity";
+import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
+import { describeError, type Logger } from "@cluster-os/std";
+import { CLUSTER_NODES, FIELD_MANAGER } from "./kube.ts";
+
+const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
+
+/** How long a Node that was seen before may be missing. Removing a node on purpose deletes it too, and takes a moment. */
+const DELETED_MS = 4_000;
+/** The same where the kubelet may still be starting, which a restart would only delay. */
+const STARTING_MS = 90_000;
+
+export interface NodeRestorationOptions {
+  readonly kube: KubeClient;
+  /** Live members that report Kubernetes as ready on their host. */
+  readonly readyMembers: () => readonly NodeId[];
+  readonly readyServers: () => readonly NodeId[];
+  /** Labels of a server's Node that its kubelet may not set itself. */
+  readonly serverLabels: readonly string[];
+  /** Asks a member to register its Node again. */
+  readonly askToRegister: (nodeId: NodeId) => Promise<void>;
+  readonly patience: number;
+  readonly logger: Logger;
+}
+
+/** On the leader: brings back the Kubernetes Node of a running member after somebody deleted it. */
+export class NodeRestoration {
+  readonly #options: NodeRestorationOptions;
+  /** For each ready member: when to ask it to register, or "present" while it has a Node. */
+  #members = new Map<NodeId, number | "present">();
+
+  constructor(options: NodeRestorationOptions) {
+    this.#options = options;
+  }
+
+  /** Forgets what was seen: another server may have been the leader since. */
+  restart(): void {
+    this.#members.clear();
+  }
+
+  async round(nodes: readonly Node[], now: number): Promise<void> {
+    const { readyMembers, readyServers, patience } = this.#options;
+    const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
+    const before = this.#members;
+    this.#members = new Map(
+      readyMembers().map((nodeId): [NodeId, number | "present"] => {
+        if (byName.has(nodeName(nodeId))) return [nodeId, "present"];
+        const known = before.get(nodeId) ?? now + STARTING_MS * patience;
+        return [nodeId, known === "present" ? now + DELETED_MS * patience : known];
+      }),
+    );
+    for (const [nodeId, due] of this.#members) {
+      if (due !== "present" && now >= due) await this.#ask(nodeId, now);
+    }
+    for (const nodeId of readyServers()) {
+      const node = byName.get(nodeName(nodeId));
+      if (node) await this.#label(node);
+    }
+  }
+
+  async #ask(nodeId: NodeId, now: number): Promise<void> {
+    const { kube, askToRegister, patience, logger } = this.#options;
+    const name = nodeName(nodeId);
+    const clusterNode = await kube.find(CLUSTER_NODES, { name });
+    this.#members.set(nodeId, now + STARTING_MS * patience);
+    // Deleting the ClusterNode removes a node on purpose.
+    if (!clusterNode || clusterNode.metadata.deletionTimestamp !== undefined) return;
+    logger.info("a running node has no Kubernetes Node; asking it to register again", { node: name });
+    // Not awaited: the leader must renew its Lease, however long the member takes to answer.
+    askToRegister(nodeId).catch((error: unknown) =>
+      logger.warn("could not ask the node to register again", { node: name, error: describeError(error) }),
+    );
+  }
+
+  async #label({ metadata: { name, labels = {} } }: Node): Promise<void> {
+    const { kube, serverLabels, logger } = this.#options;
+    if (serverLabels.length === 0 || CONTROL_PLANE_LABEL in labels) return;
+    const patch = { metadata: { labels: Object.fromEntries(serverLabels.map((label) => [label, ""])) } };
+    await kube.patch(RESOURCES.node, { name }, patch, { fieldManager: FIELD_MANAGER });
+    logger.info("restored the control-plane labels of a server's Node", { node: name });
+  }
+}
