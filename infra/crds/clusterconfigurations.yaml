@@ -25,63 +25,63 @@ spec:
         - name: Admission
           type: string
           jsonPath: .spec.admission.mode
-          description: Who is let in.
+          description: How new nodes are admitted.
         - name: Servers
           type: integer
           jsonPath: .status.servers.answering
-          description: Servers that answer.
+          description: Reachable control-plane nodes.
         - name: Wanted
           type: integer
           jsonPath: .status.servers.wanted
-          description: Servers that a cluster of this size is to have.
+          description: Desired control-plane nodes.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether the servers follow what is written here.
+          description: Whether the spec is in effect.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since it was made.
+          description: Time since creation.
         - name: Autopilot
           type: string
           jsonPath: .status.conditions[?(@.type=="ServersSettled")].message
-          description: What autopilot wants of the servers, and why it waits.
+          description: The change that autopilot plans, or why it is waiting.
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: The settings that all machines of the cluster share.
+          description: The settings that all nodes of the cluster share.
           properties:
             spec:
               type: object
               properties:
                 admission:
-                  description: How machines come in.
+                  description: How new nodes are admitted.
                   default: {}
                   type: object
                   properties:
                     mode:
                       default: Open
-                      description: "Who is let in. `Open`: holders of the join key, unattended. `Approve`: everybody waits until a person approves the machine, by `cluster-os approve` or its ClusterNode."
+                      description: "`Open`: nodes with the join key are admitted automatically. `Approve`: each node waits until an administrator approves it, with `cluster-os approve` or in its ClusterNode."
                       type: string
                       enum:
                         - Open
                         - Approve
                 servers:
-                  description: The machines that run the control plane, which autopilot chooses.
+                  description: How autopilot chooses the control-plane nodes (servers).
                   default: {}
                   type: object
                   properties:
                     maximum:
                       default: 5
-                      description: How many machines run the control plane at most.
+                      description: The maximum number of control-plane nodes.
                       type: integer
                       x-kubernetes-validations:
                         - rule: self in [1, 3, 5]
-                          message: "write 1, 3 or 5: an even number survives the loss of no more servers than the odd one below it"
+                          message: "write 1, 3 or 5: an even number tolerates no more failures than the odd number below it"
                       format: int64
                     thresholds:
-                      description: From how many machines on there are more servers than one. Machines that are to serve no more do not count.
+                      description: The cluster sizes at which the control plane grows. Retiring nodes are not counted.
                       default:
                         three: 3
                         five: 7
@@ -89,55 +89,65 @@ spec:
                       properties:
                         three:
                           default: 3
-                          description: How many machines a cluster has at least that has three servers.
+                          description: The cluster size from which there are three control-plane nodes.
                           type: integer
                           minimum: 3
                           maximum: 4096
                           format: int64
                         five:
                           default: 7
-                          description: How many machines a cluster has at least that has five servers.
+                          description: The cluster size from which there are five control-plane nodes.
                           type: integer
                           minimum: 5
                           maximum: 4096
                           format: int64
                       x-kubernetes-validations:
                         - rule: self.three < self.five
-                          message: "five servers need more machines than three do: five is greater than three"
+                          message: thresholds.five must be greater than thresholds.three
                     failedServerGrace:
                       default: 5m
-                      description: How long a server must not have answered before another machine takes its place for good.
+                      description: How long a control-plane node must be unreachable before another node replaces it.
                       type: string
                       minLength: 2
                       maxLength: 24
                       x-kubernetes-validations:
                         - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("1s")
-                          message: a time is hours, minutes and seconds, for example 90s, 5m or 1h30m, and a second at least
+                          message: must be a duration of at least 1s in hours, minutes and seconds, for example 90s, 5m or 1h30m
                     zones:
                       default: Spread
-                      description: "`Spread`: no zone has a majority of the servers where another choice exists. A node's zone is label topology.kubernetes.io/zone in the spec of its ClusterNode. `Ignore`: zones say nothing about servers."
+                      description: "`Spread`: no zone holds a majority of the control-plane nodes if that can be avoided. A node's zone is the label topology.kubernetes.io/zone in the spec of its ClusterNode. `Ignore`: zones do not affect the choice."
                       type: string
                       enum:
                         - Spread
                         - Ignore
                 certificateLife:
                   default: 8760h
-                  description: How long certificates of control-plane servers live that are renewed from now on (kubeadm). A server renews its own when a third of that is left, once all others are well.
+                  description: The lifetime of control-plane certificates from their next renewal on (kubeadm only). A node renews its certificates when a third of the lifetime is left and the other control-plane nodes are healthy.
                   type: string
                   minLength: 2
                   maxLength: 24
                   x-kubernetes-validations:
                     - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("86400s")
-                      message: a life is hours, minutes and seconds, for example 2160h, and a day (24h) at least
+                      message: must be a duration of at least 24h in hours, minutes and seconds, for example 2160h
                 snapshotInterval:
                   default: 1h
-                  description: How often a server takes a snapshot of all that Kubernetes knows; two other machines get a copy, sealed.
+                  description: How often an etcd snapshot is taken. Two other nodes store an encrypted copy.
                   type: string
                   minLength: 2
                   maxLength: 24
                   x-kubernetes-validations:
                     - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("1s")
-                      message: an interval is hours, minutes and seconds, for example 15m or 1h, and a second at least
+                      message: must be a duration of at least 1s in hours, minutes and seconds, for example 15m or 1h
+                openPorts:
+                  description: Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 32
+                    x-kubernetes-validations:
+                      - rule: self.matches(r"^[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?[/](tcp|udp)$") && int(self.findAll('[0-9]+')[0]) <= 65535 && (!self.contains('-') || (int(self.findAll('[0-9]+')[0]) <= int(self.findAll('[0-9]+')[1]) && int(self.findAll('[0-9]+')[1]) <= 65535))
+                        message: must be a port from 1 to 65535 or an ascending range, with its protocol, for example 443/tcp or 60000-61000/udp
               default:
                 admission:
                   mode: Open
@@ -154,24 +164,24 @@ spec:
               type: object
               properties:
                 servers:
-                  description: The machines that run the control plane.
+                  description: The number of control-plane nodes.
                   type: object
                   properties:
                     wanted:
                       type: integer
                       minimum: 0
-                      description: How many a cluster of this size is to have.
+                      description: The desired number for a cluster of this size.
                       format: int64
                     answering:
                       type: integer
                       minimum: 0
-                      description: How many vote in etcd and answer.
+                      description: The number that are etcd voters and reachable.
                       format: int64
                   required:
                     - wanted
                     - answering
                 conditions:
-                  description: Ready, ServersSettled, OnlyCluster (whether no other cluster with the same join key is heard); each has one writer.
+                  description: Ready (the spec is in effect), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -218,11 +228,11 @@ spec:
                       - lastTransitionTime
                     description: One observation, in the shape of Kubernetes' conditions.
                 observedGeneration:
-                  description: The generation of the spec that the leading server has seen.
+                  description: The generation of the spec that the leader last observed.
                   type: integer
                   minimum: 0
                   format: int64
-              description: What is observed of the cluster as a whole.
+              description: The observed state of the cluster.
           x-kubernetes-validations:
             - rule: self.metadata.name == 'cluster'
               message: there is one ClusterConfiguration, and its name is cluster

@@ -1,5 +1,5 @@
 import { CLUSTER_CONFIGURATION_DEFAULTS, clusterConfigurationObject, settingsOfFile } from "@cluster-os/api";
-import { INVALID_CONFIGURATIONS } from "@cluster-os/api/testing";
+import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "@cluster-os/api/testing";
 import { expect } from "chai";
 import type { ApiServer } from "./api-server.ts";
 import { asAgent, asServer, done, startCluster } from "./cluster.ts";
@@ -33,6 +33,16 @@ describe("ClusterConfiguration on a real API server", function () {
       const { isDone, stderr } = await dryRun({ ...clusterConfigurationObject(settingsOfFile({})), spec });
       expect(isDone).to.equal(false);
       expect(stderr).to.contain(`spec.${field}: `).and.contain(reason);
+    });
+  }
+
+  for (const [entry, isValid] of OPEN_PORT_ENTRIES) {
+    it(`${isValid ? "accepts" : "refuses"} ${entry} in openPorts`, async () => {
+      const spec = { openPorts: [entry] };
+      const { isDone, stderr } = await dryRun({ ...clusterConfigurationObject(settingsOfFile({})), spec });
+      expect(isDone, stderr).to.equal(isValid);
+      if (!isValid)
+        expect(stderr).to.contain("spec.openPorts[0]").and.contain("must be a port from 1 to 65535");
     });
   }
 

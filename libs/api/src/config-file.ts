@@ -8,113 +8,121 @@ import {
   type YAMLMap,
 } from "yaml";
 import { z } from "zod";
+import { ConfigAddressPlan } from "./config-address-plan.ts";
 import { FirewallMode } from "./firewall.ts";
 import { nearest } from "./nearest.ts";
+import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
 
-/** Where the given file lies on a machine. */
+/** The path of the config file on a node. */
 export const CONFIG_FILE_PATH = "/etc/cluster-os/cluster-os.yaml";
 
-/** A field's schema, with what the reference says of it and what an error tells a person to write. */
+/** An optional field with its description for the reference, and the valid values for error messages. */
 function field<Schema extends z.ZodType>(schema: Schema, description: string, write: string) {
   return schema.optional().meta({ description, write });
 }
 
-/** Said of fields that concern the whole cluster: see `SEEDING_FIELDS`. */
-const SEEDS = "Seeds the ClusterConfiguration: once there is one, it counts and this does not.";
+/** Appended to the description of each field in `SEEDING_FIELDS`. */
+const SEEDS = "Seeds the ClusterConfiguration and is ignored once that resource exists.";
 
 const Port = z.int().min(1).max(65_535);
+const TimeoutScale = z.int().min(1).max(20);
 const TIME_SOURCE = /^[0-9A-Za-z]([0-9A-Za-z.:-]{0,252}[0-9A-Za-z])?$/;
-const OPEN_PORT = /^[1-9]\d{0,4}(-[1-9]\d{0,4})?\/(tcp|udp)$/;
-/** Whole units from a second on, and no zero: what is lost for no time at all is not lost. */
+/** A positive number of seconds, minutes or hours. */
 const DURATION = /^[1-9][0-9]{0,4}(s|m|h)$/;
 const SEED = /^(\[[0-9A-Fa-f:.]+(%[\w.-]+)?\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):([1-9]\d{0,4})$/;
 
-/**
- * What a machine is given: the one file that a person or a stick writes. Everything is optional; an empty file is a
- * machine that waits to be approved by a person.
- */
+/** A node's config file. Every field is optional. With an empty file, the node waits for an administrator's approval. */
 export const ClusterConfigFile = z.strictObject({
   joinKey: field(
     z.string().refine(isJoinKey),
-    "The key that lets this machine apply to a cluster: 32 random bytes in base64. The same on every machine of a " +
-      "cluster. Without it, the machine waits until a person approves it.",
-    "32 bytes in base64 (44 characters), the same on every machine; `cluster-os join-key` prints a new one",
+    "The shared secret that lets this node join a cluster: 32 random bytes in base64. Use the same key on every node " +
+      "of a cluster. Without a key, the node waits until an administrator approves it.",
+    "32 bytes in base64 (44 characters), the same on every node; `cluster-os join-key` prints a new key",
   ),
   expect: field(
     z.int().min(1).max(4096),
-    "How many machines found the cluster together. They wait for each other; those that come later join. Without it, " +
-      "the machines found a cluster once no new one has appeared for a while.",
+    "The number of nodes that found the cluster. They wait for each other, and more nodes can join later. If unset, " +
+      "the nodes found a cluster once no new node has appeared for 10 seconds, or after 60 seconds if a node is alone.",
     "a whole number from 1 to 4096, for example 3",
   ),
   admission: field(
     z.enum(["open", "approve"]),
-    "Who is let in. `open`: holders of the join key, unattended. `approve`: everybody waits until a person approves the " +
-      "machine, by `cluster-os approve` or its ClusterNode. Default open. " +
-      SEEDS,
+    "How new nodes are admitted. `open`: nodes with the join key are admitted automatically. `approve`: each node " +
+      `waits until an administrator approves it, with \`cluster-os approve\` or in its ClusterNode. Default: open. ${SEEDS}`,
     "open or approve",
   ),
   seeds: field(
     z.array(z.string().regex(SEED)).max(64),
-    "Machines to ask besides those that are found on the local network: `host:port`, IPv6 addresses in brackets. Where the " +
-      "network carries no multicast, one that all others list is enough to found a cluster, join it and find back.",
+    "Nodes to contact in addition to those discovered by multicast, as `host:port` with IPv6 addresses in brackets. " +
+      "On a network without multicast, one node that all others list is enough to found, join and rejoin a cluster.",
     'a list of at most 64 addresses with ports, for example ["10.0.0.7:8686", "[fe80::1%eth0]:8686"]',
   ),
   label: field(
     z.string().regex(/^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/),
-    "A name of the site's own for this machine, shown beside the name that follows from its key.",
+    "Your own name for this node. It is shown next to the node name, which is derived from the node's key.",
     "1 to 63 letters, digits, dots, hyphens and underscores, for example rack4-node7",
   ),
   zone: field(
     z.string().regex(/^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/),
-    "Where the machine stands, by a word for what fails together: a rack, a room, a circuit. Servers of the control plane are " +
-      "spread over zones. Becomes label topology.kubernetes.io/zone of the machine's ClusterNode, unless that has one.",
+    "The node's failure domain, such as a rack, a room or a power circuit. Control-plane nodes are spread across " +
+      "zones. Sets the label topology.kubernetes.io/zone on the ClusterNode, unless that label is already set.",
     "1 to 63 letters, digits, dots, hyphens and underscores, for example room-2",
   ),
   gossipPort: field(
     Port,
-    "UDP and TCP port for discovery and membership. The same on every machine. Default 8686.",
+    "The UDP and TCP port for discovery and membership. Use the same port on every node. Default: 8686.",
     "a port number from 1 to 65535, for example 8686",
   ),
   wireguardPort: field(
     Port,
-    "UDP port of the encrypted mesh. Default 51820.",
+    "The UDP port of the WireGuard mesh. Default: 51820.",
     "a port number from 1 to 65535, for example 51820",
+  ),
+  addressPlan: field(
+    ConfigAddressPlan,
+    "The IPv4 networks of a new cluster: `mesh` for nodes (/8 to /20), `services` (/12 to /24) and `pods` (/8 to /12). " +
+      "They must not overlap, and cannot be changed after the cluster is founded. If founders set different plans, the " +
+      "most common one is used. A node whose file differs from its cluster's plan uses the cluster's plan and reports " +
+      "`address-plan-mismatch`. Default: a built-in plan that avoids the founders' networks, routes and name servers.",
+    "three networks, for example { mesh: 10.86.0.0/16, services: 10.87.0.0/16, pods: 10.112.0.0/12 }",
   ),
   timeSources: field(
     z.array(z.string().regex(TIME_SOURCE)).max(16),
-    "Time servers (NTP) outside of the cluster, by name or address; they replace those that DHCP offers. Without any, " +
-      "the machines agree on a time among themselves.",
+    "External NTP servers, by name or address. They replace the servers offered by DHCP. Without any NTP server, the " +
+      "nodes synchronize their clocks with each other.",
     'a list of at most 16 names or addresses, for example ["ntp.example.org", "10.0.0.1"]',
   ),
   firewall: field(
     FirewallMode,
-    "Whether this machine refuses what comes from the local network and is neither gossip, WireGuard, SSH, DHCP, ICMP nor " +
-      "a port in `openPorts`. `observe` counts what would be refused, and refuses nothing. Default on.",
+    "Whether this node drops incoming traffic from the local network, except for gossip, WireGuard, SSH, DHCP, ICMP " +
+      "and open ports. `observe` counts the packets that would be dropped and drops nothing. Default: on.",
     "on, off or observe",
   ),
   openPorts: field(
-    z.array(z.string().regex(OPEN_PORT).refine(isPortRange)).max(64),
-    "Ports that the firewall opens on the local network for users: `port/tcp`, `port/udp`, or a range of ports. SSH is " +
-      "always open and needs no entry.",
+    z.array(z.string().refine(isOpenPort)).max(MAX_OPEN_PORTS),
+    "Ports or port ranges that this node opens to the local network, in addition to `spec.openPorts` of the " +
+      "ClusterConfiguration. This field affects only this node. SSH is always open.",
     'a list of at most 64 ports with their protocols, for example ["443/tcp", "60000-61000/udp"]',
   ),
+  timeoutScale: field(
+    TimeoutScale,
+    "A multiplier for timeouts, for slow hardware. It scales failure detection, leader election, Kubernetes setup " +
+      "steps, probe and health check intervals, and lease durations. Use the same value on every node. Default: 1.",
+    "a whole number from 1 to 20, for example 3",
+  ),
   patience: field(
-    z.int().min(1).max(20),
-    "How many times slower than usual hardware the machines are: others may take so many times longer to answer, steps " +
-      "of Kubernetes too; lost members, and leaders of etcd and the controllers, are missed so much later; pods' probes " +
-      "and balancers look so much less often; node-agents' and operators' leases live so much longer. The same on every machine. Default 1.",
+    TimeoutScale,
+    "Another name for `timeoutScale`. If both are set, they must have the same value.",
     "a whole number from 1 to 20, for example 3",
   ),
   failedServerGrace: field(
     z.string().regex(DURATION),
-    "How long a control-plane server must not have answered before another machine takes its place for good. Default 5m. " +
-      SEEDS,
+    `How long a control-plane node must be unreachable before another node replaces it. Default: 5m. ${SEEDS}`,
     "a number of seconds, minutes or hours, for example 90s, 5m or 1h",
   ),
   snapshotInterval: field(
     z.string().regex(DURATION),
-    "How often a control-plane server takes a snapshot of all that Kubernetes knows; two other machines get a copy, sealed. " +
-      `Default 1h. ${SEEDS}`,
+    `How often an etcd snapshot is taken. Two other nodes store an encrypted copy. Default: 1h. ${SEEDS}`,
     "a number of seconds, minutes or hours, for example 15m or 1h",
   ),
   certificateLife: field(
@@ -122,31 +130,31 @@ export const ClusterConfigFile = z.strictObject({
       .string()
       .regex(DURATION)
       .refine((text) => durationMs(text) >= 86_400_000),
-    "How long certificates of control-plane servers live (kubeadm). A server renews its own when a third of that is left, " +
-      `once all others are well. Default 8760h, a year. ${SEEDS}`,
+    "The lifetime of control-plane certificates (kubeadm only). A node renews its certificates when a third of the " +
+      `lifetime is left and the other control-plane nodes are healthy. Default: 8760h (one year). ${SEEDS}`,
     "a number of hours, 24h or more, for example 2160h",
   ),
   maxServers: field(
     z.union([z.literal(1), z.literal(3), z.literal(5)]),
-    "How many machines run the control plane at most: a cluster of three machines or more has three, one of seven or " +
-      `more has five. Default 5. ${SEEDS}`,
+    "The maximum number of control-plane nodes. A cluster has three from three nodes on, and five from seven nodes " +
+      `on. Default: 5. ${SEEDS}`,
     "1, 3 or 5",
   ),
   kubernetes: field(
     z.enum(["kubeadm", "k3s"]),
-    "Which distribution of Kubernetes this machine runs; the same on every machine of a cluster. By default the one that " +
-      "is installed: kubeadm with the package cluster-os-kubernetes, k3s with cluster-os-k3s.",
+    "The Kubernetes distribution. Use the same one on every node. Default: the installed one, which is kubeadm with " +
+      "the package cluster-os-kubernetes and k3s with cluster-os-k3s.",
     "kubeadm or k3s",
   ),
   logLevel: field(
     z.enum(["debug", "info", "warn", "error"]),
-    "The least level that is written to the journal. Default info.",
+    "The lowest log level that is written to the journal. Default: info.",
     "debug, info, warn or error",
   ),
 });
 export type ClusterConfigFile = z.infer<typeof ClusterConfigFile>;
 
-/** Milliseconds of a duration as the file has it: "90s", "5m", "1h"; NaN of anything else. */
+/** Converts a duration such as "90s", "5m" or "1h" to milliseconds. Returns NaN for anything else. */
 export function durationMs(text: string): number {
   if (!DURATION.test(text)) return Number.NaN;
   const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
@@ -160,7 +168,7 @@ export interface ConfigProblem {
   readonly message: string;
 }
 
-/** The given file cannot be used. The message lists every problem, and never a value, since one of them is secret. */
+/** The config file is invalid. The message lists every problem and never quotes a value, because the join key is secret. */
 export class ConfigFileError extends Error {
   override readonly name = "ConfigFileError";
   readonly problems: readonly ConfigProblem[];
@@ -189,16 +197,21 @@ export function parseConfigFile(text: string, path: string = CONFIG_FILE_PATH): 
   if (contents === null || (isScalar(contents) && contents.value === null)) return {};
   if (!isMap(contents)) {
     throw new ConfigFileError(path, [
-      { line: 1, message: "write fields, each as `name: value`, for example `expect: 3`" },
+      {
+        line: 1,
+        message: "the file is not a YAML mapping; write each field as `name: value`, for example `expect: 3`",
+      },
     ]);
   }
   const given = valuesOf(document, path);
   const parsed = ClusterConfigFile.safeParse(given);
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.flatMap((issue) =>
-    describeIssue(issue, given, (name) => lineOf(name, contents, lines)),
-  );
-  throw new ConfigFileError(path, inOrder(problems));
+  const lineOfField = (name: string) => lineOf(name, contents, lines);
+  const problems = [
+    ...(parsed.error?.issues ?? []).flatMap((issue) => describeIssue(issue, given, lineOfField)),
+    ...aliasConflicts(given).map((message) => ({ ...lineOfField("patience"), message })),
+  ];
+  if (!parsed.success || problems.length > 0) throw new ConfigFileError(path, inOrder(problems));
+  return resolveAliases(parsed.data);
 }
 
 function valuesOf(document: Document, path: string): Readonly<Record<string, unknown>> {
@@ -207,14 +220,19 @@ function valuesOf(document: Document, path: string): Readonly<Record<string, unk
   } catch {
     // The library's own message names the alias, and an alias may be what became of a key.
     throw new ConfigFileError(path, [
-      { message: "a word that begins with * is an alias in YAML; put it in quotes" },
+      { message: "a value that starts with * is an alias in YAML; put it in quotes" },
     ]);
   }
 }
 
-function isPortRange(text: string): boolean {
-  const [first = 0, last = first] = text.split("/")[0]?.split("-").map(Number) ?? [];
-  return first <= last && last <= 65_535;
+/** Moves `timeoutScale` to `patience`, the name that programs read. */
+function resolveAliases({ timeoutScale, ...config }: ClusterConfigFile): ClusterConfigFile {
+  return timeoutScale === undefined ? config : { ...config, patience: timeoutScale };
+}
+
+function aliasConflicts({ timeoutScale, patience }: Readonly<Record<string, unknown>>): readonly string[] {
+  if (timeoutScale === undefined || patience === undefined || timeoutScale === patience) return [];
+  return ["timeoutScale and patience are the same setting but have different values; remove patience"];
 }
 
 function isJoinKey(text: string): boolean {
@@ -224,10 +242,9 @@ function isJoinKey(text: string): boolean {
 
 // Only errors that people make; the library's own message may quote the source, so it is never passed on.
 const SYNTAX: Readonly<Record<string, string>> = {
-  BAD_INDENT: "the indentation does not fit the line above",
-  BLOCK_AS_IMPLICIT_KEY:
-    "a field's value is expected where another field begins; is a quote or an indentation missing?",
-  DUPLICATE_KEY: "the field is there twice",
+  BAD_INDENT: "the indentation does not match the line above",
+  BLOCK_AS_IMPLICIT_KEY: "a field starts where a value is expected; check the quotes and the indentation",
+  DUPLICATE_KEY: "the field is set twice; remove one",
   MISSING_CHAR: "a quote, bracket, comma or colon is missing",
   MULTILINE_IMPLICIT_KEY: "a field must be on one line, as `name: value`",
   TAB_AS_INDENT: "indent with spaces, not with tabs",
@@ -235,7 +252,7 @@ const SYNTAX: Readonly<Record<string, string>> = {
 
 function describeSyntaxError(error: YAMLError, lines: LineCounter): ConfigProblem {
   const { line } = lines.linePos(error.pos[0]);
-  return { line, message: SYNTAX[error.code] ?? "this is not YAML; write fields as `name: value`" };
+  return { line, message: SYNTAX[error.code] ?? "this is not valid YAML; write each field as `name: value`" };
 }
 
 function describeIssue(
@@ -243,14 +260,15 @@ function describeIssue(
   given: Readonly<Record<string, unknown>>,
   lineOfField: (name: string) => { readonly line?: number },
 ): ConfigProblem[] {
-  if (issue.code === "unrecognized_keys") {
+  if (issue.code === "unrecognized_keys" && issue.path.length === 0) {
     return issue.keys.map((key) => ({ ...lineOfField(key), message: describeUnknown(key) }));
   }
   const name = String(issue.path[0]);
-  const { write } = fieldMeta(name);
-  return [
-    { ...lineOfField(name), message: `${name} is ${describeValue(issue, given[name])}; write ${write}` },
-  ];
+  const message =
+    name === "addressPlan" && issue.code === "custom"
+      ? issue.message
+      : `${name} ${describeValue(issue, given[name])}; write ${fieldMeta(name).write}`;
+  return [{ ...lineOfField(name), message }];
 }
 
 function describeUnknown(key: string): string {
@@ -263,18 +281,21 @@ function describeUnknown(key: string): string {
 }
 
 function describeValue(issue: z.core.$ZodIssue, actual: unknown): string {
-  const kind = kindOf(actual);
-  if (issue.code === "invalid_type" && issue.path.length === 1) return kind;
-  if (Array.isArray(actual)) return "a list with an entry that is not as it must be";
-  return `${kind} that is not as it must be`;
+  const [, part] = issue.path;
+  if (typeof part === "number") return `has an invalid entry at position ${part + 1}`;
+  if (part !== undefined) return `needs a string for ${String(part)}`;
+  if (issue.code === "unrecognized_keys") return "has an unknown field";
+  if (issue.code === "invalid_type") return `is ${kindOf(actual)}`;
+  if (issue.code !== "too_big" && issue.code !== "too_small") return "has an invalid value";
+  return Array.isArray(actual) ? "has too many entries" : "is out of range";
 }
 
 function kindOf(value: unknown): string {
   if (value === null || value === undefined) return "empty";
   if (Array.isArray(value)) return "a list";
   if (typeof value === "number") return Number.isInteger(value) ? "a whole number" : "a number";
-  if (typeof value === "boolean") return "true or false";
-  return typeof value === "string" ? "a text" : "a group of fields";
+  if (typeof value === "boolean") return "a boolean";
+  return typeof value === "string" ? "a string" : "a mapping";
 }
 
 function lineOf(name: string, contents: YAMLMap, lines: LineCounter): { readonly line?: number } {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-/** What the given file may say of the firewall. */
+/** The `firewall` field of the config file. */
 export const FirewallMode = z.enum(["on", "off", "observe"]);
 export type FirewallMode = z.infer<typeof FirewallMode>;
 
@@ -14,7 +14,7 @@ const FirewallRule = z.object({
 /** `GET /v1/firewall`: what comes into this machine from the local network. */
 export const FirewallReport = z.object({
   mode: FirewallMode.describe(
-    "What the given file says now: `on`, `off`, or `observe` to count and drop nothing.",
+    "The mode in the config file: `on`, `off`, or `observe` to count and drop nothing.",
   ),
   isInPlace: z.boolean().describe("Whether the table `inet cluster_os` is there."),
   rules: z
@@ -27,9 +27,22 @@ export const FirewallReport = z.object({
   changes: z
     .array(FirewallRule.extend({ change: z.enum(["add", "remove"]).describe("What would be done with it.") }))
     .describe(
-      "What would change if bootstrap were started with the given file as it is now; empty when nothing would.",
+      "What would change if bootstrap were restarted with the current config file; empty when nothing would.",
     ),
   sshPorts: z.array(z.int()).describe("Where SSH listens, as far as can be found out: always open."),
+  openPorts: z
+    .array(
+      z.object({
+        port: z.string().describe("A port or port range with its protocol, for example `30080/tcp`."),
+        sources: z
+          .array(z.enum(["config-file", "cluster-configuration"]))
+          .describe(
+            "Where it is declared: in this node's config file, in the ClusterConfiguration, or in both.",
+          ),
+      }),
+    )
+    .optional()
+    .describe("The declared ports that the running bootstrap opens. Older versions omit this field."),
   error: z.string().optional().describe("Why the rules could not be put in place, and the way out."),
 });
 export type FirewallReport = z.infer<typeof FirewallReport>;

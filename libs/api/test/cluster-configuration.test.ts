@@ -12,7 +12,7 @@ import {
   structuralViolations,
 } from "@cluster-os/api";
 import { expect } from "chai";
-import { INVALID_CONFIGURATIONS } from "./invalid-configurations.ts";
+import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "./invalid-configurations.ts";
 
 describe("ClusterConfiguration", () => {
   it("has a structural schema", () => {
@@ -27,6 +27,21 @@ describe("ClusterConfiguration", () => {
       expect(issue?.message, JSON.stringify(error?.issues)).to.contain(reason);
     });
   }
+});
+
+describe("spec.openPorts", () => {
+  const accepts = (entry: string) => ClusterConfigurationSpecSchema.safeParse({ openPorts: [entry] }).success;
+
+  it("has the syntax of the config file's openPorts", () => {
+    for (const [entry, isValid] of OPEN_PORT_ENTRIES) {
+      expect(accepts(entry), entry).to.equal(isValid);
+      expect(ClusterConfigFile.safeParse({ openPorts: [entry] }).success, entry).to.equal(isValid);
+    }
+  });
+
+  it("is not seeded from a node's config file", () => {
+    expect(settingsOfFile({ openPorts: ["443/tcp"] })).to.not.have.property("openPorts");
+  });
 });
 
 describe("a machine's file as the seed of the cluster's settings", () => {

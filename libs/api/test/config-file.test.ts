@@ -18,7 +18,7 @@ function problemsOf(text: string): readonly string[] {
   return [];
 }
 
-describe("the given file", () => {
+describe("the config file", () => {
   it("is read with all its fields", () => {
     const text = `# by hand\njoinKey: ${KEY}\nexpect: 3\nseeds: ["10.0.0.7:8686", "[fe80::1%eth0]:8686", "node.example.org:1"]\nlabel: rack4-node7\ngossipPort: 9000\nwireguardPort: 9001\nlogLevel: debug\n`;
     expect(parseConfigFile(text)).to.deep.equal({
@@ -59,13 +59,13 @@ describe("the given file", () => {
     {
       name: "a word for a number",
       text: "expect: three",
-      problems: ["1: expect is a text; write a whole number from 1 to 4096, for example 3"],
+      problems: ["1: expect is a string; write a whole number from 1 to 4096, for example 3"],
     },
     { name: "a fraction", text: "expect: 2.5", problems: [/^1: expect is a number/] },
     {
       name: "too many",
       text: "expect: 5000",
-      problems: [/^1: expect is a whole number that is not as it must be; write a whole number from 1/],
+      problems: [/^1: expect is out of range; write a whole number from 1/],
     },
     { name: "none", text: "expect: 0", problems: [/^1: expect is/] },
     {
@@ -76,30 +76,42 @@ describe("the given file", () => {
     {
       name: "a short key",
       text: "joinKey: YWJj",
-      problems: [/^1: joinKey is a text that is not as it must be; write 32 bytes/],
+      problems: [/^1: joinKey has an invalid value; write 32 bytes/],
     },
-    { name: "a list for a word", text: "logLevel: [debug]", problems: [/^1: logLevel is a list/] },
+    { name: "a list for a word", text: "logLevel: [debug]", problems: [/^1: logLevel has an invalid value/] },
     { name: "an unknown level", text: "logLevel: loud", problems: [/; write debug, info, warn or error$/] },
     {
       name: "a seed without a port",
       text: "expect: 1\nseeds: [10.0.0.7]",
-      problems: [/^2: seeds is a list with an entry/],
+      problems: [/^2: seeds has an invalid entry at position 1/],
     },
-    { name: "one seed, not a list", text: "seeds: 10.0.0.7:8686", problems: [/^1: seeds is a text/] },
-    { name: "a field twice", text: "expect: 1\nexpect: 2", problems: ["2: the field is there twice"] },
+    { name: "one seed, not a list", text: "seeds: 10.0.0.7:8686", problems: [/^1: seeds is a string/] },
+    {
+      name: "a field twice",
+      text: "expect: 1\nexpect: 2",
+      problems: ["2: the field is set twice; remove one"],
+    },
     { name: "a tab", text: "seeds:\n\t- a:1", problems: [/^2: indent with spaces/] },
     {
       name: "an open quote",
       text: `label: "x\nexpect: 1`,
       problems: [/a quote, bracket, comma or colon is missing/],
     },
-    { name: "a list as the whole", text: "- expect", problems: [/^1: write fields/] },
-    { name: "no space after the colon", text: "expect:3", problems: [/^1: write fields/] },
-    { name: "an alias", text: "label: *x", problems: [/^a word that begins with \* is an alias/] },
+    {
+      name: "a list as the whole",
+      text: "- expect",
+      problems: [/^1: the file is not a YAML mapping; write each field/],
+    },
+    {
+      name: "no space after the colon",
+      text: "expect:3",
+      problems: [/^1: the file is not a YAML mapping; write each field/],
+    },
+    { name: "an alias", text: "label: *x", problems: [/^a value that starts with \* is an alias/] },
     {
       name: "all at once",
       text: "expct: 1\nlabel: _\nlogLevel: 3",
-      problems: [/^1: there is no field/, /^2: /, /^3: logLevel is a whole number/],
+      problems: [/^1: there is no field/, /^2: /, /^3: logLevel has an invalid value/],
     },
   ];
   for (const { name, text, problems } of cases) {
@@ -113,11 +125,43 @@ describe("the given file", () => {
     });
   }
 
+  it("reads timeoutScale and patience as one setting", () => {
+    for (const text of ["timeoutScale: 3", "patience: 3", "timeoutScale: 3\npatience: 3"])
+      expect(parseConfigFile(text)).to.deep.equal({ patience: 3 });
+    expect(problemsOf("timeoutScale: 3\npatience: 2").join()).to.match(/^2: .* have different values/);
+    expect(problemsOf("timeoutScale: 21").join()).to.match(/^1: timeoutScale is out of range/);
+  });
+
+  const addressPlan = { mesh: "172.20.0.0/20", services: "172.21.0.0/24", pods: "10.16.0.0/12" };
+  it("reads an address plan", () => {
+    expect(parseConfigFile(`addressPlan: ${JSON.stringify(addressPlan)}`)).to.deep.equal({ addressPlan });
+  });
+
+  for (const [change, problem] of [
+    [{ mesh: "172.20.0.0/24" }, "addressPlan.mesh is too small; use a prefix length from /8 to /20"],
+    [{ pods: "10.16.0.0/16" }, "addressPlan.pods is too small"],
+    [{ services: "11.0.0.0/8" }, "addressPlan.services is too large"],
+    [{ pods: "10.17.0.0/12" }, "addressPlan.pods has host bits set"],
+    [{ mesh: "10.20.0.0/16" }, "addressPlan.mesh overlaps addressPlan.pods"],
+    [{ mesh: "127.1.0.0/16" }, "addressPlan.mesh overlaps a reserved range"],
+    [{ mesh: "fd00::/16" }, "addressPlan.mesh is not an IPv4 network"],
+    [{ mesh: "172.020.0.0/16" }, "addressPlan.mesh is not an IPv4 network"],
+    [{ mesh: "172.20.0.0" }, "addressPlan.mesh is not an IPv4 network"],
+    [{ pods: undefined }, "addressPlan needs a string for pods; write three networks"],
+    [{ nodes: "10.0.0.0/8" }, "addressPlan has an unknown field; write three networks"],
+  ] as const) {
+    it(`refuses an address plan with ${Object.entries(change).join()}`, () => {
+      const found = problemsOf(`addressPlan: ${JSON.stringify({ ...addressPlan, ...change })}`);
+      expect(found).to.have.length(1);
+      expect(found[0]).to.contain(`1: ${problem}`);
+    });
+  }
+
   it("the error names the file and all that is wrong", () => {
     expect(() => parseConfigFile("expct: 1\nlabel: _", "/somewhere/x.yaml"))
       .to.throw(ConfigFileError)
       .with.property("message")
-      .that.matches(/^\/somewhere\/x\.yaml cannot be used: .*expct.*label is/);
+      .that.matches(/^\/somewhere\/x\.yaml cannot be used: .*expct.*label has an invalid value/);
   });
 
   it("never quotes the join key, wherever it was put", () => {

@@ -26,13 +26,13 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
     name: "five servers of as many machines as three",
     spec: servers({ thresholds: { three: 9, five: 9 } }),
     field: "servers.thresholds",
-    reason: "five servers need more machines than three do",
+    reason: "five must be greater than thresholds.three",
   },
   {
     name: "a grace of nothing",
     spec: servers({ failedServerGrace: "0s" }),
     field: "servers.failedServerGrace",
-    reason: "a second at least",
+    reason: "at least 1s",
   },
   {
     name: "a grace in days",
@@ -44,12 +44,26 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
     name: "certificates that live for an hour",
     spec: { certificateLife: "1h" },
     field: "certificateLife",
-    reason: "a day (24h) at least",
+    reason: "at least 24h",
   },
   {
     name: "snapshots without a pause",
     spec: { snapshotInterval: "0m" },
     field: "snapshotInterval",
-    reason: "a second at least",
+    reason: "at least 1s",
   },
+];
+
+/** Entries of `openPorts`, and whether each is valid. */
+export const OPEN_PORT_ENTRIES: readonly (readonly [string, boolean])[] = [
+  ["30080/tcp", true],
+  ["1-65535/udp", true],
+  ["9-10/tcp", true],
+  ["30080", false],
+  ["http/tcp", false],
+  ["0/tcp", false],
+  ["65536/tcp", false],
+  ["1-65536/tcp", false],
+  ["10-9/udp", false],
+  ["443/sctp", false],
 ];

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
 import { Condition } from "./condition.ts";
 import { boundedDuration } from "./duration.ts";
 import { listMap } from "./lists.ts";
@@ -14,7 +15,7 @@ const Admission = z.object({
     .enum(["Open", "Approve"])
     .default("Open")
     .describe(
-      "Who is let in. `Open`: holders of the join key, unattended. `Approve`: everybody waits until a person approves the machine, by `cluster-os approve` or its ClusterNode.",
+      "`Open`: nodes with the join key are admitted automatically. `Approve`: each node waits until an administrator approves it, with `cluster-os approve` or in its ClusterNode.",
     ),
 });
 
@@ -25,26 +26,26 @@ const Thresholds = ruled(
       .min(3)
       .max(4096)
       .default(3)
-      .describe("How many machines a cluster has at least that has three servers."),
+      .describe("The cluster size from which there are three control-plane nodes."),
     five: z
       .int()
       .min(5)
       .max(4096)
       .default(7)
-      .describe("How many machines a cluster has at least that has five servers."),
+      .describe("The cluster size from which there are five control-plane nodes."),
   }),
   [
     {
       cel: "self.three < self.five",
       holds: ({ three, five }) => three < five,
-      message: "five servers need more machines than three do: five is greater than three",
+      message: "thresholds.five must be greater than thresholds.three",
     },
   ],
 );
 
 const FailedServerGrace = boundedDuration(
   { leastS: 1 },
-  "a time is hours, minutes and seconds, for example 90s, 5m or 1h30m, and a second at least",
+  "must be a duration of at least 1s in hours, minutes and seconds, for example 90s, 5m or 1h30m",
 );
 
 const Servers = z.object({
@@ -52,44 +53,63 @@ const Servers = z.object({
     {
       cel: "self in [1, 3, 5]",
       holds: (count) => [1, 3, 5].includes(count),
-      message:
-        "write 1, 3 or 5: an even number survives the loss of no more servers than the odd one below it",
+      message: "write 1, 3 or 5: an even number tolerates no more failures than the odd number below it",
     },
   ])
     .default(5)
-    .describe("How many machines run the control plane at most."),
+    .describe("The maximum number of control-plane nodes."),
   thresholds: Thresholds.prefault(Thresholds.parse({})).describe(
-    "From how many machines on there are more servers than one. Machines that are to serve no more do not count.",
+    "The cluster sizes at which the control plane grows. Retiring nodes are not counted.",
   ),
   failedServerGrace: FailedServerGrace.default("5m").describe(
-    "How long a server must not have answered before another machine takes its place for good.",
+    "How long a control-plane node must be unreachable before another node replaces it.",
   ),
   zones: z
     .enum(["Spread", "Ignore"])
     .default("Spread")
     .describe(
-      "`Spread`: no zone has a majority of the servers where another choice exists. A node's zone is label topology.kubernetes.io/zone in the spec of its ClusterNode. `Ignore`: zones say nothing about servers.",
+      "`Spread`: no zone holds a majority of the control-plane nodes if that can be avoided. A node's zone is the label topology.kubernetes.io/zone in the spec of its ClusterNode. `Ignore`: zones do not affect the choice.",
     ),
 });
 
 const CertificateLife = boundedDuration(
   { leastS: 86_400 },
-  "a life is hours, minutes and seconds, for example 2160h, and a day (24h) at least",
+  "must be a duration of at least 24h in hours, minutes and seconds, for example 2160h",
 );
 const SnapshotInterval = boundedDuration(
   { leastS: 1 },
-  "an interval is hours, minutes and seconds, for example 15m or 1h, and a second at least",
+  "must be a duration of at least 1s in hours, minutes and seconds, for example 15m or 1h",
 );
 
+// One call on `self`: the API server cannot estimate the cost of chained string functions.
+const PORTS = "self.findAll('[0-9]+')";
+const OpenPort = ruled(z.string().max(32), [
+  {
+    cel:
+      `self.matches(r"${OPEN_PORT.source}") && int(${PORTS}[0]) <= 65535 && ` +
+      `(!self.contains('-') || (int(${PORTS}[0]) <= int(${PORTS}[1]) && int(${PORTS}[1]) <= 65535))`,
+    holds: isOpenPort,
+    message:
+      "must be a port from 1 to 65535 or an ascending range, with its protocol, for example 443/tcp or 60000-61000/udp",
+  },
+]);
+
 export const ClusterConfigurationSpecSchema = z.object({
-  admission: Admission.prefault({}).describe("How machines come in."),
-  servers: Servers.prefault({}).describe("The machines that run the control plane, which autopilot chooses."),
+  admission: Admission.prefault({}).describe("How new nodes are admitted."),
+  servers: Servers.prefault({}).describe("How autopilot chooses the control-plane nodes (servers)."),
   certificateLife: CertificateLife.default("8760h").describe(
-    "How long certificates of control-plane servers live that are renewed from now on (kubeadm). A server renews its own when a third of that is left, once all others are well.",
+    "The lifetime of control-plane certificates from their next renewal on (kubeadm only). A node renews its certificates when a third of the lifetime is left and the other control-plane nodes are healthy.",
   ),
   snapshotInterval: SnapshotInterval.default("1h").describe(
-    "How often a server takes a snapshot of all that Kubernetes knows; two other machines get a copy, sealed.",
+    "How often an etcd snapshot is taken. Two other nodes store an encrypted copy.",
   ),
+  openPorts: z
+    .array(OpenPort)
+    .max(MAX_OPEN_PORTS)
+    .optional()
+    .describe(
+      "Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.",
+    ),
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;
 
@@ -102,24 +122,24 @@ const Status = z
   .object({
     servers: z
       .object({
-        wanted: z.int().min(0).describe("How many a cluster of this size is to have."),
-        answering: z.int().min(0).describe("How many vote in etcd and answer."),
+        wanted: z.int().min(0).describe("The desired number for a cluster of this size."),
+        answering: z.int().min(0).describe("The number that are etcd voters and reachable."),
       })
       .optional()
-      .describe("The machines that run the control plane."),
+      .describe("The number of control-plane nodes."),
     conditions: listMap(
       Condition,
       ["type"],
       32,
-      "Ready, ServersSettled, OnlyCluster (whether no other cluster with the same join key is heard); each has one writer.",
+      "Ready (the spec is in effect), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
     ),
     observedGeneration: z
       .int()
       .min(0)
       .optional()
-      .describe("The generation of the spec that the leading server has seen."),
+      .describe("The generation of the spec that the leader last observed."),
   })
-  .describe("What is observed of the cluster as a whole.");
+  .describe("The observed state of the cluster.");
 export type ClusterConfigurationStatus = z.infer<typeof Status>;
 
 /** Conditions of the ClusterConfiguration; each has one writer, and all of these are the leading server's bootstrap's. */
@@ -135,7 +155,7 @@ export const ClusterConfiguration = {
   shortNames: ["cc"],
   categories: ["cluster-os"],
   scope: "Cluster",
-  description: "The settings that all machines of the cluster share.",
+  description: "The settings that all nodes of the cluster share.",
   spec: ClusterConfigurationSpecSchema,
   specDefault: CLUSTER_CONFIGURATION_DEFAULTS,
   status: Status,
@@ -150,37 +170,37 @@ export const ClusterConfiguration = {
       name: "Admission",
       type: "string",
       jsonPath: ".spec.admission.mode",
-      description: "Who is let in.",
+      description: "How new nodes are admitted.",
     },
     {
       name: "Servers",
       type: "integer",
       jsonPath: ".status.servers.answering",
-      description: "Servers that answer.",
+      description: "Reachable control-plane nodes.",
     },
     {
       name: "Wanted",
       type: "integer",
       jsonPath: ".status.servers.wanted",
-      description: "Servers that a cluster of this size is to have.",
+      description: "Desired control-plane nodes.",
     },
     {
       name: "Ready",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-      description: "Whether the servers follow what is written here.",
+      description: "Whether the spec is in effect.",
     },
     {
       name: "Age",
       type: "date",
       jsonPath: ".metadata.creationTimestamp",
-      description: "Time since it was made.",
+      description: "Time since creation.",
     },
     {
       name: "Autopilot",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="ServersSettled")].message',
-      description: "What autopilot wants of the servers, and why it waits.",
+      description: "The change that autopilot plans, or why it is waiting.",
       isWide: true,
     },
   ],
