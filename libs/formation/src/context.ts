@@ -1,5 +1,6 @@
 import type { AgreementKey, Identity, NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
+import type { AddressPlan } from "@cluster-os/mesh";
 import type { Instant, Rng } from "@cluster-os/std";
 import type { FormationConfig } from "./config.ts";
 import type { Diagnostic } from "./diagnostic.ts";
@@ -45,6 +46,9 @@ export interface FormationContext {
   readonly neighbours: Neighbours;
   readonly diagnostics: Diagnostics;
   readonly lanSubnets: () => readonly string[];
+  readonly routedSubnets: () => readonly string[];
+  /** The address plan in this node's config file. */
+  readonly addressPlan: AddressPlan | undefined;
   /** Where others may be, besides those that are heard. */
   readonly seeds: readonly Address[];
   /** The other members; empty before this node is one. */

@@ -20,6 +20,8 @@ export type Diagnostic =
   | { readonly kind: "initialiser-lost"; readonly initialiser: NodeId; readonly epoch: number }
   /** No address plan avoids the networks that the founders are on. */
   | { readonly kind: "no-address-plan"; readonly reason: string }
+  /** The founders' config files have different address plans. */
+  | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
   /** This node was revoked. */
   | { readonly kind: "revoked" }
   /** This node's cluster dissolved into another one. */
@@ -45,7 +47,9 @@ export function describeDiagnostic(diagnostic: Diagnostic): string {
     case "initialiser-lost":
       return `${diagnostic.initialiser} began Kubernetes in epoch ${diagnostic.epoch} and is gone, after another server had joined it. Bring it back; if it is lost for good, run cluster-os recover.`;
     case "no-address-plan":
-      return `no cluster is founded: ${diagnostic.reason}. Renumber a network, or take machines off it.`;
+      return `no cluster is founded: ${diagnostic.reason}. Alternatively, set addressPlan in the config file.`;
+    case "address-plan-conflict":
+      return `the founders' config files have different address plans: (${diagnostic.plans.join("), (")}). The first one is used. Set the same addressPlan on every node.`;
     case "revoked":
       return "this node was revoked: its work here has ended, and its data is left as it is. To have the machine in a cluster again, remove /var/lib/cluster-os (it becomes a new node) and restart cluster-os-bootstrap; someone must then approve it, or give it a newer join key.";
     case "dissolved":

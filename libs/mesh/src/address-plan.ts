@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { invariant } from "@cluster-os/std";
-import { formatAddress, formatNetwork, overlaps, parseNetwork, size } from "./cidr.ts";
+import { formatAddress, formatNetwork, isNetwork, overlaps, parseNetwork, size } from "./cidr.ts";
+import type { HostNetwork } from "./host-networks.ts";
 
 const Cidr = z.string().refine(isPlainNetwork, "an IPv4 network such as 10.86.0.0/16");
 
@@ -37,11 +38,22 @@ export class NoAddressPlanError extends Error {
   override readonly name = "NoAddressPlanError";
 }
 
-/** The first plan none of whose networks overlaps a LAN of any founder (IPv4 CIDRs; others are ignored). */
-export function chooseAddressPlan(lanSubnets: readonly string[]): AddressPlan {
-  const lans = lanSubnets.filter(isNetwork).map(parseNetwork);
-  const isFree = (cidr: string): boolean => !lans.some((lan) => overlaps(lan, parseNetwork(cidr)));
-  const plan = CANDIDATES.find((candidate) => Object.values(candidate).every(isFree));
+/**
+ * Chooses a built-in plan that overlaps none of `lanSubnets`, and if possible none of `routedSubnets`. If every such plan
+ * overlaps a routed subnet, it takes the one that overlaps only the broadest: a VPN's 10.0.0.0/8 is mostly unused, while a
+ * name server's /32 is not. Entries that are not IPv4 CIDRs are ignored.
+ */
+export function chooseAddressPlan(
+  lanSubnets: readonly string[],
+  routedSubnets: readonly string[] = [],
+): AddressPlan {
+  const harm = (plan: AddressPlan): number => {
+    const subnet = narrowestOverlap(plan, routedSubnets);
+    return subnet === undefined ? -1 : prefix(subnet);
+  };
+  const [plan] = CANDIDATES.filter((one) => narrowestOverlap(one, lanSubnets) === undefined).sort(
+    (left, right) => harm(left) - harm(right),
+  );
   if (!plan) {
     throw new NoAddressPlanError(
       `every address plan of Cluster-OS overlaps a local network (${[...lanSubnets].sort().join(", ")}). ` +
@@ -49,6 +61,40 @@ export function chooseAddressPlan(lanSubnets: readonly string[]): AddressPlan {
     );
   }
   return plan;
+}
+
+/** Reduces `subnets` to at most one per built-in plan, without changing what {@link chooseAddressPlan} makes of them. */
+export function decisiveSubnets(subnets: readonly string[]): readonly string[] {
+  return [...new Set(CANDIDATES.flatMap((plan) => narrowestOverlap(plan, subnets) ?? []))];
+}
+
+function narrowestOverlap(plan: AddressPlan, subnets: readonly string[]): string | undefined {
+  return subnets
+    .filter((subnet) => Object.values(plan).some((cidr) => overlapWithin([cidr, subnet])))
+    .sort((left, right) => prefix(right) - prefix(left))[0];
+}
+
+const NETWORK_NAMES = ["mesh", "services", "pods"] as const;
+
+/** Lists the host networks that overlap the plan. A host may use the cluster's DNS service as its name server. */
+export function planOverlaps(
+  plan: AddressPlan,
+  networks: readonly HostNetwork[],
+): readonly { readonly name: keyof AddressPlan; readonly network: HostNetwork }[] {
+  const clusterDns = `${dnsAddress(plan)}/32`;
+  return networks
+    .filter(({ kind, cidr }) => kind !== "name-server" || cidr !== clusterDns)
+    .flatMap((network) =>
+      NETWORK_NAMES.filter((name) => overlapWithin([plan[name], network.cidr])).map((name) => ({
+        name,
+        network,
+      })),
+    );
+}
+
+/** Formats a plan for messages. Equal plans give equal strings. */
+export function describeAddressPlan(plan: AddressPlan): string {
+  return NETWORK_NAMES.map((name) => `${name} ${plan[name]}`).join(", ");
 }
 
 /** The mesh address of a node, for ever. */
@@ -76,15 +122,6 @@ function requireIndex(index: number): void {
     Number.isInteger(index) && index >= 1 && index <= MAX_INDEX,
     `a node's index is 1 to ${MAX_INDEX}`,
   );
-}
-
-function isNetwork(text: string): boolean {
-  try {
-    parseNetwork(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Whether it is the CIDR of a network, not of a machine in it. */

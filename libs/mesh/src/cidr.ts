@@ -19,6 +19,15 @@ export function parseNetwork(cidr: string): Network {
   return { first: Math.floor(address / size(prefix)) * size(prefix), prefix };
 }
 
+export function isNetwork(text: string): boolean {
+  try {
+    parseNetwork(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".");
 }

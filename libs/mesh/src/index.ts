@@ -6,14 +6,18 @@
 export {
   AddressPlan,
   chooseAddressPlan,
+  decisiveSubnets,
+  describeAddressPlan,
   dnsAddress,
   MAX_INDEX,
   meshAddress,
   NoAddressPlanError,
+  planOverlaps,
   podNetwork,
 } from "./address-plan.ts";
 export * from "./device.ts";
 export { parseEndpoint } from "./endpoint.ts";
+export { hostNetworks, isRoutable, type HostNetwork, type HostNetworkFacts } from "./host-networks.ts";
 export { InMemoryWireGuard } from "./in-memory-wireguard.ts";
 export { planRotation, ROTATION_POLICY, type RotationObserved, type RotationPolicy } from "./key-rotation.ts";
 export { meshWish, type MeshMember, type MeshWish, type MeshWishInput, type PeerWish } from "./mesh-wish.ts";

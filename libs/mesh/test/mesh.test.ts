@@ -228,6 +228,36 @@ else {
       await node(3).reach(node(2));
     });
 
+    for (const command of [
+      "link set DEVICE down",
+      "link set DEVICE mtu 1000",
+      "-4 address flush dev DEVICE",
+      "-4 route flush dev DEVICE",
+      "route replace 10.86.0.0/16 dev eth0",
+      "address add 198.51.100.1/24 dev DEVICE",
+    ]) {
+      it(`is repaired by one round after: ip ${command}`, async () => {
+        const { namespace, device: name } = node(1).machine;
+        await ip("-n", namespace, ...command.replace("DEVICE", name).split(" "));
+        expect(await node(1).linkActions()).to.not.be.empty;
+        await node(1).converge(members());
+        expect(await node(1).linkActions()).to.deep.equal([]);
+        await node(1).reach(node(2));
+      });
+    }
+
+    it("comes back whole after its interface was deleted", async () => {
+      const { machine } = node(1);
+      await ip("-n", machine.namespace, "link", "delete", machine.device);
+      // The daemon exits, which is what makes systemd restart it.
+      const isGone = async () => !(await device.list()).includes(machine.device) || undefined;
+      await waitFor(isGone, { what: "the daemon's exit", timeoutMs: 60_000 });
+      await lan?.startDaemon(machine);
+      await node(1).converge(members());
+      await node(1).reach(node(2));
+      await node(1).reach(node(3));
+    });
+
     it("comes back whole after the daemon died", async () => {
       await lan?.stopDaemon(node(1).machine.device);
       const failure = await node(1)

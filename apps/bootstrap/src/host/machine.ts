@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { countProcessors, readGpus, readMemoryBytes } from "@cluster-os/hardware";
-import { isUnderlayInterface } from "@cluster-os/mesh/drivers";
+import { isUnderlayInterface, readHostNetworks } from "@cluster-os/mesh/drivers";
 
 /** What members tell each other of their machines: enough to choose servers by, and for `cluster-os members`. */
 export interface MachineCapabilities {
@@ -24,9 +24,21 @@ function underlay() {
     .filter((address) => !address.internal);
 }
 
-/** IPv4 networks this machine is on, as CIDRs. */
-export function lanSubnets(): string[] {
-  return underlay().flatMap(({ family, cidr }) => (family === "IPv4" && cidr !== null ? [cidr] : []));
+/** The IPv4 ranges that a new address plan should avoid, as CIDRs. */
+export interface Subnets {
+  /** The networks of the interfaces that lead to other nodes. */
+  readonly lanSubnets: readonly string[];
+  /** Routes, name servers, and the networks of VPNs and containers. */
+  readonly routedSubnets: readonly string[];
+}
+
+export function readSubnets(): Subnets {
+  const networks = readHostNetworks();
+  const lans = networks.filter(({ kind, device = "" }) => kind === "network" && isUnderlayInterface(device));
+  return {
+    lanSubnets: lans.map(({ cidr }) => cidr),
+    routedSubnets: networks.filter((network) => !lans.includes(network)).map(({ cidr }) => cidr),
+  };
 }
 
 /** This machine's addresses in the local network. */

@@ -1,6 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
 import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
 import { nodeName } from "@cluster-os/identity";
+import { readHostNetworks } from "@cluster-os/mesh/drivers";
 import type { DaemonOptions } from "../daemon-options.ts";
 import type { Departure } from "../departure/departure.ts";
 import { deskAnswers } from "./desk-answers.ts";
@@ -8,6 +9,7 @@ import type { FirewallController } from "../firewall/firewall-controller.ts";
 import type { KubernetesPart } from "../kubernetes-part.ts";
 import type { LocalApiAnswers } from "./server.ts";
 import { underlayAddresses } from "../host/machine.ts";
+import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
 import { lookAtMesh, type MeshSight } from "../mesh/interface.ts";
 import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
 import { requireAuthority, ringKeyReport } from "./ring-keys.ts";
@@ -101,6 +103,11 @@ async function reportOf(options: LocalAnswersOptions): Promise<NodeStatus> {
     stateError: options.stateFile.problem,
     settingsProblem: machine.clusterSettings.problem,
     pathProblem: options.pathProblem(),
+    addressPlanProblems: addressPlanProblems({
+      plan: view.addressPlan,
+      configured: config.addressPlan,
+      networks: readHostNetworks(),
+    }),
     patience: config.patience ?? 1,
   });
 }

@@ -8,6 +8,7 @@ import {
   type MemberListEntry,
   type MeshStatus,
   type NodeStatus,
+  type Problem,
 } from "@cluster-os/api";
 import { describeDiagnostic, type NodeProtocolStatus } from "@cluster-os/formation";
 import { nodeName, type NodeId } from "@cluster-os/identity";
@@ -183,6 +184,7 @@ export interface NodeReportInput {
   readonly settingsProblem: string | undefined;
   /** What is wrong with the paths of the mesh, if anything is. */
   readonly pathProblem: string | undefined;
+  readonly addressPlanProblems: readonly Problem[];
   /** How many times slower than usual the machines are. */
   readonly patience: number;
 }
@@ -270,6 +272,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
+      ...input.addressPlanProblems,
     ],
     clockOffsets: [...input.clocks.offsets],
     ...(input.leaving !== undefined && { leaving: input.leaving }),

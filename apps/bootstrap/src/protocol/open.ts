@@ -2,7 +2,7 @@ import { NodeProtocol, patientFormation, type OwnDescription } from "@cluster-os
 import { patientMembership } from "@cluster-os/membership";
 import { fromBase64 } from "@cluster-os/std";
 import type { DaemonOptions } from "../daemon-options.ts";
-import { lanSubnets } from "../host/machine.ts";
+import { readSubnets } from "../host/machine.ts";
 
 /** This machine's protocol, as the given file wishes it, from the state that is on its disk. */
 export function openProtocol(
@@ -19,7 +19,8 @@ export function openProtocol(
     ...(config.expect !== undefined && { expect: config.expect }),
     ...(state && { state }),
     description,
-    lanSubnets: lanSubnets(),
+    ...readSubnets(),
+    ...(config.addressPlan && { addressPlan: config.addressPlan }),
     seeds: config.seeds ?? [],
     config: {
       ...patientFormation(patience),

@@ -1,5 +1,6 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
+import { decisiveSubnets } from "@cluster-os/mesh";
 import type { Instant } from "@cluster-os/std";
 import { MAX_LAN_SUBNETS, signBeacon, type Beacon, type HeardBeacon } from "./beacon.ts";
 import type { FormationContext } from "../context.ts";
@@ -91,8 +92,21 @@ export class BeaconSender {
     for (const to of others) emit({ kind: "send", to, bytes });
   }
 
+  #networks(): Pick<Beacon, "lanSubnets" | "routedSubnets" | "addressPlan"> {
+    const { addressPlan } = this.#context;
+    const all = this.#context.lanSubnets();
+    const lanSubnets = [...new Set([...decisiveSubnets(all), ...all])].slice(0, MAX_LAN_SUBNETS);
+    if (this.#ledger) return { lanSubnets };
+    const routedSubnets = [...decisiveSubnets(this.#context.routedSubnets())];
+    return {
+      lanSubnets,
+      ...(routedSubnets.length > 0 && { routedSubnets }),
+      ...(addressPlan && { addressPlan }),
+    };
+  }
+
   #beacon(joinKey = this.#context.joinKeys.newest, more: Pick<Beacon, "isDirect"> = {}): Uint8Array {
-    const { identity, wireguardKey, sealing, expect, zone, lanSubnets, store } = this.#context;
+    const { identity, wireguardKey, sealing, expect, zone, store } = this.#context;
     this.#sequence += 1;
     const beacon = {
       ...(this.#ledger && {
@@ -103,7 +117,7 @@ export class BeaconSender {
       sealingKey: sealing.publicKey,
       ...(expect !== undefined && { expect }),
       ...(zone !== undefined && { zone }),
-      lanSubnets: lanSubnets().slice(0, MAX_LAN_SUBNETS),
+      ...this.#networks(),
       instance: this.instance,
       bootCounter: store.state.bootCounter,
       sequence: this.#sequence,

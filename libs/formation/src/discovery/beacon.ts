@@ -9,6 +9,7 @@ import {
 } from "@cluster-os/identity";
 import { ByteMemo, compareBytes } from "@cluster-os/std";
 import { RingKeyId } from "@cluster-os/admission";
+import { AddressPlan } from "@cluster-os/mesh";
 import { z } from "zod";
 import { bytesOf } from "../records/fields.ts";
 import { isKeylessTag, type JoinKey } from "../admission/join-key.ts";
@@ -39,6 +40,10 @@ export const Beacon = z.object({
   zone: z.string().max(63).optional(),
   /** IPv4 CIDRs of the sender's networks. */
   lanSubnets: z.array(z.string().max(18)).max(MAX_LAN_SUBNETS),
+  /** IPv4 CIDRs of routes and name servers that the address plan should avoid if it can. Not sent by members. */
+  routedSubnets: z.array(z.string().max(18)).max(MAX_LAN_SUBNETS).optional(),
+  /** The address plan in the sender's config file. Not sent by members. */
+  addressPlan: AddressPlan.optional(),
   /** Random per start of the process: two of them alternating under one node ID are two machines. */
   instance: bytesOf(8),
   bootCounter: z.int().min(1),
@@ -100,6 +105,8 @@ function sharedBytes({
   zone: _zone,
   isDirect: _isDirect,
   joinsOnly: _joinsOnly,
+  routedSubnets: _routedSubnets,
+  addressPlan: _addressPlan,
   ...shared
 }: Omit<Beacon, "mac">): Uint8Array {
   return encodeCbor(shared);

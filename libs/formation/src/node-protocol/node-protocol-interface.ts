@@ -15,6 +15,7 @@ import type {
   Misdeed,
   NodeDescription,
 } from "@cluster-os/membership";
+import type { AddressPlan } from "@cluster-os/mesh";
 import type { Instant, Rng } from "@cluster-os/std";
 import type { FormationConfig } from "../config.ts";
 import type { Diagnostic } from "../diagnostic.ts";
@@ -59,6 +60,10 @@ export interface NodeProtocolOptions {
   readonly description: OwnDescription;
   /** IPv4 CIDRs of the networks this machine is on, so that the address plan avoids them. */
   readonly lanSubnets: readonly string[];
+  /** IPv4 CIDRs of other networks, routes and name servers. The address plan avoids them if it can. */
+  readonly routedSubnets?: readonly string[];
+  /** The address plan for a cluster that this node founds. It has no effect on joining a cluster. */
+  readonly addressPlan?: AddressPlan;
   /** Addresses to try besides what is heard on the LAN; may be empty. */
   readonly seeds?: readonly Address[];
   /** What the last `persist` effect of this machine held; undefined on first boot. */
@@ -81,7 +86,11 @@ export type NodeProtocolInput =
   | { readonly kind: "wake" }
   | Datagram
   | { readonly kind: "describe"; readonly description: OwnDescription }
-  | { readonly kind: "lan-subnets"; readonly lanSubnets: readonly string[] }
+  | {
+      readonly kind: "lan-subnets";
+      readonly lanSubnets: readonly string[];
+      readonly routedSubnets?: readonly string[];
+    }
   /** On a server: this node was given this index (in the Kubernetes API, where creation is atomic). */
   | { readonly kind: "admit"; readonly nodeId: NodeId; readonly index: number }
   /** On a server: this node is a member no longer (as the Kubernetes API has it). */

@@ -48,6 +48,7 @@ export class NodeProtocol {
   readonly #self: SelfDescription;
   #membership: Membership | undefined;
   #lanSubnets: readonly string[];
+  #routedSubnets: readonly string[];
   #effects: NodeProtocolEffect[] = [];
   #now: Instant;
   #isStarted = false;
@@ -61,6 +62,7 @@ export class NodeProtocol {
     this.#config = { ...DEFAULT_FORMATION_CONFIG, ...options.config };
     this.#self = new SelfDescription({ ...options, ledger: () => this.#formation.ledger });
     this.#lanSubnets = options.lanSubnets;
+    this.#routedSubnets = options.routedSubnets ?? [];
     this.#store = openNodeStore(options.state, options.wallTime);
     const { lazyPersistMs } = this.#config;
     this.#peers = new PeerBook({
@@ -82,6 +84,8 @@ export class NodeProtocol {
       rules: { ...SAFE_RULES, ...options.rules },
       store: this.#store,
       lanSubnets: () => this.#lanSubnets,
+      routedSubnets: () => this.#routedSubnets,
+      addressPlan: options.addressPlan,
       seeds: options.seeds ?? [],
       peers: () => this.#peers.among(this.members(), this.servers),
       now: options.now,
@@ -213,6 +217,7 @@ export class NodeProtocol {
         return this.#describe();
       case "lan-subnets":
         this.#lanSubnets = input.lanSubnets;
+        this.#routedSubnets = input.routedSubnets ?? [];
         return;
       case "forget-cluster":
         return this.#forgetCluster();

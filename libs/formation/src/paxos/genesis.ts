@@ -12,13 +12,14 @@ import {
 } from "@cluster-os/identity";
 import { createGenesis, GENESIS_RING_KEY_ID, type Founder } from "@cluster-os/admission";
 import { electServers, voterCount } from "@cluster-os/election";
-import { chooseAddressPlan, type AddressPlan } from "@cluster-os/mesh";
+import { describeAddressPlan, type AddressPlan } from "@cluster-os/mesh";
 import type { Address } from "@cluster-os/membership";
 import { compareText, describeError, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { Bytes } from "../records/fields.ts";
 import { BallotMessage } from "./ballot-message.ts";
 import { BallotRunner, type ProposerTurn } from "./ballot-runner.ts";
+import { configuredPlans, foundingPlan, needsLease, type FounderNetworks } from "./founding-plan.ts";
 import { diagnose, type FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
 import type { Neighbour } from "../discovery/neighbours.ts";
@@ -51,6 +52,9 @@ export class GenesisBallot {
   readonly #decided: (record: Uint8Array, now: Instant) => void;
   readonly #addresses = new Map<NodeId, Address>();
   readonly #listenUntil: Instant;
+  /** When the wait for a DHCP lease ends. It restarts once, when the first candidate shows that the link is up. */
+  #leaseWaitUntil: Instant;
+  #hasHeardCandidate = false;
   #now: Instant;
   /** The last answer of `candidates`: a step asks several times. */
   #found:
@@ -63,6 +67,7 @@ export class GenesisBallot {
     this.#context = context;
     this.#now = now;
     this.#listenUntil = now + context.config.listenMs;
+    this.#leaseWaitUntil = now + context.config.leaseWaitMs;
     this.#decided = decided;
     const { store } = context;
     this.#runner = new BallotRunner({
@@ -87,7 +92,7 @@ export class GenesisBallot {
 
   get wakeAt(): Instant {
     if (!this.#context.store.mayFound) return Infinity;
-    const waits = [this.#listenUntil, this.#stableAt].filter((at) => at > this.#now);
+    const waits = [this.#listenUntil, this.#leaseWaitUntil, this.#stableAt].filter((at) => at > this.#now);
     return Math.min(this.#runner.wakeAt, ...waits);
   }
 
@@ -135,6 +140,7 @@ export class GenesisBallot {
     this.#now = now;
     if (!this.#context.store.mayFound) return this.#runner.stop();
     this.#noteView(now);
+    this.#noteNetworks(now);
     this.#runner.drive(now, this.#turn(now));
   }
 
@@ -157,6 +163,7 @@ export class GenesisBallot {
       const isQuorum = candidates.length + 1 >= this.#context.rules.quorum(this.#electorate());
       return store.state.genesisBallot.accepted && isQuorum ? "later" : "none";
     }
+    if (now < this.#leaseWaitUntil && needsLease(this.#networks(candidates))) return "none";
     return candidates.every(({ beacon }) => identity.nodeId < beacon.nodeId) ? "first" : "later";
   }
 
@@ -211,6 +218,16 @@ export class GenesisBallot {
       diagnose(this.#context, { kind: "expect-mismatch", own: expect, other }, now);
   }
 
+  #noteNetworks(now: Instant): void {
+    const candidates = this.candidates(now);
+    if (candidates.length > 0 && !this.#hasHeardCandidate) {
+      this.#hasHeardCandidate = true;
+      this.#leaseWaitUntil = now + this.#context.config.leaseWaitMs;
+    }
+    const plans = configuredPlans(this.#networks(candidates)).map(describeAddressPlan);
+    if (plans.length > 1) diagnose(this.#context, { kind: "address-plan-conflict", plans }, now);
+  }
+
   /** The genesis record of those who are here; undefined when some have gone since. */
   #makeGenesis(): Uint8Array | undefined {
     const { identity, wireguardKey, sealing, rng, wallTime } = this.#context;
@@ -246,10 +263,16 @@ export class GenesisBallot {
     }).bytes;
   }
 
+  /** The networks of this node and of the candidates. */
+  #networks(candidates: readonly Neighbour[]): readonly FounderNetworks[] {
+    const { lanSubnets, routedSubnets, addressPlan } = this.#context;
+    const own = { lanSubnets: lanSubnets(), routedSubnets: routedSubnets(), addressPlan };
+    return [own, ...candidates.map(({ beacon }) => beacon)];
+  }
+
   #chooseAddressPlan(candidates: readonly Neighbour[]): AddressPlan | undefined {
-    const subnets = candidates.flatMap(({ beacon }) => beacon.lanSubnets);
     try {
-      return chooseAddressPlan([...new Set([...this.#context.lanSubnets(), ...subnets])]);
+      return foundingPlan(this.#networks(candidates));
     } catch (error) {
       diagnose(this.#context, { kind: "no-address-plan", reason: describeError(error) }, this.#now);
       return undefined;

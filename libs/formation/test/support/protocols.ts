@@ -33,6 +33,7 @@ interface NodeOptions {
   /** Whose disk it has a copy of. */
   readonly copied?: ProtocolNode;
   readonly seeds?: readonly string[];
+  readonly lanSubnets?: readonly string[];
   /** That of its file; the usual one by default. */
   readonly joinKey?: Uint8Array;
 }
@@ -77,7 +78,7 @@ export class ProtocolNode {
       expect: this.expect,
       description: description(),
       config: { ringRetireMs: RING_RETIRE_MS },
-      lanSubnets: [],
+      lanSubnets: this.#options.lanSubnets ?? ["10.0.0.0/24"],
       seeds: this.#options.seeds ?? [],
       ...(this.disk && { state: this.disk }),
       rng: seededRng(this.number * 100 + this.starts),

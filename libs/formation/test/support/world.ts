@@ -5,6 +5,7 @@ import {
   type Identity,
   type NodeId,
 } from "@cluster-os/identity";
+import type { AddressPlan } from "@cluster-os/mesh";
 import { seededRng, type Instant } from "@cluster-os/std";
 import { DEFAULT_FORMATION_CONFIG, type FormationConfig } from "../../src/config.ts";
 import type { Peer } from "../../src/context.ts";
@@ -23,6 +24,8 @@ export interface MachineOptions {
   /** Undefined is the usual one; "none" is none at all. */
   readonly joinKey?: Uint8Array | "none";
   readonly lanSubnets?: readonly string[];
+  readonly routedSubnets?: readonly string[];
+  readonly addressPlan?: AddressPlan;
   /** The number whose keys it has; its own by default. */
   readonly keysOf?: number;
 }
@@ -87,7 +90,14 @@ export class World {
 
   start(machine: Machine): void {
     const number = this.machines.indexOf(machine) + 1;
-    const { joinKey, expect, zone, lanSubnets = [] } = machine.options;
+    const {
+      joinKey,
+      expect,
+      zone,
+      lanSubnets = ["10.0.0.0/24"],
+      routedSubnets = [],
+      addressPlan,
+    } = machine.options;
     machine.store = new NodeStore(decodeNodeState(machine.disk));
     machine.store.change({ bootCounter: machine.store.state.bootCounter + 1 });
     machine.formation = new Formation({
@@ -103,6 +113,8 @@ export class World {
       rules: SAFE_RULES,
       store: machine.store,
       lanSubnets: () => lanSubnets,
+      routedSubnets: () => routedSubnets,
+      addressPlan,
       seeds: [],
       peers: () => this.#peersOf(machine),
       now: this.now,

@@ -85,7 +85,8 @@ export class IpLink implements LinkDriver {
           action.source,
         ));
       case "remove-route":
-        return void (await this.#ip("route", "delete", action.destination, "dev", name));
+        // Unlike "delete", this succeeds if the route has already gone with its address.
+        return void (await this.#ip("-4", "route", "flush", "exact", action.destination, "dev", name));
       default:
         action satisfies never;
     }
