@@ -19,6 +19,7 @@ export class ClusterSettings {
   readonly #options: ClusterSettingsOptions;
   #known: ClusterConfigurationSpec | undefined;
   #problem: string | undefined;
+  readonly #listeners: ((spec: ClusterConfigurationSpec) => void)[] = [];
 
   private constructor(options: ClusterSettingsOptions) {
     this.#options = options;
@@ -45,6 +46,11 @@ export class ClusterSettings {
     return !isUnknown && this.current.admission.mode === "Open";
   }
 
+  /** Calls `listener` each time a valid spec is read from the API, whether or not it has changed. */
+  onRead(listener: (spec: ClusterConfigurationSpec) => void): void {
+    this.#listeners.push(listener);
+  }
+
   /** Follows the spec of the ClusterConfiguration, as somebody wrote it. */
   async follow(written: unknown): Promise<void> {
     const { logger } = this.#options;
@@ -53,7 +59,9 @@ export class ClusterSettings {
     if (problem !== undefined && problem !== this.#problem)
       logger.error("the ClusterConfiguration cannot be read; all goes on by what was known", { problem });
     this.#problem = problem;
-    if (!parsed.success || isDeepStrictEqual(parsed.data, this.#known)) return;
+    if (!parsed.success) return;
+    for (const listener of this.#listeners) listener(parsed.data);
+    if (isDeepStrictEqual(parsed.data, this.#known)) return;
     logger.info("follows the ClusterConfiguration", { spec: parsed.data });
     this.#known = parsed.data;
     await this.#keep(parsed.data);

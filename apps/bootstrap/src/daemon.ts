@@ -5,11 +5,13 @@ import { nodeName } from "@cluster-os/identity";
 import { WireGuardKeyFiles } from "@cluster-os/identity/drivers";
 import { openNetwork, type Network } from "@cluster-os/membership/drivers";
 import { isUnderlayInterface } from "@cluster-os/mesh/drivers";
+import { Loop } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { DaemonOptions } from "./daemon-options.ts";
 import { DEFAULT_GOSSIP_PORT, describeMachine, type Role } from "./protocol/description.ts";
-import { FirewallController } from "./firewall/firewall-controller.ts";
+import { FirewallPart } from "./firewall/firewall-part.ts";
+import { readSubnets } from "./host/machine.ts";
 import { departureOf } from "./departure/of-machine.ts";
 import { setClusterAside } from "./departure/dissolution.ts";
 import { endWork } from "./departure/end-of-work.ts";
@@ -24,6 +26,7 @@ import { ProtocolDriver, type OuterEffect, type ProtocolOutlets } from "./protoc
 import { startRehearsal } from "./protocol/rehearsal.ts";
 import { SelfPortrait } from "./protocol/self-portrait.ts";
 import { StateFile } from "./protocol/state-file.ts";
+import { SubnetWatch } from "./protocol/subnet-watch.ts";
 import { otherClustersOf, trustOf } from "./protocol/trust.ts";
 import { View } from "./view.ts";
 
@@ -33,6 +36,9 @@ const MISCONDUCT = {
   fact: "a member hands on a record that is not genuine; it is refused",
   forged: "messages in the name of this member are not its own; they are refused",
 } as const;
+
+/** The mesh and the firewall are checked at least this often, so that outside changes are repaired within a minute. */
+const LONGEST_REPAIR_MS = 40_000;
 
 /** After these this machine does nothing more for the cluster. */
 const END_WORK: readonly string[] = ["revoked", "identity-yielded", "dissolved"];
@@ -48,7 +54,7 @@ export class Daemon implements AsyncDisposable {
   readonly #view: View;
   readonly #stateFile: StateFile;
   readonly #kubernetes: KubernetesPart;
-  readonly #firewall: FirewallController;
+  readonly #firewall: FirewallPart;
   readonly #meshKeys: MeshKeys;
   #driver!: ProtocolDriver;
   #answers!: LocalApiAnswers;
@@ -73,11 +79,12 @@ export class Daemon implements AsyncDisposable {
     this.#protocol = openProtocol(options, describeMachine(options, told), state);
     this.#view = new View(this.#protocol);
     this.#stateFile = new StateFile({ path: options.settings.protocolStatePath, logger: options.logger });
-    this.#firewall = new FirewallController({
-      ...options,
-      ...options.firewall,
-      addressPlan: () => this.#view.addressPlan,
-      logger: options.logger.child({ part: "firewall" }),
+    this.#firewall = new FirewallPart({
+      machine: options,
+      protocol: this.#protocol,
+      view: this.#view,
+      feed: (input) => this.#driver.feed(input),
+      onChange: () => this.#loops?.firewall.poke(),
     });
     this.#kubernetes = this.#resources.use(
       new KubernetesPart({
@@ -106,6 +113,7 @@ export class Daemon implements AsyncDisposable {
   static async start(options: DaemonOptions): Promise<Daemon> {
     const state = await readFileIfExists(options.settings.protocolStatePath);
     const daemon = new Daemon(options, state && new Uint8Array(state));
+    await daemon.#firewall.load();
     await daemon.#start();
     return daemon;
   }
@@ -142,7 +150,7 @@ export class Daemon implements AsyncDisposable {
         machine: this.#options,
         view: this.#view,
         meshKeys: this.#meshKeys,
-        firewall: this.#firewall,
+        firewall: this.#firewall.controller,
         kubernetes: this.#kubernetes,
         onMeshUp: (mtu) => this.#meshIsUp(mtu),
         meshMtu: () => this.#meshMtu,
@@ -150,6 +158,29 @@ export class Daemon implements AsyncDisposable {
     );
     this.#resources.use(await this.#localApi());
     await this.#driver.feed({ kind: "wake" });
+    this.#startWatches();
+  }
+
+  /** Starts the loops whose periods `timeoutScale` does not stretch. */
+  #startWatches(): void {
+    const { config, clock, rng, logger } = this.#options;
+    const start = (name: string, everyMs: number, round: () => Promise<number | void>): void =>
+      void this.#resources.use(
+        new Loop({ name, everyMs, round, clock, rng, logger: logger.child({ part: name }) }),
+      );
+    const subnets = new SubnetWatch({
+      read: readSubnets,
+      isMember: () => this.#view.addressPlan !== undefined,
+      onChange: (changed) => this.#driver.feed({ kind: "lan-subnets", ...changed }),
+    });
+    start("subnets", 1_000, () => subnets.round());
+    start("open-ports", 1_000, () => this.#firewall.syncPorts());
+    if ((config.patience ?? 1) === 1) return;
+    start("repair", LONGEST_REPAIR_MS, () => {
+      this.#loops?.mesh.poke();
+      this.#loops?.firewall.poke();
+      return Promise.resolve();
+    });
   }
 
   #notify(effect: OuterEffect): void {
@@ -198,7 +229,7 @@ export class Daemon implements AsyncDisposable {
         // It may have changed who is a member.
         return this.#loops?.pokeMembers();
       case "message":
-        return;
+        return this.#firewall.receive(effect.from, effect);
       default:
         effect satisfies never;
     }
@@ -277,7 +308,7 @@ export class Daemon implements AsyncDisposable {
       protocol: this.#protocol,
       view: this.#view,
       kubernetes: this.#kubernetes,
-      firewall: this.#firewall,
+      firewall: this.#firewall.controller,
       feed: (input: NodeProtocolInput) => this.#driver.feed(input),
       stopLoops: () => this.#stopLoops(),
     };

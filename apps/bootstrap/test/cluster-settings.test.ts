@@ -73,6 +73,15 @@ describe("the settings that all machines share", () => {
     expect(settings.isOpen).to.equal(false);
   });
 
+  it("are passed to listeners at each valid read", async () => {
+    const settings = await open();
+    const read: unknown[] = [];
+    settings.onRead(({ openPorts }) => read.push(openPorts));
+    for (const openPorts of [["80/tcp"], ["80/tcp"], ["http"], undefined])
+      await settings.follow({ openPorts });
+    expect(read).to.deep.equal([["80/tcp"], ["80/tcp"], undefined]);
+  });
+
   it("a damaged copy is none", async () => {
     await writeFile(path, '{"servers":');
     const settings = await open({ maxServers: 1 });

@@ -30,13 +30,19 @@ class FakeDriver {
   }
 }
 
-function controller(driver: FakeDriver, config: ClusterConfigFile = {}, now: ClusterConfigFile = config) {
+function controller(
+  driver: FakeDriver,
+  config: ClusterConfigFile = {},
+  now: ClusterConfigFile = config,
+  clusterPorts: readonly string[] = [],
+) {
   return new FirewallController({
     driver,
     readFacts: () => Promise.resolve(FACTS),
     config,
     readConfig: () => Promise.resolve(now),
     addressPlan: () => PLAN,
+    clusterPorts: () => clusterPorts,
     logger: silentLogger,
   });
 }
@@ -89,6 +95,35 @@ describe("the firewall of a machine", () => {
     }
   });
 
+  it("comes back when another program flushed it right after it was written", async () => {
+    const driver = new FakeDriver();
+    const firewall = controller(driver);
+    driver.spell = ({ chains }) => ({ chains: chains.map((chain) => ({ ...chain, rules: [] })) });
+    await firewall.round();
+    driver.spell = (ruleset) => ruleset;
+    await firewall.round();
+    expect(driver.table?.chains[0]?.rules).to.not.be.empty;
+  });
+
+  it("opens the ports of the config file and of the cluster, and reports the source of each", async () => {
+    const driver = new FakeDriver();
+    const config = { openPorts: ["80/tcp", "443/tcp"] };
+    const shared = ["443/tcp", "30080/tcp"];
+    const firewall = controller(driver, config, config, shared);
+    await firewall.round();
+    const report = await firewall.report();
+    expect(report.changes).to.deep.equal([]);
+    expect(report.rules.map(({ rule }) => rule).join()).to.contain("tcp dport { 80, 443, 30080 } accept");
+    expect(report.openPorts).to.deep.equal([
+      { port: "80/tcp", sources: ["config-file"] },
+      { port: "443/tcp", sources: ["config-file", "cluster-configuration"] },
+      { port: "30080/tcp", sources: ["cluster-configuration"] },
+    ]);
+    shared.length = 0;
+    await firewall.round();
+    expect(rulesOf(driver.table)).to.contain("443").and.not.contain("30080");
+  });
+
   it("goes where it is switched off, and when the machine leaves", async () => {
     const driver = new FakeDriver();
     await controller(driver).round();
@@ -108,6 +143,7 @@ describe("the firewall of a machine", () => {
     expect(report).to.deep.include({ mode: "on", isInPlace: true, sshPorts: [2222] });
     expect(report.changes.map(({ change, chain, rule }) => `${change} ${chain} ${rule}`)).to.deep.equal([
       "add input tcp dport 443 accept  # declared in openPorts",
+      "add input ct status dnat protocol tcp asked for 443 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
       "add forward ct status dnat protocol tcp asked for 443 accept  # declared in openPorts",
     ]);
     expect(report.rules.filter(({ packets }) => packets !== undefined)).to.have.length(3);

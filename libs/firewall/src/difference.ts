@@ -16,7 +16,20 @@ export interface Difference {
 export function differences(observed: Ruleset | undefined, wish: Ruleset | undefined): readonly Difference[] {
   const [present, planned] = [observed ?? NOTHING, wish ?? NOTHING];
   const names = [...new Set([...present.chains, ...planned.chains].map(({ name }) => name))];
-  return names.flatMap((name) => compareChain(name, rulesOf(present, name), rulesOf(planned, name)));
+  const settings = present.chains.flatMap(({ name, foreignSettings }) =>
+    [present.hasFlags && "table flags", foreignSettings].flatMap((rule) =>
+      rule === undefined ? [] : [{ change: "remove", chain: name, rule } as const],
+    ),
+  );
+  return [
+    ...settings,
+    ...names.flatMap((name) => compareChain(name, rulesOf(present, name), rulesOf(planned, name))),
+  ];
+}
+
+/** Whether two tables have the same chains, settings and numbers of rules, however the rules are spelled. */
+export function isSameOutline(left: Ruleset | undefined, right: Ruleset | undefined): boolean {
+  return canonical(left, () => "") === canonical(right, () => "");
 }
 
 /** Whether two tables treat every packet alike, as far as can be told from their rules. Counts do not matter. */
@@ -71,10 +84,19 @@ function rulesOf(ruleset: Ruleset, name: string): readonly Rule[] {
   return ruleset.chains.find((chain) => chain.name === name)?.rules ?? [];
 }
 
-function canonical(ruleset: Ruleset | undefined): string {
+function canonical(ruleset: Ruleset | undefined, keyOf: (rule: Rule) => string = key): string {
   if (!ruleset) return "none";
-  const chains = ruleset.chains.map(({ name, type, hook, rules }) => [name, type, hook, ...rules.map(key)]);
-  return JSON.stringify(chains.sort(([left = ""], [right = ""]) => (left < right ? -1 : 1)));
+  const chains = ruleset.chains.map(({ name, type, hook, foreignSettings, rules }) => [
+    name,
+    type,
+    hook,
+    foreignSettings,
+    ...rules.map(keyOf),
+  ]);
+  return JSON.stringify([
+    ruleset.hasFlags,
+    chains.sort(([left = ""], [right = ""]) => (left < right ? -1 : 1)),
+  ]);
 }
 
 /** A rule as a text that is the same for rules that do the same: sets without an order, counters without their counts. */

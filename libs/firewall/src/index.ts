@@ -4,7 +4,7 @@
  * here touches the machine; the drivers do.
  */
 export { countOf, describeRule } from "./describe.ts";
-export { differences, isSameRuleset, type Difference } from "./difference.ts";
+export { differences, isSameOutline, isSameRuleset, type Difference } from "./difference.ts";
 export { judge, type Judgement, type Verdict } from "./judge.ts";
 export { parseTable, renderRemoval, renderReplacement } from "./nft-json.ts";
 export { planFirewall, type FirewallWish } from "./plan-firewall.ts";

@@ -30,7 +30,16 @@ function render(commands: readonly object[]): string {
 }
 
 const Chains = z.object({
-  chain: z.object({ name: z.string(), type: z.string().optional(), hook: z.string().optional() }),
+  chain: z.object({
+    name: z.string(),
+    type: z.string().optional(),
+    hook: z.string().optional(),
+    prio: z.number().optional(),
+    policy: z.string().optional(),
+  }),
+});
+const FlaggedTable = z.object({
+  table: z.object({ flags: z.union([z.string().min(1), z.array(z.unknown()).min(1)]) }),
 });
 const Rules = z.object({
   rule: z.object({
@@ -49,7 +58,9 @@ export function parseTable(json: string): Ruleset {
   const rules = nftables.flatMap((entry) => Rules.safeParse(entry).data?.rule ?? []);
   const chains = nftables.flatMap((entry) => Chains.safeParse(entry).data?.chain ?? []);
   return {
-    chains: chains.map(({ name, type, hook }) => ({
+    ...(nftables.some((entry) => FlaggedTable.safeParse(entry).success) && { hasFlags: true }),
+    chains: chains.map(({ name, type, hook, ...settings }) => ({
+      ...foreignSettings({ type, ...settings }),
       name,
       type: type as Chain["type"],
       hook: hook as Chain["hook"],
@@ -58,4 +69,16 @@ export function parseTable(json: string): Ruleset {
         .map(({ comment, expr }): Rule => ({ comment, expr: expr as unknown as readonly Statement[] })),
     })),
   };
+}
+
+function foreignSettings({
+  type,
+  prio,
+  policy = "accept",
+}: Omit<z.infer<typeof Chains>["chain"], "name">): Pick<Chain, "foreignSettings"> {
+  const settings = [
+    ...(prio === undefined || prio === PRIORITY[type as Chain["type"]] ? [] : [`priority ${prio}`]),
+    ...(policy === "accept" ? [] : [`policy ${policy}`]),
+  ];
+  return settings.length === 0 ? {} : { foreignSettings: settings.join(" ") };
 }

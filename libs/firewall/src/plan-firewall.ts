@@ -68,6 +68,16 @@ function planInput(wish: FirewallWish): Chain {
     accept("gossip: streams", port("tcp", "dport", gossipPort)),
     accept("WireGuard", port("udp", "dport", wireguardPort)),
     ...declared(wish, (protocol, ranges) => [ports(protocol, ranges)]),
+    // A NodePort whose endpoint is on this node's host network arrives with the endpoint's address and port. A neighbour
+    // that addresses a ClusterIP directly does not get in this way.
+    ...declared(wish, (protocol, ranges) =>
+      clusterNetworks.length === 0
+        ? []
+        : ranges.map((range) => [
+            ...translatedFrom(protocol, range),
+            { match: { op: "!=", left: ORIGINAL_DESTINATION, right: anyOf(networks) } },
+          ]),
+    ),
     refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
     ...(innerInterfaces.length === 0
       ? []
@@ -83,13 +93,7 @@ function planForward(wish: FirewallWish): Chain {
     accept("answers", ANSWERS),
     accept("the mesh and pods", incoming(wish.clusterInterfaces)),
     // A service has put a pod's address and port into the packet already; what was asked for is in the connection.
-    ...declared(wish, (protocol, ranges) =>
-      ranges.map((range) => [
-        { match: { op: "in", left: { ct: { key: "status" } }, right: "dnat" } },
-        is({ meta: { key: "l4proto" } }, protocol),
-        is({ ct: { key: "proto-dst", dir: "original" } }, portValue(range)),
-      ]),
-    ),
+    ...declared(wish, (protocol, ranges) => ranges.map((range) => translatedFrom(protocol, range))),
     refuse(
       wish,
       "pods and mesh from elsewhere",
@@ -100,6 +104,17 @@ function planForward(wish: FirewallWish): Chain {
 }
 
 type Ports = { readonly first: number; readonly last: number };
+
+const ORIGINAL_DESTINATION: Selector = { ct: { key: "ip daddr", dir: "original" } };
+
+/** Matches a connection that was addressed to one of these ports before DNAT. */
+function translatedFrom(protocol: PortRange["protocol"], range: Ports): readonly Statement[] {
+  return [
+    { match: { op: "in", left: { ct: { key: "status" } }, right: "dnat" } },
+    is({ meta: { key: "l4proto" } }, protocol),
+    is({ ct: { key: "proto-dst", dir: "original" } }, portValue(range)),
+  ];
+}
 
 /** Rules for the declared ports of each protocol; one rule for each list of conditions. */
 function declared(

@@ -43,11 +43,15 @@ export interface Chain {
   readonly type: "filter" | "nat";
   readonly hook: "input" | "forward" | "output";
   readonly rules: readonly Rule[];
+  /** Set only on an observed chain whose policy or priority another program has changed: "policy drop". */
+  readonly foreignSettings?: string;
 }
 
 /** Everything in one table that is ours. */
 export interface Ruleset {
   readonly chains: readonly Chain[];
+  /** Set only on an observed table that has flags. With `dormant`, none of its rules apply. */
+  readonly hasFlags?: true;
 }
 
 /** Where rules stand. Who keeps one writes it alone, and touches nothing else of the machine's packet filter. */

@@ -124,6 +124,61 @@ else {
       await nft("delete", "table", "ip", "services");
     });
 
+    for (const [where, endpoint] of [
+      ["a pod on another node", "10.112.2.9"],
+      ["a pod on this node", "10.112.1.9"],
+      ["this node's host network", "10.86.0.1"],
+    ]) {
+      it(`lets a declared NodePort through to ${where}, and drops an undeclared one`, async () => {
+        if (endpoint === "10.112.2.9") {
+          await around.run("member", "ip", "address", "add", `${endpoint}/32`, "dev", "lo");
+          await around.run("machine", "ip", "route", "add", "10.112.2.0/24", "via", "10.86.0.9");
+          // UDP responses must come from the pod's address.
+          await around.run("member", "ip", "route", "add", "10.86.0.1/32", "dev", "eth0", "src", endpoint);
+          await around.listen("member", [KUBELET]);
+        }
+        const target = `${endpoint}:${endpoint === "10.112.2.9" ? KUBELET : OTHER}`;
+        // What kube-proxy does: DNAT on every local address, and masquerading for traffic from outside.
+        await nft(`table ip services {
+          chain pre { type nat hook prerouting priority dstnat;
+            ip daddr { 192.0.2.1, 10.87.0.5 } meta l4proto { tcp, udp } th dport { 30080, 30081 } dnat to ${target}; }
+          chain post { type nat hook postrouting priority srcnat; ct status dnat masquerade; }
+        }`);
+        const openPorts = [{ protocol: "tcp", first: 30_080, last: 30_080 } as const];
+        const declared = planFirewall({ ...WISH, openPorts });
+        const closed = ["tcp/192.0.2.1/30081", "udp/192.0.2.1/30080", "udp/192.0.2.1/30081"];
+        if (endpoint === "10.86.0.1") closed.push("tcp/10.87.0.5/30080");
+        const open = ["tcp/192.0.2.1/30080"];
+        try {
+          await nftables.replace(declared);
+          expect(differences(await nftables.observe(), declared)).to.deep.equal([]);
+          expect(await around.probe("neighbour", closed, open)).to.deep.equal(open);
+          await nftables.remove();
+          expect(await around.probe("neighbour", [], closed)).to.have.members(closed);
+        } finally {
+          await nft("delete", "table", "ip", "services");
+          await nftables.replace(plan);
+        }
+      });
+    }
+
+    for (const command of [
+      "flush ruleset",
+      "flush table inet cluster_os",
+      "insert rule inet cluster_os input tcp dport 6443 accept",
+      "add chain inet cluster_os forward { policy drop; }",
+      "add chain inet cluster_os extra { type filter hook input priority -5; policy drop; }",
+      "add table inet cluster_os { flags dormant; }",
+    ]) {
+      it(`detects and repairs: nft ${command}`, async () => {
+        await nft(command);
+        expect(isSameRuleset(await nftables.observe(), plan)).to.equal(false);
+        expect(differences(await nftables.observe(), plan)).to.not.be.empty;
+        await nftables.replace(plan);
+        expect(isSameRuleset(await nftables.observe(), plan)).to.equal(true);
+      });
+    }
+
     it("keeps everybody else's tables, and mends its own", async () => {
       await nft("add", "table", "inet", "theirs");
       await nft("add", "chain", "inet", "theirs", "in", "{ type filter hook input priority 0; }");

@@ -3,6 +3,7 @@ import {
   countOf,
   describeRule,
   differences,
+  isSameOutline,
   isSameRuleset,
   planFirewall,
   sshPorts,
@@ -23,6 +24,8 @@ export interface FirewallControllerOptions {
   readonly readConfig: () => Promise<ClusterConfigFile>;
   /** Undefined until this machine is a member. */
   readonly addressPlan: () => AddressPlan | undefined;
+  /** `spec.openPorts` of the ClusterConfiguration, as last known. */
+  readonly clusterPorts: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -73,6 +76,7 @@ export class FirewallController {
         ? []
         : differences(observed, plan).map((one) => ({ ...one, chain: chainOf(one.chain) })),
       sshPorts: [...sshPorts(facts.ssh)],
+      openPorts: this.#openPorts(),
       ...(this.#error !== undefined && { error: this.#error }),
     };
   }
@@ -87,13 +91,28 @@ export class FirewallController {
     );
     if (plan) await driver.replace(plan);
     else await driver.remove();
-    this.#placed = plan && { plan, listed: await driver.observe() };
+    const listed = await driver.observe();
+    // Another program may have changed the table since it was written. That must not pass for a different spelling.
+    this.#placed = plan && isSameOutline(listed, plan) ? { plan, listed } : undefined;
     logger.info("firewall changed", { [CHANGE_FIELD]: "firewall", mode: config.firewall ?? "on", changes });
   }
 
   #plan(config: ClusterConfigFile, facts: FirewallFacts): Ruleset | undefined {
-    const wish = firewallWish(config, facts, this.#options.addressPlan());
+    const { clusterPorts, addressPlan } = this.#options;
+    const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
+    const wish = firewallWish({ ...config, openPorts }, facts, addressPlan());
     return wish && planFirewall(wish);
+  }
+
+  #openPorts(): NonNullable<FirewallReport["openPorts"]> {
+    const [own, shared] = [this.#options.config.openPorts ?? [], this.#options.clusterPorts()];
+    return [...new Set([...own, ...shared])].map((port) => ({
+      port,
+      sources: [
+        ...(own.includes(port) ? ["config-file" as const] : []),
+        ...(shared.includes(port) ? ["cluster-configuration" as const] : []),
+      ],
+    }));
   }
 
   #isInOrder(observed: Ruleset | undefined, plan: Ruleset | undefined): boolean {

@@ -1,0 +1,67 @@
+import { dirname, join } from "node:path";
+import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
+import type { NodeId } from "@cluster-os/identity";
+import type { DaemonOptions } from "../daemon-options.ts";
+import type { View } from "../view.ts";
+import { ClusterPorts } from "./cluster-ports.ts";
+import { FirewallController } from "./firewall-controller.ts";
+import { PortSync, type MemberMessage } from "./port-sync.ts";
+
+export interface FirewallPartOptions {
+  readonly machine: DaemonOptions;
+  readonly protocol: NodeProtocol;
+  readonly view: View;
+  readonly feed: (input: NodeProtocolInput) => Promise<void>;
+  /** The desired rules have changed. */
+  readonly onChange: () => void;
+}
+
+/** Wires the firewall controller to the cluster-wide open ports. */
+export class FirewallPart {
+  readonly controller: FirewallController;
+  readonly #ports: ClusterPorts;
+  readonly #sync: PortSync;
+
+  constructor({ machine, protocol, view, feed, onChange }: FirewallPartOptions) {
+    const { settings, config, clusterSettings, keys, clock, rng } = machine;
+    const logger = machine.logger.child({ part: "firewall" });
+    this.#ports = new ClusterPorts({
+      path: join(dirname(settings.clusterConfigurationPath), "open-ports.json"),
+      clusterId: () => protocol.genesis?.clusterId,
+      onChange,
+      logger,
+    });
+    this.#sync = new PortSync({
+      ports: this.#ports,
+      servers: () => view.readyServers(view.epoch.epoch).filter((server) => server !== keys.identity.nodeId),
+      send: (to, message) => void feed({ kind: "send-message", to, ...message }),
+      patience: config.patience ?? 1,
+      clock,
+      rng,
+      logger,
+    });
+    clusterSettings.onRead(({ openPorts = [] }) => this.#sync.readFromApi(openPorts));
+    this.controller = new FirewallController({
+      ...machine,
+      ...machine.firewall,
+      addressPlan: () => view.addressPlan,
+      clusterPorts: () => this.#ports.current,
+      logger,
+    });
+  }
+
+  /** Call it before the controller's first round, or a restart would close the cluster's ports for a moment. */
+  load(): Promise<void> {
+    return this.#ports.load();
+  }
+
+  /** One round of polling and storing the cluster's open ports. */
+  async syncPorts(): Promise<void> {
+    this.#sync.poll();
+    await this.#ports.save();
+  }
+
+  receive(from: NodeId, message: MemberMessage): void {
+    this.#sync.receive(from, message);
+  }
+}
