@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { describeError } from "@cluster-os/std";
 import type { MachinePlacement, OpenPorts } from "../../distribution.ts";
 import { renderCniConfig } from "../../render/cni.ts";
@@ -34,6 +35,7 @@ export class HostRepair {
   readonly #errors = new Map<string, string>();
   #checkedAt = -Infinity;
   #rulesCheckedAt = -Infinity;
+  #openPorts: readonly OpenPorts[] = [];
   #stoppedUnits: readonly string[] = [];
   #hadBridgeFilter = false;
   /** True at first, because an earlier process may have left rules. */
@@ -54,7 +56,9 @@ export class HostRepair {
     await this.#check("files", signal, () => this.#files(placement));
     await this.#check("pod bridge", signal, () => this.#bridge(signal));
     await this.#check("units", signal, () => this.#units(signal));
-    if (now - this.#rulesCheckedAt < RULES_MS * host.patience) return;
+    const isSame = isDeepStrictEqual(openPorts, this.#openPorts);
+    if (isSame && now - this.#rulesCheckedAt < RULES_MS * host.patience) return;
+    this.#openPorts = openPorts;
     this.#rulesCheckedAt = now;
     await this.#check("pod rules", signal, () => this.#podRules(placement, signal));
     await this.#check("node ports", signal, () => this.#nodePorts(openPorts, signal));
