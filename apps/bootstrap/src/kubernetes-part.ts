@@ -1,6 +1,5 @@
 import { nextGeneration } from "@cluster-os/admission";
 import type { ClusterConfigFile, KubernetesState } from "@cluster-os/api";
-import { parsePortRange } from "@cluster-os/firewall";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { NodeKeys } from "@cluster-os/identity/drivers";
 import type { Distribution, KubernetesStatus, RestoreSource } from "@cluster-os/kubernetes";
@@ -31,6 +30,7 @@ import {
   placementOf,
   unreadyServers,
 } from "./kubernetes/observe.ts";
+import { readOpenPorts } from "./kubernetes/open-ports.ts";
 import { OtherServers } from "./kubernetes/other-servers.ts";
 import { ownTurn } from "./kubernetes/own-turn.ts";
 import { peerHandlers } from "./kubernetes/peer-handlers.ts";
@@ -284,10 +284,6 @@ export class KubernetesPart implements AsyncDisposable {
     return { kube: () => this.controlPlane.kube, rng: this.#options.rng };
   }
 
-  get #openPorts() {
-    return (this.#options.config.openPorts ?? []).flatMap((text) => parsePortRange(text) ?? []);
-  }
-
   async #askToRegister(to: NodeId): Promise<void> {
     const { view, patience } = this.#options;
     const address = view.find(to)?.meshAddress;
@@ -318,7 +314,8 @@ export class KubernetesPart implements AsyncDisposable {
         }),
       mayBegin: (signal) => this.clocks.mayBegin(signal),
       maintain: async (status, signal) => {
-        await distribution.repair(this.#openPorts, signal);
+        const openPorts = await readOpenPorts(this.#options.config.openPorts, settings, view.clusterId);
+        await distribution.repair(openPorts, signal);
         await this.#registration.round(this.state === "ready", signal);
         if (status.isEtcdFull) await distribution.makeRoom(signal);
         // First: what is started anew with other certificates is started by the kubelet.

@@ -37,6 +37,10 @@ export class View {
     return this.#protocol.status.lifecycle !== "init";
   }
 
+  get clusterId(): string | undefined {
+    return this.#protocol.genesis?.clusterId;
+  }
+
   get addressPlan(): AddressPlan | undefined {
     return this.#protocol.genesis?.payload.addressPlan;
   }
