@@ -23,7 +23,7 @@ export function parseWords<T extends Options>(
   const missing = names.slice(parsed.positionals.length, names.length - optional);
   if (missing.length > 0) throw new UsageError(`${missing.join(" and ")} is missing`);
   const [superfluous] = parsed.positionals.slice(names.length);
-  if (superfluous !== undefined) throw new UsageError(`"${superfluous}" is one word too many`);
+  if (superfluous !== undefined) throw new UsageError(`"${superfluous}" is an unexpected argument`);
   return parsed;
 }
 
@@ -31,14 +31,14 @@ export function parseWords<T extends Options>(
 export function parseWhole(text: string, what: string, least: number, most: number): number {
   const value = /^[0-9]{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= least && value <= most) return value;
-  throw new UsageError(`${what} is a whole number from ${least} to ${most}, not "${text}"`);
+  throw new UsageError(`${what} must be a whole number from ${least} to ${most}, not "${text}"`);
 }
 
 /** The value of `-o`: text for people, or json. */
 export function parseFormat(text: string | undefined): "text" | "json" {
   if (text === undefined || text === "text") return "text";
   if (text === "json") return "json";
-  throw new UsageError(`the output is text or json, not "${text}"`);
+  throw new UsageError(`--output must be text or json, not "${text}"`);
 }
 
 /** The words before a lone "--" and those after it; undefined if there is none. */

@@ -30,7 +30,7 @@ export interface Context {
 /** One word after `cluster-os`. */
 export interface Command {
   readonly name: string;
-  /** What follows the name: "N [-- COMMAND...]". Empty if nothing does. */
+  /** The arguments: "N [-- COMMAND...]". Shell completion is generated from this; placeholders are in upper case. */
   readonly usage: string;
   /** One line for the list of commands. */
   readonly summary: string;
@@ -38,6 +38,14 @@ export interface Command {
   readonly details: readonly string[];
   /** Gives the exit code. Throws {@link UsageError} or an error that says what failed and what to try. */
   run(args: readonly string[], context: Context): Promise<number>;
+}
+
+/** The commands for one task, as the help lists them. */
+export interface CommandGroup {
+  readonly title: string;
+  /** A word that may precede each command: "lab" for `cluster-os lab up`. */
+  readonly prefix?: string;
+  readonly commands: readonly Command[];
 }
 
 /** The command line cannot be understood; nothing was done. Exit code 2. */

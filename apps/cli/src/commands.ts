@@ -1,11 +1,11 @@
 import { parseWords } from "./arguments.ts";
-import { UsageError, type Command } from "./command.ts";
+import { UsageError, type Command, type CommandGroup } from "./command.ts";
 import { approve } from "./commands/approve.ts";
 import { audit } from "./commands/audit.ts";
 import { dissolve } from "./commands/dissolve.ts";
 import { doctor } from "./commands/doctor.ts";
 import { down } from "./commands/down.ts";
-import { drain } from "./commands/drain.ts";
+import { drain, uncordon } from "./commands/drain.ts";
 import { firewall } from "./commands/firewall.ts";
 import { info } from "./commands/info.ts";
 import { joinKey } from "./commands/join-key.ts";
@@ -28,59 +28,85 @@ import { status } from "./commands/status.ts";
 import { up } from "./commands/up.ts";
 import { upgrade } from "./commands/upgrade.ts";
 import { version } from "./commands/version.ts";
-import { renderCommandHelp, renderHelp } from "./help.ts";
+import { renderCompletion } from "./completion.ts";
+import { renderCommandHelp, renderGroup, renderHelp } from "./help.ts";
 import { nearest } from "@cluster-os/api";
 
 const help: Command = {
   name: "help",
   usage: "[COMMAND]",
-  summary: "list the commands, or tell more of one",
+  summary: "list the commands, or describe one",
   details: [],
   run(args, { stdout }) {
-    const { positionals } = parseWords(args, {}, { names: ["COMMAND"], optional: 1 });
-    const [name] = positionals;
-    stdout.write(name === undefined ? renderHelp(COMMANDS) : renderCommandHelp(findCommand(name)));
+    const words = args[0] === LAB.prefix && args.length > 1 ? args.slice(1) : args;
+    const [name] = parseWords(words, {}, { names: ["COMMAND"], optional: 1 }).positionals;
+    if (name === undefined) stdout.write(renderHelp(GROUPS));
+    else if (name === LAB.prefix) stdout.write(renderGroup(LAB));
+    else stdout.write(helpOf(findCommand(name)));
     return Promise.resolve(0);
   },
 };
 
-/** In the order in which one needs them. */
-export const COMMANDS: readonly Command[] = [
-  up,
-  status,
-  members,
-  plan,
-  pause,
-  resume,
-  doctor,
-  firewall,
-  kubectl,
-  shell,
-  logs,
-  info,
-  kill,
-  start,
-  drain,
-  recover,
-  upgrade,
-  leave,
-  join,
-  dissolve,
-  pending,
-  approve,
-  revoke,
-  key,
-  audit,
-  partition,
-  heal,
-  down,
-  joinKey,
-  help,
-  version,
+const completion: Command = {
+  name: "completion",
+  usage: "bash | zsh | fish",
+  summary: "print a shell completion script",
+  details: [
+    "To load it in the current shell:",
+    "",
+    "bash   source <(cluster-os completion bash)",
+    "zsh    source <(cluster-os completion zsh), after compinit",
+    "fish   cluster-os completion fish | source",
+  ],
+  run(args, context) {
+    const [shellName = ""] = parseWords(args, {}, { names: ["bash, zsh or fish"] }).positionals;
+    context.stdout.write(renderCompletion(shellName, GROUPS));
+    return Promise.resolve(0);
+  },
+};
+
+const LAB: CommandGroup = {
+  title: "Run a test cluster on this host (needs a source checkout)",
+  prefix: "lab",
+  commands: [up, down, shell, logs, info, kill, start, partition, heal],
+};
+
+export const GROUPS: readonly CommandGroup[] = [
+  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl] },
+  { title: "Add and remove nodes", commands: [joinKey, pending, approve, leave, join, revoke] },
+  { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },
+  { title: "Secure and recover the cluster", commands: [key, audit, recover, dissolve] },
+  LAB,
+  { title: "Other", commands: [completion, help, version] },
 ];
 
-/** The command of that name. Throws a {@link UsageError} that suggests what was probably meant. */
-export function findCommand(name: string): Command {
+export const COMMANDS: readonly Command[] = GROUPS.flatMap(({ commands }) => commands);
+
+/** Splits a command line into the command and its arguments. The lab's commands work with and without `lab`. */
+export function resolveCommand(
+  word: string,
+  args: readonly string[],
+): { readonly command: Command; readonly args: readonly string[] } {
+  if (word !== LAB.prefix) return { command: findCommand(word), args };
+  const [name = "--help", ...rest] = args;
+  if (["--help", "-h", "help"].includes(name)) return { command: help, args: [word, ...rest] };
+  const command = LAB.commands.find((one) => one.name === name);
+  if (command) return { command, args: rest };
+  const names = LAB.commands.map((one) => one.name).join(", ");
+  throw new UsageError(`unknown lab command "${name}"; expected one of ${names}`);
+}
+
+/** The name that the help shows: "lab up". */
+export function fullName(command: Command): string {
+  return LAB.commands.includes(command) ? `${LAB.prefix} ${command.name}` : command.name;
+}
+
+export function helpOf(command: Command): string {
+  return renderCommandHelp({ ...command, name: fullName(command) });
+}
+
+/** Throws a {@link UsageError} that suggests a similar name if there is no such command. */
+function findCommand(name: string): Command {
   const found = COMMANDS.find((command) => command.name === name);
   if (found !== undefined) return found;
   const meant = nearest(
@@ -88,5 +114,5 @@ export function findCommand(name: string): Command {
     COMMANDS.map((command) => command.name),
   );
   const suggestion = meant === undefined ? "see: cluster-os help" : `did you mean "${meant}"?`;
-  throw new UsageError(`there is no command "${name}"; ${suggestion}`);
+  throw new UsageError(`unknown command "${name}"; ${suggestion}`);
 }

@@ -8,7 +8,7 @@ export function whatHappened(
 ): readonly string[] {
   return after.flatMap((now) => {
     const earlier = before.find(({ machine }) => machine === now.machine);
-    if (earlier?.isRunning === true && !now.isRunning) return [`${now.machine} went off`];
+    if (earlier?.isRunning === true && !now.isRunning) return [`${now.machine} powered off`];
     const { status } = now;
     if (status === undefined) return [];
     const known = earlier?.status;
@@ -19,7 +19,7 @@ export function whatHappened(
       ...status.steps.filter(({ name }) => !knownSteps.has(name)).map(({ name }) => `${now.machine} ${name}`),
       ...status.problems
         .filter(({ message }) => !knownProblems.has(message))
-        .map(({ message }) => `${now.machine} says: ${message}`),
+        .map(({ message }) => `${now.machine} reports: ${message}`),
     ];
   });
 }

@@ -1,17 +1,26 @@
-import type { Command } from "./command.ts";
+import type { Command, CommandGroup } from "./command.ts";
 
-/** `cluster-os help`: every command on a line. */
-export function renderHelp(commands: readonly Command[]): string {
-  const width = Math.max(...commands.map(({ name }) => name.length));
-  const lines = commands.map(({ name, summary }) => `  ${name.padEnd(width)}   ${summary}\n`);
-  return `Cluster-OS: machines that become one encrypted cluster by themselves.
+const NAME_WIDTH = 15;
+
+/** `cluster-os help`: every command, grouped by task. */
+export function renderHelp(groups: readonly CommandGroup[]): string {
+  return `Cluster-OS turns a set of PCs into one encrypted, self-healing cluster.
 
 usage: cluster-os COMMAND [ARGUMENTS]
 
-${lines.join("")}
-\`cluster-os help COMMAND\` tells more. Exit codes: 0 done, 1 failed, 2 not understood; shell, logs and kubectl pass on the
-exit code of what they run.
+${groups.map(renderGroup).join("\n")}
+Run \`cluster-os help COMMAND\` for details. Exit codes: 0 success, 1 failure, 2 usage error.
+kubectl, lab shell and lab logs return the exit code of the program that they run.
 `;
+}
+
+export function renderGroup({ title, prefix, commands }: CommandGroup): string {
+  const lines = commands.map(({ name, summary }) => {
+    const words = prefix === undefined ? name : `${prefix} ${name}`;
+    return `  ${words.padEnd(NAME_WIDTH)} ${summary}\n`;
+  });
+  const note = prefix === undefined ? "" : `  These commands also work without "${prefix}".\n`;
+  return `${title}:\n${lines.join("")}${note}`;
 }
 
 /** `cluster-os help COMMAND`. */

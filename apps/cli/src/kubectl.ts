@@ -31,12 +31,12 @@ export async function findServer(machines: readonly Machine[], context: Context)
   const [only] = observations;
   if (observations.length === 1 && only?.status?.role === "worker") {
     const names = only.status.controlPlane.voters.map(({ name }) => name).join(", ");
-    throw new CommandError("this machine is a worker: it holds no administrator's access", {
-      hint: `on a server: ${names}`,
+    throw new CommandError("this node is a worker, and only servers have the administrator's kubeconfig", {
+      hint: `run it on a server: ${names}`,
     });
   }
   const silence = observations.length === 1 ? only?.silence : undefined;
-  throw new CommandError(silence ?? "no machine serves the Kubernetes API at present", {
+  throw new CommandError(silence ?? "cannot run kubectl: no server is ready", {
     hint: `${context.program} status`,
   });
 }

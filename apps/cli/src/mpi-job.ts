@@ -26,7 +26,7 @@ export async function runMpiJob(machines: readonly LabMachine[], context: Contex
     everyMs: context.pollMs,
   }).catch((cause: unknown) => {
     throw new CommandError(
-      `SLURM did not have all ${count} nodes idle within ${SLURM_TIMEOUT_MS / 1000} s; the cluster runs on`,
+      `SLURM did not have all ${count} nodes idle within ${SLURM_TIMEOUT_MS / 1000} s; the cluster is still running`,
       { hint: `${context.program} kubectl describe slurmclusters`, cause },
     );
   });
@@ -41,7 +41,7 @@ export async function runMpiJob(machines: readonly LabMachine[], context: Contex
   context.stdout.write(`\n$ ${srun.join(" ")} python3 -c '${MPI_PROGRAM}'\n`);
   const exitCode = await machine.run([...srun, "python3", "-c", MPI_PROGRAM]);
   if (exitCode !== 0) {
-    throw new CommandError(`the MPI job ended with ${exitCode}; the cluster runs on`, {
+    throw new CommandError(`the MPI job failed with exit code ${exitCode}; the cluster is still running`, {
       log: `${context.program} logs ${machine.name} --unit slurmd`,
       hint: `${context.program} kubectl describe slurmclusters`,
     });

@@ -1,26 +1,34 @@
 import { UsageError, type Command, type Context } from "./command.ts";
-import { findCommand } from "./commands.ts";
-import { renderCommandHelp, usageLine } from "./help.ts";
+import { fullName, helpOf, resolveCommand } from "./commands.ts";
+import { usageLine } from "./help.ts";
 
-/** Runs one command line and gives the exit code: 0 done, 1 failed, 2 not understood, or what the command passes on. */
+/** Runs one command line and returns the exit code: 0 success, 1 failure, 2 usage error, or that of a program it ran. */
 export async function runCommandLine(argv: readonly string[], context: Context): Promise<number> {
-  const [word = "help", ...args] = argv;
+  const [word = "help", ...rest] = argv;
   let command: Command | undefined;
   try {
-    command = findCommand(SYNONYMS[word] ?? word);
+    const { command: found, args } = resolveCommand(SYNONYMS.get(word) ?? word, rest);
+    command = found;
     if (asksForHelp(command, args)) {
-      context.stdout.write(renderCommandHelp(command));
+      context.stdout.write(helpOf(command));
       return 0;
     }
     return await command.run(args, context);
   } catch (error) {
-    const usage = error instanceof UsageError && command !== undefined ? `${usageLine(command)}\n` : "";
+    const usage =
+      error instanceof UsageError && command !== undefined
+        ? `${usageLine({ ...command, name: fullName(command) })}\n`
+        : "";
     context.stderr.write(`cluster-os: ${describe(error)}\n${usage}`);
     return error instanceof UsageError ? 2 : 1;
   }
 }
 
-const SYNONYMS: Readonly<Record<string, string>> = { "--help": "help", "-h": "help", "--version": "version" };
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ["--help", "help"],
+  ["-h", "help"],
+  ["--version", "version"],
+]);
 
 /** kubectl answers --help itself, and after "--" the words are another program's. */
 function asksForHelp({ name }: Command, args: readonly string[]): boolean {

@@ -18,7 +18,7 @@ export async function findMachine(word: string | undefined, context: Context): P
   const site = await findSite(context);
   if (word === undefined && site.kind === "node") return context.thisMachine;
   if (word !== undefined) return findLabMachine(word, context);
-  throw new CommandError("which machine?", {
+  throw new CommandError("N is missing: in a lab, this command needs a machine", {
     hint: `name one of ${site.machines.map(({ name }) => name).join(", ")}`,
   });
 }
@@ -26,9 +26,12 @@ export async function findMachine(word: string | undefined, context: Context): P
 /** For commands that handle machines of a lab: throws on a node, where there are none. */
 export function requireLab({ lab, program }: Context): void {
   if (lab.isPossible) return;
-  throw new CommandError("this is about machines of a lab, and this program was installed on a node", {
-    hint: `from a checkout, \`npx cluster-os\`; here, \`${program} status\` and \`${program} doctor\` tell of this node`,
-  });
+  throw new CommandError(
+    "this command or argument is only for a lab, and this cluster-os is installed on a node",
+    {
+      hint: `\`npx cluster-os\` in a source checkout; for this node, \`${program} status\` or \`${program} doctor\``,
+    },
+  );
 }
 
 /** The machine of the lab that "m2", "2" or a node's name means. */
@@ -68,7 +71,9 @@ export async function findServer(context: Context, except?: string): Promise<Loc
       Number(isExcepted(site.machines.indexOf(left))) - Number(isExcepted(site.machines.indexOf(right))),
   );
   if (server) return server.api();
-  throw new CommandError("no control-plane server of the lab answers", { hint: `${context.program} status` });
+  throw new CommandError("this command needs a server, and none in the lab is ready", {
+    hint: `${context.program} status`,
+  });
 }
 
 /** The node's name that a word means: in a lab people say "m3". A public key stays one. */
@@ -80,8 +85,8 @@ export async function findNode(word: string, context: Context): Promise<string> 
     const name = machine && ((await observe([machine]))[0]?.status?.name ?? (await machine.lastNodeName()));
     if (name !== undefined) return name;
   }
-  throw new CommandError(`"${word}" is no node`, {
-    hint: `name it as \`${context.program} members\` does, or by its public key`,
+  throw new CommandError(`"${word}" is not a node name or public key`, {
+    hint: `${context.program} members`,
   });
 }
 

@@ -49,12 +49,12 @@ export function renderMembers(members: MemberList): string {
 
 const IMPLEMENTATIONS: Readonly<Record<MeshStatus["implementation"], string>> = {
   kernel: "WireGuard in the kernel",
-  userspace: "WireGuard in a program",
+  userspace: "userspace WireGuard",
 };
 
 /** The mesh's peers as a node sees them, with the age of their handshakes. */
 export function renderMesh(witness: string, mesh: MeshStatus, nowMs: number): string {
-  const title = `Mesh as ${witness} sees it (${IMPLEMENTATIONS[mesh.implementation]}):\n`;
+  const title = `Mesh as seen from ${witness} (${IMPLEMENTATIONS[mesh.implementation]}):\n`;
   const table = renderTable(
     ["PEER", "ADDRESS", "ENDPOINT", "HANDSHAKE", "RECEIVED", "SENT"],
     mesh.peers.map(({ name, address, endpoint, lastHandshakeMs, rxBytes, txBytes }) => [
@@ -84,7 +84,7 @@ export function renderAutopilot(autopilot: AutopilotStatus | undefined): string 
   const { epoch, action, reason, waitMs, wanted } = autopilot;
   const wait = waitMs === undefined ? "" : ` (${age(waitMs)} more)`;
   const act = action === "nothing" ? "" : `${action}: `;
-  return `Autopilot (roles of epoch ${epoch}, ${wanted} ${wanted === 1 ? "voter" : "voters"} wanted): ${act}${reason}${wait}\n`;
+  return `Autopilot (roles epoch ${epoch}, target of ${wanted} ${wanted === 1 ? "voter" : "voters"}): ${act}${reason}${wait}\n`;
 }
 
 /** Machines with their nodes, then nodes that no machine here is. */
@@ -122,9 +122,7 @@ function renderFindings(seen: readonly Seen[], cluster: ClusterStatus | undefine
     ...(cluster === undefined ? [] : describeLostNodes(seen, cluster)),
     ...(cluster === undefined ? [] : describeQuorum(cluster)),
   ];
-  return findings.length === 0
-    ? ""
-    : `What happened:\n${findings.map((finding) => `  ${finding}\n`).join("")}`;
+  return findings.length === 0 ? "" : `Problems:\n${findings.map((finding) => `  ${finding}\n`).join("")}`;
 }
 
 function describeMachineTrouble(
@@ -133,7 +131,7 @@ function describeMachineTrouble(
 ): readonly string[] {
   const called = lastName === undefined ? machine : `${machine} (${lastName})`;
   if (!isRunning) return [`${called} is off; start it: ${program} start ${machine}`];
-  if (status === undefined) return [`${called} does not answer: ${silence ?? "no reason given"}`];
+  if (status === undefined) return [`${called} is not responding: ${silence ?? "no reason given"}`];
   return status.problems.map(({ message }) => `${machine} (${status.name}): ${message}`);
 }
 
@@ -147,7 +145,7 @@ function describeLostNodes(seen: readonly Seen[], { nodes }: ClusterStatus): rea
   return nodes
     .filter(({ status }) => status !== "healthy" && status !== "left")
     .map(({ name, status }) => {
-      const known = off.has(name) ? ", as is to be expected of a machine that is off" : "";
+      const known = off.has(name) ? ", because it is off" : "";
       return `the others see ${name} as ${status}${known}`;
     });
 }
@@ -159,11 +157,11 @@ function describeQuorum({ controlPlane: { voters } }: ClusterStatus): readonly s
   const spare = healthy - majority;
   if (spare < 0) {
     return [
-      `only ${healthy} of ${voters.length} voters are healthy and ${majority} are needed: the API takes no writes`,
+      `only ${healthy} of ${voters.length} voters are healthy and ${majority} are needed: etcd has no quorum, and the API rejects writes`,
     ];
   }
-  const more = spare === 0 ? "the loss of one more would stop it" : `it can lose ${spare} more`;
-  return [`${healthy} of ${voters.length} voters are healthy: the API takes writes; ${more}`];
+  const more = spare === 0 ? "one more failure would stop the API" : `it tolerates ${spare} more`;
+  return [`${healthy} of ${voters.length} voters are healthy: etcd has quorum; ${more}`];
 }
 
 /** A duration for people: its largest unit. */

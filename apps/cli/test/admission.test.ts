@@ -41,9 +41,9 @@ const onLab = (line: string, machine: FakeMachine) => type(line, { lab: new Fake
 describe("cluster-os pending and approve", () => {
   it("show who waits, and let one in", async () => {
     const machine = server();
-    expect((await onLab("pending", machine)).stdout).to.equal("nobody waits\n");
+    expect((await onLab("pending", machine)).stdout).to.equal("no nodes are waiting for approval\n");
     machine.waiting = [WAITING];
-    expect((await onLab("pending", machine)).stdout).to.match(/n-dddddddddd +waits +2026.* +ed25519:dddd/);
+    expect((await onLab("pending", machine)).stdout).to.match(/n-dddddddddd +pending +2026.* +ed25519:dddd/);
     expect(JSON.parse((await onLab("pending -o json", machine)).stdout)).to.deep.equal([WAITING]);
     const { stdout } = await onLab("approve n-dddddddddd", machine);
     expect(machine.ran).to.deep.equal(["approve n-dddddddddd"]);
@@ -56,10 +56,10 @@ describe("cluster-os join-key", () => {
     for (const word of ["show", "rotate"]) {
       const { stdout } = await onLab(`join-key ${word}`, server());
       expect(stdout)
-        .to.match(/aaaa +lets in +cluster +bmV3\n/)
-        .and.match(/bbbb +retired +given file +b2xk\n/);
+        .to.match(/aaaa +active +cluster +bmV3\n/)
+        .and.match(/bbbb +retired +config file +b2xk\n/);
     }
-    expect((await onLab("join-key burn", server())).stderr).to.include("show or rotate");
+    expect((await onLab("join-key burn", server())).stderr).to.include('expected "show" or "rotate"');
   });
 });
 
@@ -70,7 +70,7 @@ describe("cluster-os audit", () => {
     );
     const { stdout, exitCode } = await onLab("audit verify", server());
     expect([stdout, exitCode]).to.deep.equal([
-      "the log is whole: 1 entries, back to the genesis record\n",
+      "the audit log is intact: 1 entries, back to the genesis record\n",
       0,
     ]);
   });
@@ -91,6 +91,6 @@ describe("cluster-os audit", () => {
       clusterId: "0".repeat(32),
       kubernetes: { state: "ready", epoch: 0 },
     };
-    expect((await onLab("audit verify", machine)).stderr).to.include("the log is of cluster");
+    expect((await onLab("audit verify", machine)).stderr).to.include("the audit log belongs to cluster");
   });
 });

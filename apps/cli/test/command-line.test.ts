@@ -4,26 +4,30 @@ import { expectGolden, FakeLab, FakeMachine, MEMBERS, nodeStatus, type } from ".
 
 describe("command lines that are not understood", () => {
   const cases = [
-    { line: "statu", says: 'there is no command "statu"; did you mean "status"?' },
-    { line: "frobnicate", says: 'there is no command "frobnicate"; see: cluster-os help' },
-    { line: "help frob", says: 'there is no command "frob"; see: cluster-os help' },
-    { line: "up --nodes 0", says: '--nodes is a whole number from 1 to 50, not "0"' },
-    { line: "up --nodes three", says: '--nodes is a whole number from 1 to 50, not "three"' },
+    { line: "statu", says: 'unknown command "statu"; did you mean "status"?' },
+    { line: "frobnicate", says: 'unknown command "frobnicate"; see: cluster-os help' },
+    { line: "help frob", says: 'unknown command "frob"; see: cluster-os help' },
+    { line: "up --nodes 0", says: '--nodes must be a whole number from 1 to 50, not "0"' },
+    { line: "up --nodes three", says: '--nodes must be a whole number from 1 to 50, not "three"' },
     { line: "up --nodes 51", says: "not" },
     { line: "up --nodes", says: "argument missing" },
-    { line: "up 3", says: '"3" is one word too many' },
+    { line: "up 3", says: '"3" is an unexpected argument' },
     { line: "up --nods 3", says: "unknown option '--nods'" },
-    { line: "up --timeout 1.5", says: "--timeout is a whole number" },
-    { line: "down now", says: '"now" is one word too many' },
-    { line: "status -o yaml", says: 'the output is text or json, not "yaml"' },
+    { line: "up --timeout 1.5", says: "--timeout must be a whole number" },
+    { line: "down now", says: '"now" is an unexpected argument' },
+    { line: "status -o yaml", says: '--output must be text or json, not "yaml"' },
     { line: "members -o", says: "argument missing" },
     { line: "shell", says: "N is missing" },
-    { line: "shell m1 date", says: '"date" is one word too many' },
+    { line: "shell m1 date", says: '"date" is an unexpected argument' },
     { line: "shell m1 --", says: "the command after -- is missing" },
     { line: "logs", says: "N is missing" },
-    { line: "logs m1 -n many", says: '--lines is a whole number from 1 to 1000000, not "many"' },
+    { line: "logs m1 -n many", says: '--lines must be a whole number from 1 to 1000000, not "many"' },
     { line: "kill", says: "N is missing" },
-    { line: "start m1 m2", says: '"m2" is one word too many' },
+    { line: "start m1 m2", says: '"m2" is an unexpected argument' },
+    { line: "lab status", says: 'unknown lab command "status"; expected one of up, down' },
+    { line: "constructor", says: 'unknown command "constructor"' },
+    { line: "completion tcsh", says: 'unknown shell "tcsh": expected bash, zsh or fish' },
+    { line: "uncordon", says: "NODE is missing" },
     { line: "revoke", says: "NODE is missing" },
   ];
   for (const { line, says } of cases) {
@@ -36,7 +40,7 @@ describe("command lines that are not understood", () => {
 
   it("name the command's own usage", async () => {
     expect((await type("shell")).stderr).to.equal(
-      "cluster-os: N is missing\nusage: cluster-os shell N [-- COMMAND...]\n",
+      "cluster-os: N is missing\nusage: cluster-os lab shell N|laptop [-- COMMAND...]\n",
     );
   });
 });
@@ -52,7 +56,7 @@ describe("help", () => {
     expectGolden("help-of-commands.txt", pages.join("\n-----\n"));
   });
   it("comes for --help after a command, but not for what follows --", async () => {
-    expect((await type("up --help")).stdout).to.match(/^usage: cluster-os up/);
+    expect((await type("up --help")).stdout).to.match(/^usage: cluster-os lab up/);
     const machine = new FakeMachine(1);
     await type("shell m1 -- ls --help", { lab: new FakeLab(machine) });
     expect(machine.ran).to.deep.equal(["ls --help"]);
@@ -68,11 +72,11 @@ describe("one machine of the lab", () => {
     it(`${word} is machine 2, running or not`, async () => {
       const machine = new FakeMachine(2);
       const lab = new FakeLab(new FakeMachine(1), machine);
-      expect((await type(`kill ${word}`, { lab })).stdout).to.equal("m2 has no power\n");
+      expect((await type(`kill ${word}`, { lab })).stdout).to.equal("m2 is powered off\n");
       expect(machine.on).to.equal(false);
-      expect((await type(`kill ${word}`, { lab })).stdout).to.equal("m2 was off already\n");
-      expect((await type(`start ${word}`, { lab })).stdout).to.equal("m2 boots\n");
-      expect((await type(`start ${word}`, { lab })).stdout).to.equal("m2 runs already\n");
+      expect((await type(`kill ${word}`, { lab })).stdout).to.equal("m2 was already off\n");
+      expect((await type(`start ${word}`, { lab })).stdout).to.equal("m2 is booting\n");
+      expect((await type(`start ${word}`, { lab })).stdout).to.equal("m2 is already running\n");
     });
   }
 
@@ -109,6 +113,35 @@ describe("one machine of the lab", () => {
   });
 });
 
+describe("aliases", () => {
+  it("runs the lab's commands with the prefix lab too", async () => {
+    const machine = new FakeMachine(1);
+    const lab = new FakeLab(machine);
+    await type("lab shell m1 -- ls --help", { lab });
+    expect(machine.ran).to.deep.equal(["ls --help"]);
+    expect(await type("lab kill m1", { lab })).to.include({ exitCode: 0, stdout: "m1 is powered off\n" });
+    expect(machine.on).to.equal(false);
+  });
+
+  it("shows the same help with and without the prefix", async () => {
+    const { stdout } = await type("help kill");
+    for (const line of ["help lab kill", "lab kill --help", "lab help kill"])
+      expect((await type(line)).stdout, line).to.equal(stdout);
+    for (const line of ["lab", "lab --help", "help lab"])
+      expect((await type(line)).stdout, line)
+        .to.include("lab up")
+        .and.not.include("revoke");
+  });
+
+  it("uncordon does what drain --end does", async () => {
+    const machine = new FakeMachine(1);
+    for (const line of ["uncordon m1", "drain m1 --end"])
+      expect((await type(line, { lab: new FakeLab(machine) })).exitCode).to.equal(0);
+    expect(machine.ran).to.have.length(2);
+    expect(machine.ran[0]).to.equal(machine.ran[1]).and.include('"unschedulable":null');
+  });
+});
+
 describe("kubectl", () => {
   it("runs on a machine that serves, with the words as they are", async () => {
     const [off, worker, server] = [
@@ -131,7 +164,7 @@ describe("kubectl", () => {
       name: "nobody serves yet",
       lab: [nodeStatus(1, { kubernetes: { state: "joining", epoch: 0 } }), nodeStatus(2)],
       off: [2],
-      says: "no machine serves the Kubernetes API at present",
+      says: "cannot run kubectl: no server is ready",
     },
     { name: "no lab and no node", lab: [], off: [], says: "bootstrap is not running on this machine" },
   ];
@@ -148,7 +181,7 @@ describe("kubectl", () => {
   it("on a node that is a worker says where to go", async () => {
     const thisMachine = new FakeMachine(2, nodeStatus(2, { role: "worker" }));
     const { stderr } = await type("kubectl get nodes", { thisMachine });
-    expect(stderr).to.include("this machine is a worker").and.include("on a server: n-aaaaaaaaaa");
+    expect(stderr).to.include("this node is a worker").and.include("on a server: n-aaaaaaaaaa");
   });
 });
 
@@ -165,7 +198,7 @@ describe("members", () => {
     expect({ exitCode, stderr }).to.deep.equal({
       exitCode: 1,
       stderr:
-        "cluster-os: nobody can list the members: bootstrap is not running on this machine\n  try: cluster-os status\n",
+        "cluster-os: cannot get the member list from any node: bootstrap is not running on this machine\n  try: cluster-os status\n",
     });
   });
 });

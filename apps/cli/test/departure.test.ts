@@ -74,14 +74,14 @@ describe("cluster-os drain", () => {
     const { exitCode, stdout } = await type("drain m2", { lab: new FakeLab(...machines) });
     expect(exitCode).to.equal(0);
     expect(machines[0].ran).to.deep.equal([wish("when-replaced", true), EVICT]);
-    expect(stdout).to.include(`${SECOND} can be switched off`);
+    expect(stdout).to.include(`${SECOND} can be powered off`);
   });
 
   it("lets one vote fewer be left only where that is asked for", async () => {
     const [held, asked] = [server(1, { held: SECOND, reason: "no worker is well" }), server(1, {}, [FIRST])];
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(held) });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include(`${SECOND} stays a server: no worker is well`).and.include("--anyway");
+    expect(stderr).to.include(`${SECOND} cannot be demoted: no worker is well`).and.include("--anyway");
     await type(`drain ${SECOND} --anyway`, { lab: new FakeLab(asked) });
     expect(asked.ran[0]).to.equal(wish("anyway", true));
   });
@@ -92,7 +92,7 @@ describe("cluster-os drain", () => {
     machine.answersInTurn.push(machine.answer, machine.answer, machine.answer, well);
     const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
-    expect(stdout).to.include("no worker is well").and.include(`${SECOND} can be switched off`);
+    expect(stdout).to.include("no worker is well").and.include(`${SECOND} can be powered off`);
   });
 
   it("tells why it waits, and gives up in the end", async () => {
@@ -103,7 +103,7 @@ describe("cluster-os drain", () => {
     });
     expect(exitCode).to.equal(1);
     expect(stdout.match(/n-dddddddddd is becoming a server/g)).to.have.length(1);
-    expect(stderr).to.include(`${SECOND} is a server still: n-dddddddddd is becoming a server`);
+    expect(stderr).to.include(`${SECOND} is still a control-plane node: n-dddddddddd is becoming a server`);
   });
 
   it("does not take a node's word that it is a worker while it has its vote", async () => {
@@ -114,7 +114,7 @@ describe("cluster-os drain", () => {
       secondsPerLook: 100,
     });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include(`${SECOND} is a server still: ${SECOND} is becoming a worker`);
+    expect(stderr).to.include(`${SECOND} is still a control-plane node: ${SECOND} is becoming a worker`);
   });
 
   it("takes all of it back at the end", async () => {
@@ -129,12 +129,13 @@ describe("cluster-os drain", () => {
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(1);
     expect(machine.ran).to.have.length(1);
-    expect(stderr).to.include("kubectl patch ended with 1");
+    expect(stderr).to.include("kubectl patch failed with exit code 1");
   });
 });
 
 describe("cluster-os recover", () => {
-  const LOST = "0 of 3 voters are healthy and 2 are needed: the API takes no writes; n-b and n-c are lost";
+  const LOST =
+    "0 of 3 voters are healthy and 2 are needed: etcd has no quorum, and the API rejects writes; n-b and n-c are lost";
 
   it("shows how things stand, and does nothing unless it is told to", async () => {
     const machine = server(1);
@@ -154,7 +155,9 @@ describe("cluster-os recover", () => {
     machine.recovery = { state: LOST, lost: ["n-b"], source: "s", takenAtMs, isDone: true };
     const { stdout } = await type("recover m1 --yes --from s", { lab: new FakeLab(machine) });
     expect(machine.ran).to.deep.equal(['recover {"confirmed":true,"source":"s"}']);
-    expect(stdout).to.include("begun anew from snapshot s of 2026-01-01T00:00:00.000Z; n-b will be workers");
+    expect(stdout).to.include(
+      "was restored from snapshot s of 2026-01-01T00:00:00.000Z; n-b will be workers",
+    );
   });
 
   it("says which machines keep the snapshot that is to be fetched", async () => {
@@ -174,6 +177,6 @@ describe("cluster-os recover", () => {
     };
     const { exitCode, stdout } = await type("recover m1 --yes", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(1);
-    expect(stdout).to.include("Nothing is recovered: etcd has a majority");
+    expect(stdout).to.include("Cannot recover: etcd has a majority");
   });
 });

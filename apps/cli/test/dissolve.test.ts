@@ -14,7 +14,7 @@ describe("cluster-os dissolve", () => {
     const machine = server("other-cluster");
     const { exitCode, stdout } = await type("dissolve m1", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
-    expect(stdout).to.include("would end").and.to.include("--yes");
+    expect(stdout).to.include("would be deleted").and.to.include("--yes");
     expect(machine.ran).to.deep.equal([]);
   });
 
@@ -30,7 +30,7 @@ describe("cluster-os dissolve", () => {
     const machine = server();
     const { exitCode, stderr } = await type("dissolve m1 --yes", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include("no other cluster with this one's join key is heard");
+    expect(stderr).to.include("no other cluster with the same join key was discovered");
     expect(machine.ran).to.deep.equal([]);
   });
 });

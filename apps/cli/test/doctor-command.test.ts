@@ -55,6 +55,9 @@ function machine(number: number, stopped?: string): FakeMachine {
   made.outputs.set("cat /proc/1/status", "CapBnd:\t000001fffcffffff\n");
   made.outputs.set("ls /etc/kubernetes/kubelet.conf", "");
   made.outputs.set("kubectl", "ok");
+  made.outputs.set("nft --json", '{"nftables":[]}');
+  // Eight ports on each of two peers.
+  made.outputs.set("perl", "open\n".repeat(16));
   return made;
 }
 
@@ -62,7 +65,7 @@ describe("cluster-os doctor", () => {
   it("finds nothing on healthy machines, and says so with exit code 0", async () => {
     const { exitCode, stdout, stderr } = await type("doctor", { lab: new FakeLab(machine(1), machine(2)) });
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: "" });
-    expect(stdout).to.equal("m1 (n-aaaaaaaaaa): nothing is wrong\n\nm2 (n-bbbbbbbbbb): nothing is wrong\n");
+    expect(stdout).to.equal("m1 (n-aaaaaaaaaa): no problems found\n\nm2 (n-bbbbbbbbbb): no problems found\n");
   });
 
   it("tells what, why and what to do, machine by machine, with exit code 1", async () => {
@@ -90,7 +93,7 @@ describe("cluster-os doctor", () => {
     const { exitCode, stdout } = await type("doctor", { lab, thisMachine: machine(1) });
     expect({ exitCode, stdout }).to.deep.equal({
       exitCode: 0,
-      stdout: "m1 (n-aaaaaaaaaa): nothing is wrong\n",
+      stdout: "m1 (n-aaaaaaaaaa): no problems found\n",
     });
   });
 
@@ -135,10 +138,23 @@ describe("cluster-os doctor", () => {
     expect(lonely.ran).to.include("ip neighbour change fe80::2 dev eth0 nud probe");
   });
 
+  it("reports that it could not try connections", async () => {
+    const one = machine(1);
+    one.outputs.delete("perl");
+    expect((await type("doctor", { thisMachine: one })).stdout).to.include("could not be read: connections");
+  });
+
   it("names what it could not read", async () => {
     const bare = new FakeMachine(1, new Error("bootstrap is not running on this machine"));
     const facts = await gatherFacts(bare, { nowMs: NOW_MS, againMs: 1 });
-    expect(unread(facts)).to.deep.equal(["units", "interfaces", "memory", "disks", "kernel"]);
+    expect(unread(facts)).to.deep.equal([
+      "units",
+      "interfaces",
+      "memory",
+      "disks",
+      "kernel",
+      "firewall rules",
+    ]);
     const { exitCode, stdout } = await type("doctor", { lab: new FakeLab(bare) });
     expect(exitCode).to.equal(1);
     expect(stdout).to.include("[bootstrap-silent]").and.include("could not be read: units, interfaces");
@@ -152,7 +168,7 @@ describe("on a node", () => {
       lab.isPossible = false;
       const { exitCode, stderr } = await type(line, { lab, thisMachine: machine(1) });
       expect(exitCode).to.equal(1);
-      expect(stderr).to.include("about machines of a lab").and.include("npx cluster-os");
+      expect(stderr).to.include("only for a lab").and.include("npx cluster-os");
     });
   }
 });

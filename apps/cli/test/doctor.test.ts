@@ -192,7 +192,10 @@ const CASES: readonly Case[] = [
       ...searching({ silentForMs: 120_000 }),
       packetFilter: ruleset("drop", [{ xt: null }, { accept: null }]),
     },
-    expected: ["nobody-heard error: no machine is heard", "foreign-firewall warning: may drop announcements"],
+    expected: [
+      "nobody-heard error: no other node was discovered",
+      "foreign-firewall warning: may drop announcements",
+    ],
   },
   {
     name: "a firewall that could not be put in place",
@@ -210,13 +213,13 @@ const CASES: readonly Case[] = [
     expected: ["unit-down error: kubelet.service has failed (exit-code)"],
   },
   {
-    name: "a service that dies again and again",
+    name: "a service that keeps crashing",
     facts: withUnit("cluster-os-wireguard.service", {
       activeState: "activating",
       subState: "auto-restart",
       result: "signal",
     }),
-    expected: ["unit-down error: dies again and again (signal)"],
+    expected: ["unit-down error: keeps crashing (signal)"],
   },
   {
     name: "a service that is not installed",
@@ -269,7 +272,7 @@ const CASES: readonly Case[] = [
   {
     name: "nobody heard although the link is up",
     facts: searching({ silentForMs: undefined, beaconsHeard: 0 }),
-    expected: ["nobody-heard error: 40 beacons went out on eth0"],
+    expected: ["nobody-heard error: 40 beacons were sent on eth0"],
   },
   {
     name: "an access point that keeps its clients apart",
@@ -292,7 +295,7 @@ const CASES: readonly Case[] = [
     facts: alone([ETH0], neighbour(ETH0, { isRouter: true })),
     expected: [
       "nobody-heard error: 40 beacons",
-      "client-isolation warning: and nobody else: the others have no power, or the switch",
+      "client-isolation warning: and nobody else: the other nodes are off, or the switch",
     ],
   },
   {
@@ -303,7 +306,7 @@ const CASES: readonly Case[] = [
   {
     name: "a second card whose cable is out, while nobody is heard on the first",
     facts: alone([ETH0, { ...ETH0, name: "eth1", hasCarrier: false }]),
-    expected: ["wrong-interface warning: nobody is heard on eth0, and eth1 is without a link"],
+    expected: ["wrong-interface warning: no node was discovered on eth0, and eth1 is without a link"],
   },
   {
     name: "no wrong card where a machine answers on the right one",
@@ -320,17 +323,17 @@ const CASES: readonly Case[] = [
     facts: facts({
       status: nodeStatus(1, { discovery: { ...discovery, beaconsSent: 90, silentForMs: 61_000 } }),
     }),
-    expected: ["multicast-filtered warning: 2 members answer"],
+    expected: ["multicast-filtered warning: 2 members are reachable"],
   },
   {
     name: "others who hear nobody",
     facts: searching({ unheardBy: 2, candidates: 3 }),
-    expected: ["not-heard-by-others error: 2 machines"],
+    expected: ["not-heard-by-others error: 2 nodes"],
   },
   {
     name: "fewer machines than expected",
     facts: searching({ candidates: 2 }),
-    expected: ["waiting-for-machines warning: 2 machines with this join key are here, and 3"],
+    expected: ["waiting-for-machines warning: 2 nodes with this join key were discovered, and 3"],
   },
   {
     name: "another join key, while there is no cluster",
@@ -400,7 +403,7 @@ const CASES: readonly Case[] = [
   {
     name: "a clock that is a little off",
     facts: facts({ status: nodeStatus(1, { clockOffsets: [{ name: "n-b", offsetMs: -4_000 }] }) }),
-    expected: ["clock-skew warning: some seconds behind of n-b"],
+    expected: ["clock-skew warning: some seconds behind n-b"],
   },
   {
     name: "a clock that follows nothing",
@@ -456,7 +459,7 @@ const CASES: readonly Case[] = [
   {
     name: "too little memory for a server",
     facts: facts({ memory: { totalBytes: GIB, availableBytes: GIB / 2 } }),
-    expected: ["memory-short error: the machine has 1.0 GiB"],
+    expected: ["memory-short error: the node has only 1.0 GiB"],
   },
   {
     name: "memory that is used up",
@@ -490,7 +493,7 @@ const CASES: readonly Case[] = [
         { peer: "n-c", bytes: 8920, carries: "all" },
       ],
     }),
-    expected: ["path-too-narrow error: n-b answers small packets, and none of 8920 bytes"],
+    expected: ["path-too-narrow error: n-b replies to small packets, but not to packets of 8920 bytes"],
   },
   {
     name: "nothing of the path to a peer that answers nothing",
@@ -520,7 +523,7 @@ const CASES: readonly Case[] = [
   {
     name: "a certificate that ended",
     facts: facts({ certificates: [{ path: "/a.crt", validFrom: 0, validTo: NOW_MS - 1 }] }),
-    expected: ["certificate-invalid error: /a.crt ended"],
+    expected: ["certificate-invalid error: /a.crt expired"],
   },
   {
     name: "a certificate of the future",
@@ -534,7 +537,7 @@ const CASES: readonly Case[] = [
     facts: facts({
       certificates: [{ path: "/a.crt", validFrom: NOW_MS - 360 * DAY_MS, validTo: NOW_MS + 5 * DAY_MS }],
     }),
-    expected: ["certificate-ending warning: /a.crt ends"],
+    expected: ["certificate-ending warning: /a.crt expires"],
   },
   {
     name: "errors before warnings, causes before effects",

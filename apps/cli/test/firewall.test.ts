@@ -24,7 +24,7 @@ describe("cluster-os firewall", () => {
     expect((await type("firewall m1", { lab })).stdout).to.equal(
       [
         "firewall: on",
-        "to this machine:",
+        "to this node:",
         "  tcp dport 22 accept  # SSH",
         "  counter drop  # everything else  (7 packets)",
         "2 rules would change at the next start: --dry-run lists them",

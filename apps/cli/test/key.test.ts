@@ -26,7 +26,7 @@ describe("cluster-os key", () => {
     expect(exitCode).to.equal(0);
     expect(stdout).to.equal(
       [
-        "Ring key 2 seals what members tell each other; 3 of 3 living members hold it",
+        "Ring key 2 is active; 3 of 3 live members have it",
         "MEMBER         STATUS    RING KEY",
         ...NAMES.map((name) => `${name}   healthy   2`),
         "",
@@ -37,7 +37,7 @@ describe("cluster-os key", () => {
 
   it("says how things stand when that takes long", async () => {
     const { stdout } = await type("key rotate", { lab: labOf(report("staged", [2, 2, 1])) });
-    expect(stdout).to.include("Ring key 2 is being handed to members; 2 of 3 living members hold it");
+    expect(stdout).to.include("Ring key 2 is being distributed; 2 of 3 live members have it");
   });
 
   it("shows the status as JSON", async () => {
@@ -67,7 +67,7 @@ describe("cluster-os key", () => {
     const worker = new FakeMachine(1, nodeStatus(1, { role: "worker" }));
     const { exitCode, stderr } = await type("key rotate", { lab: new FakeLab(), thisMachine: worker });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include("a server makes ring keys");
+    expect(stderr).to.include("only a server can rotate the ring key");
   });
 
   it("is not understood with another word", async () => {

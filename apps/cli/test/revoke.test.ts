@@ -38,11 +38,11 @@ describe("cluster-os revoke", () => {
     expect(JSON.parse(stdout)).to.deep.equal(thisMachine.revoked);
   });
 
-  it("names what is no node, and a lab without a server", async () => {
+  it("names what is not a node name, and a lab without a server", async () => {
     const unknown = await type("revoke rack4", { lab: new FakeLab(ready(1, "server")) });
     expect(unknown.exitCode).to.equal(1);
-    expect(unknown.stderr).to.include('"rack4" is no node');
+    expect(unknown.stderr).to.include('"rack4" is not a node name');
     const alone = await type(`revoke ${NAMES[1]}`, { lab: new FakeLab(ready(1, "worker")) });
-    expect(alone.stderr).to.include("no control-plane server of the lab answers");
+    expect(alone.stderr).to.include("this command needs a server, and none in the lab is ready");
   });
 });

@@ -50,7 +50,7 @@ describe("status", () => {
       lab: know(machines, ClusterStatus.parse({ ...cluster, nodes })),
     });
     expect(stdout).to.match(/^ {2}m2 \(n-[a-z2-7]+\) has left the cluster; bring it back: .* join m2$/m);
-    expect(stdout).to.not.include("does not answer");
+    expect(stdout).to.not.include("is not responding");
   });
 
   it("before there is a cluster", async () => {
@@ -89,6 +89,6 @@ describe("status", () => {
     machine.on = false;
     const lab = new FakeLab(machine);
     expect((await type("status", { lab })).stdout).to.include("m1 (n-aaaaaaaaaa) is off; start it");
-    expect((await type("status -o json", { lab })).stderr).to.include("every machine of the lab is off");
+    expect((await type("status -o json", { lab })).stderr).to.include("all lab machines are off");
   });
 });

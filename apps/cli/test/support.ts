@@ -162,7 +162,7 @@ export class FakeLab implements LabControl {
     this.present = Array.from({ length: options.nodes }, (_, index) => new FakeMachine(index + 1));
     return Promise.resolve(this.present);
   };
-  /** As machines are grouped; undefined while the network is whole. */
+  /** As machines are grouped; undefined while the partition is removed. */
   groups: readonly (readonly number[])[] | undefined;
   partition = (groups: readonly (readonly number[])[]): Promise<void> =>
     Promise.resolve(void (this.groups = groups));

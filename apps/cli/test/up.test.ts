@@ -81,7 +81,7 @@ describe("up", () => {
     expect(parseConfigFile(lab.booted[0]?.config ?? "").patience).to.be.greaterThan(1);
     const { exitCode, stderr } = await type("up --driver xen");
     expect(exitCode).to.equal(2);
-    expect(stderr).to.include('the driver is nspawn or qemu, not "xen"');
+    expect(stderr).to.include('--driver must be nspawn or qemu, not "xen"');
   });
 
   it("tells machines how many of them serve, if that was said", async () => {
@@ -90,7 +90,7 @@ describe("up", () => {
     expect(parseConfigFile(lab.booted[0]?.config ?? "").maxServers).to.equal(1);
     const { exitCode, stderr } = await type("up --max-servers 2");
     expect(exitCode).to.equal(2);
-    expect(stderr).to.include('--max-servers is 1, 3 or 5, so that a majority is more than half, not "2"');
+    expect(stderr).to.include('--max-servers must be 1, 3 or 5, not "2"');
   });
 
   it("tells machines how many of them found the cluster: all, or as many as that was said", async () => {
@@ -160,7 +160,7 @@ describe("up", () => {
     const { exitCode: mistake, stderr } = await type("up --mpi --no-wait");
     expect([mistake, stderr.split("\n")[0]]).to.deep.equal([
       2,
-      "cluster-os: --mpi waits for the cluster, --no-wait does not",
+      "cluster-os: --mpi and --no-wait cannot be combined, because the MPI job needs a ready cluster",
     ]);
   });
 
@@ -181,7 +181,7 @@ describe("up", () => {
     expect(await type("up --nodes 5", { lab })).to.include({
       exitCode: 2,
       stderr:
-        "cluster-os: 3 machines run already, not 5; end them first: cluster-os down\nusage: cluster-os up [--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
+        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|qemu] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
     });
   });
 
@@ -196,7 +196,7 @@ describe("up", () => {
     expect(stderr).to.include("log: cluster-os logs m2");
   });
 
-  it("does not wait for a machine that went off", async () => {
+  it("does not wait for a machine that powered off", async () => {
     const lab = new FormingLab();
     const boot = lab.up;
     lab.up = async (options) => {
@@ -209,7 +209,7 @@ describe("up", () => {
     const { exitCode, stderr } = await type("up", { lab });
     expect(exitCode).to.equal(1);
     expect(stderr).to.equal(
-      "cluster-os: m2 went off while the cluster formed\n  log: cluster-os logs m2 --all\n  try: cluster-os start m2\n",
+      "cluster-os: m2 powered off while the cluster was forming\n  log: cluster-os logs m2 --all\n  try: cluster-os start m2\n",
     );
   });
 
@@ -217,7 +217,7 @@ describe("up", () => {
     const lab = new FakeLab(new FakeMachine(1));
     expect(await type("down", { lab })).to.include({
       exitCode: 0,
-      stdout: "the machines are gone, and nothing is left of them\n",
+      stdout: "the lab is down and its machines are deleted\n",
     });
     expect(await type("down", { lab })).to.include({ exitCode: 0, stdout: "the lab was down already\n" });
   });
@@ -240,9 +240,9 @@ describe("what happened between two looks", () => {
       name: "a problem, once",
       before: seen({}),
       after: seen({ problems: [{ kind: "clock", message: "the clock is late" }] }),
-      expected: ["m1 says: the clock is late"],
+      expected: ["m1 reports: the clock is late"],
     },
-    { name: "its end", before: seen({}), after: seen({}, false), expected: ["m1 went off"] },
+    { name: "its end", before: seen({}), after: seen({}, false), expected: ["m1 powered off"] },
   ];
   for (const { name, before, after, expected } of cases) {
     it(name, () => expect(whatHappened(before, after)).to.deep.equal(expected));

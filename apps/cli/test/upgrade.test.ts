@@ -33,11 +33,11 @@ describe("cluster-os upgrade", () => {
     ]);
     expect(stdout).to.equal(
       [
-        "Kubernetes v1.35.4: not asked for yet",
+        "Kubernetes v1.35.4: planned, not started",
         "NODE           ROLE     KUBERNETES   STATE",
         `${NAMES[0]}   server   v1.34.4      ready`,
         `${NAMES[1]}   worker   v1.34.4      ready`,
-        "To do it: the same with --yes, on the server that has new.deb",
+        "To start the upgrade, add --yes and run it on the server that has new.deb",
         "",
       ].join("\n"),
     );
@@ -69,7 +69,7 @@ describe("cluster-os upgrade", () => {
         "NODE           ROLE     KUBERNETES   STATE",
         `${NAMES[0]}   server   v1.35.4      ready`,
         `${NAMES[1]}   worker   v1.35.4      ready`,
-        `${NAMES[2]}   worker   v1.34.4      away`,
+        `${NAMES[2]}   worker   v1.34.4      offline`,
         "",
       ].join("\n"),
     );

@@ -5,15 +5,15 @@ import { findServer } from "../site.ts";
 export const approve: Command = {
   name: "approve",
   usage: "NODE",
-  summary: "let a machine in that waits; on a control-plane server",
+  summary: "approve a node that is waiting to join",
   details: [
-    "NODE is a name that `pending` shows, or the public key of a machine that is yet to come. Compare the public key with what",
-    "`cluster-os status` says on the machine itself: a name is easy to mistake.",
+    "Run it on a server. NODE is a name from `pending`, or the public key of a node that has not tried to join yet.",
+    "Before you approve, compare the public key with the one on the node itself, because names are easy to confuse.",
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["NODE"] });
     const { name, nodeId } = await (await findServer(context)).approve(positionals[0] ?? "");
-    context.stdout.write(`${name} is approved (${nodeId}): it is let in as soon as it asks again\n`);
+    context.stdout.write(`${name} is approved (${nodeId}): it joins at its next attempt\n`);
     return 0;
   },
 };

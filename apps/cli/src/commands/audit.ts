@@ -13,12 +13,13 @@ import { findServer } from "../site.ts";
 export const audit: Command = {
   name: "audit",
   usage: "[verify] [-o json]",
-  summary:
-    "show who was let in, taken out and put to serve, and when keys changed; on a control-plane server",
+  summary: "show or verify the log of admissions, removals, role changes and key rotations",
   details: [
-    "Each entry is signed by the cluster's authority and holds the hash of the one before it, back to the genesis record.",
-    "`verify` goes through all of it on this machine, compares its end with what the members know, and names the first entry",
-    "that is changed or missing; then the exit code is 1.",
+    "Run it on a server. Each entry is signed with the cluster's authority key and contains the hash of the previous entry.",
+    "",
+    "verify              check every entry, and compare the last one with what the members know;",
+    "                    exits with 1 and names the first entry that is modified or missing",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
@@ -27,19 +28,20 @@ export const audit: Command = {
       { names: ["verify"], optional: 1 },
     );
     const [word] = positionals;
-    if (word !== undefined && word !== "verify") throw new UsageError(`"${word}" is not verify`);
+    if (word !== undefined && word !== "verify")
+      throw new UsageError(`unknown subcommand "${word}": expected "verify"`);
     const format = parseFormat(values.output);
     const verdict = await examine(context);
     if (word === "verify") {
       if (!verdict.isWhole) throw new CommandError(`entry ${verdict.brokenAt} is broken: ${verdict.reason}`);
       context.stdout.write(
-        `the log is whole: ${verdict.entries.length} entries, back to the genesis record\n`,
+        `the audit log is intact: ${verdict.entries.length} entries, back to the genesis record\n`,
       );
       return 0;
     }
     const { entries } = verdict;
     if (format === "json") context.stdout.write(`${JSON.stringify(entries.map(plain), undefined, 2)}\n`);
-    else context.stdout.write(renderTable(["NO", "TIME", "WHAT", "BY"], entries.map(row)));
+    else context.stdout.write(renderTable(["NO", "TIME", "EVENT", "BY"], entries.map(row)));
     if (!verdict.isWhole)
       context.stderr.write(`cluster-os: entry ${verdict.brokenAt} is broken: ${verdict.reason}\n`);
     return verdict.isWhole ? 0 : 1;
@@ -53,7 +55,9 @@ async function examine(context: Context) {
   const record = bytesOf(genesis);
   // The log proves nothing of a cluster that is another one.
   if (clusterIdOf(record) !== clusterId)
-    throw new CommandError(`the log is of cluster ${clusterIdOf(record)}, not of ${clusterId ?? "any"}`);
+    throw new CommandError(
+      `the audit log belongs to cluster ${clusterIdOf(record)}, but this node is in ${clusterId ?? "no cluster"}`,
+    );
   const log = entries.map((entry) => (entry === null ? undefined : bytesOf(entry)));
   return verifyAudit(openGenesis(record), log, head === undefined ? undefined : bytesOf(head));
 }

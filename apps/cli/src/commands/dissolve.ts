@@ -7,15 +7,17 @@ import { findMachine, observe } from "../site.ts";
 export const dissolve: Command = {
   name: "dissolve",
   usage: "[N] [--yes]",
-  summary:
-    "give this cluster up, so that its machines join another one that has the same join key; on a server",
+  summary: "delete this cluster and move its nodes to another one with the same join key",
   details: [
-    "For two clusters that were founded while they did not hear each other, and are both in use: one that nobody uses dissolves",
-    "by itself, unless the other one lets no machine in without a person's approval. Pods and jobs end, and every object in the API",
-    "goes; what the servers had lies in /var/lib/cluster-os/set-aside afterwards. The machines keep their identity, and are in the",
-    "other cluster after a minute or two, or once a person there has approved them.",
-    "If the other cluster falls silent before it has agreed, this one stays; then run it again.",
-    "  --yes  do it; without it, nothing is done",
+    "Run it on a server. Use it when two clusters formed separately and both are in use. An unused cluster is merged",
+    "automatically, unless the other one requires approval for new nodes.",
+    "",
+    "All pods and jobs stop, and every Kubernetes object is deleted. The servers archive their data in",
+    "/var/lib/cluster-os/set-aside. The nodes keep their identities and join the other cluster within a few minutes, or when",
+    "they are approved there. If the other cluster becomes unreachable first, nothing changes: run the command again.",
+    "On a node, omit N. In a lab, N is the machine, for example m2.",
+    "",
+    "--yes   dissolve the cluster; without it, only show what would happen",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
@@ -28,7 +30,7 @@ export const dissolve: Command = {
     const { clusterId = "", problems = [], members } = seen?.status ?? {};
     if (!problems.some(({ kind }) => kind === "other-cluster")) {
       throw new CommandError(
-        "no other cluster with this one's join key is heard, so its machines could go nowhere",
+        "cannot dissolve this cluster: no other cluster with the same join key was discovered",
         {
           hint: `${context.program} status`,
         },
@@ -36,7 +38,7 @@ export const dissolve: Command = {
     }
     if (values.yes !== true) {
       context.stdout.write(
-        `cluster ${clusterId} would end, with all that is in it, and its ${members?.alive ?? 0} machines would join the other one. To do it: the same with --yes\n`,
+        `cluster ${clusterId} would be deleted with everything in it, and its ${members?.alive ?? 0} nodes would join the other cluster. To proceed, add --yes\n`,
       );
       return 0;
     }
@@ -44,7 +46,7 @@ export const dissolve: Command = {
     const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];
     const exitCode = await server.run(kubectlCommand(words));
     if (exitCode === 0)
-      context.stdout.write(`cluster ${clusterId} dissolves; its machines join the other one\n`);
+      context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
     return exitCode;
   },
 };

@@ -12,12 +12,13 @@ import type { Machine } from "../machines.ts";
 export const doctor: Command = {
   name: "doctor",
   usage: "[N] [-o json]",
-  summary: "say what is wrong, why, and what to do; of all machines, or of machine N",
+  summary: "diagnose problems and show how to fix them",
   details: [
-    "On a node it examines that node. Exit code: 0 nothing is wrong, 1 something is.",
-    "-o json   the findings in the shape of docs/reference",
+    "On a node, it checks that node. In a lab, it checks all machines, or machine N. It changes nothing. Some checks need root.",
+    "It also opens TCP connections to the other nodes, to find firewalls that block cluster traffic.",
+    "Exits with 1 if it finds a problem. docs/guides/troubleshooting.md explains every finding.",
     "",
-    "Every finding is explained in docs/guides/troubleshooting.md. It changes nothing. Some of it needs root.",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values, positionals } = parseWords(

@@ -5,16 +5,14 @@ import { requireLab } from "../site.ts";
 export const down: Command = {
   name: "down",
   usage: "",
-  summary: "end all machines of the lab and leave nothing of them",
-  details: ["Also after a crash of `up`. When there is nothing to end, it says so and succeeds."],
+  summary: "stop the lab and delete its machines",
+  details: ["It also cleans up after an interrupted `up`, and succeeds if no lab is running."],
   async run(args, context) {
     const { lab, stdout } = context;
     parseWords(args, {});
     requireLab(context);
     const wasThere = await lab.down();
-    stdout.write(
-      wasThere ? "the machines are gone, and nothing is left of them\n" : "the lab was down already\n",
-    );
+    stdout.write(wasThere ? "the lab is down and its machines are deleted\n" : "the lab was down already\n");
     return 0;
   },
 };

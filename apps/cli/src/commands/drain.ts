@@ -15,12 +15,13 @@ const HELD_MS = 15_000;
 export const drain: Command = {
   name: "drain",
   usage: "NODE [--anyway] [--end]",
-  summary: "take work, and its place in the control plane, from a node before its maintenance",
+  summary: "prepare a node for maintenance",
   details: [
-    "NODE is a node's name; in a lab, also a machine (m3). It gets no new pods, those it has start elsewhere, and if it is a",
-    "control-plane server, a worker takes its place first. It stays a member and can be switched off without harm.",
-    "  --anyway  hand its place over although nobody could take it: one vote fewer is left",
-    "  --end     the maintenance is over: it takes work again, and may serve",
+    "Cordons the node and evicts its pods. If it is a server, a worker is promoted to replace it. The node stays a member and",
+    "can then be powered off. Run `uncordon` afterwards. NODE is a node name, or in a lab a machine such as m3.",
+    "",
+    "--anyway   demote the server even if no worker can replace it, which leaves etcd with one voter fewer",
+    "--end      the same as `uncordon`",
   ],
   async run(args, context) {
     const options = { anyway: { type: "boolean" }, end: { type: "boolean" } } as const;
@@ -29,20 +30,33 @@ export const drain: Command = {
     if (values.end === true) return want(node, undefined, context);
     const progress = openProgress(context.stdout, () => context.clock.now());
     await want(node, values.anyway === true ? "anyway" : "when-replaced", context);
-    progress.step(`${node} takes no new work`);
+    progress.step(`${node} is cordoned`);
     await evict(node, context);
-    progress.step("its pods are gone");
+    progress.step("its pods are evicted");
     await handOver(node, context, (what) => progress.step(what));
-    progress.step("it has no part in the control plane");
+    progress.step("it is not a control-plane node");
     progress.end();
     context.stdout.write(
-      `${node} can be switched off; when it is back: ${context.program} drain ${node} --end\n`,
+      `${node} can be powered off; when it is back, run: ${context.program} uncordon ${node}\n`,
     );
     return 0;
   },
 };
 
-/** Writes into its ClusterNode what is wanted of it; servers and the operator see to the rest. */
+export const uncordon: Command = {
+  name: "uncordon",
+  usage: "NODE",
+  summary: "return a node to service after `drain`",
+  details: [
+    "The node accepts workloads again and can become a server. NODE is a node name, or in a lab a machine such as m3.",
+  ],
+  async run(args, context) {
+    const { positionals } = parseWords(args, {}, { names: ["NODE"] });
+    return want(await findNode(positionals[0] ?? "", context), undefined, context);
+  },
+};
+
+/** Writes the desired state into the node's ClusterNode; the servers and the operator apply it. */
 async function want(node: string, retiring: Retiring | undefined, context: Context): Promise<number> {
   const patch = {
     metadata: { labels: { [RETIRING_LABEL]: retiring ?? null } },
@@ -61,7 +75,7 @@ async function kubectl(words: readonly string[], context: Context): Promise<numb
   const server = await findServer(machines, context);
   const exitCode = await server.run(kubectlCommand(words));
   if (exitCode !== 0)
-    throw new CommandError(`kubectl ${words[0]} ended with ${exitCode}`, { hint: "see above" });
+    throw new CommandError(`kubectl ${words[0]} failed with exit code ${exitCode}; its error is shown above`);
   return exitCode;
 }
 
@@ -81,9 +95,12 @@ async function handOver(node: string, context: Context, tell: (what: string) => 
     }
     if (autopilot !== undefined && autopilot.reason !== told) tell((told = autopilot.reason));
     if (context.clock.now() > deadline) {
-      throw new CommandError(`${node} is a server still: ${told ?? "no server tells why"}`, {
-        hint: `${context.program} plan`,
-      });
+      throw new CommandError(
+        `${node} is still a control-plane node: ${told ?? "no server reported a reason"}`,
+        {
+          hint: `${context.program} plan`,
+        },
+      );
     }
     await delay(context.pollMs);
   }
@@ -104,7 +121,7 @@ function isOut(node: string, seen: readonly Observation[]): boolean {
 }
 
 function heldBack(node: string, reason: string, { program }: Context): CommandError {
-  return new CommandError(`${node} stays a server: ${reason}`, {
-    hint: `${program} drain ${node} --anyway, which leaves one vote fewer; or ${program} drain ${node} --end`,
+  return new CommandError(`${node} cannot be demoted: ${reason}`, {
+    hint: `${program} drain ${node} --anyway, which leaves etcd with one voter fewer; or cancel with ${program} uncordon ${node}`,
   });
 }

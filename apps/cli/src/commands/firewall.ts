@@ -6,13 +6,13 @@ import { findMachine } from "../site.ts";
 export const firewall: Command = {
   name: "firewall",
   usage: "[N] [--dry-run] [-o json]",
-  summary: "show what comes into machine N from its network, or what would change; on a node: this machine",
+  summary: "show a node's firewall rules",
   details: [
-    "--dry-run   only what would change if cluster-os-bootstrap were restarted with the given file as it is now",
-    "-o json     everything, in the shape of docs/reference/local-api.md",
+    "It changes nothing. To change the rules, set `firewall` or `openPorts` in /etc/cluster-os/cluster-os.yaml and restart",
+    "cluster-os-bootstrap. On a node, omit N. In a lab, N is the machine, for example m2.",
     "",
-    "It changes nothing. The fields `firewall` and `openPorts` of /etc/cluster-os/cluster-os.yaml do, at the next start of",
-    "bootstrap.",
+    "--dry-run           show only what a restart with the current config file would change",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values, positionals } = parseWords(
@@ -47,7 +47,7 @@ function renderFirewall(report: FirewallReport): string {
   ]);
 }
 
-const MEANINGS = { input: "to this machine:", forward: "through this machine:" } as const;
+const MEANINGS = { input: "to this node:", forward: "through this node:" } as const;
 
 function renderRule({ rule, packets }: FirewallReport["rules"][number]): string {
   return packets === undefined ? `  ${rule}` : `  ${rule}  (${packets} packets)`;

@@ -4,12 +4,12 @@ import type { Command } from "../command.ts";
 export const heal: Command = {
   name: "heal",
   usage: "",
-  summary: "end a partition: every machine of the lab hears every other again",
+  summary: "remove a network partition",
   details: [],
   async run(args, context) {
     parseWords(args, {});
     await context.lab.heal();
-    context.stdout.write("the network is whole\n");
+    context.stdout.write("the partition is removed\n");
     return 0;
   },
 };

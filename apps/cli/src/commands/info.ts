@@ -5,8 +5,10 @@ import { findLabMachine, requireLab } from "../site.ts";
 export const info: Command = {
   name: "info",
   usage: "[N]",
-  summary: "show where the machines of the lab are on this host: processes, logs, disks, ways in",
-  details: ["Of machine N, or of all. Of emulated ones also the command for SSH and the screen by VNC."],
+  summary: "show the processes, logs and disks of the lab's machines",
+  details: [
+    "Shows machine N, or all machines. For QEMU machines, it also shows how to connect with SSH and VNC.",
+  ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["N"], optional: 1 });
     requireLab(context);

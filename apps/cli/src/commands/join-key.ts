@@ -8,11 +8,13 @@ import { findServer } from "../site.ts";
 export const joinKey: Command = {
   name: "join-key",
   usage: "[show | rotate]",
-  summary: "print a new join key for the given file of machines; show or replace a cluster's",
+  summary: "generate a join key, or show or rotate the cluster's join keys",
   details: [
-    "Without a word: 32 random bytes in base64. Machines with the same join key become one cluster: keep it as a password.",
-    "  show    the keys that the cluster knows, with their IDs; whoever has a retired one waits for approval",
-    "  rotate  makes a new key in the cluster and retires all others; members stay members, whatever their file says",
+    "Without a subcommand, it prints a new key (32 random bytes in base64) for the config file. Nodes with the same join key",
+    "form one cluster, so treat it like a password.",
+    "",
+    "show     list the cluster's join keys; a node with a retired key needs approval to join",
+    "rotate   create a new key and retire all others; existing members are not affected",
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["show"], optional: 1 });
@@ -28,17 +30,17 @@ export const joinKey: Command = {
         context.stdout.write(render(await (await findServer(context)).rotateJoinKey()));
         return 0;
       default:
-        throw new UsageError(`it is show or rotate, not "${word}"`);
+        throw new UsageError(`unknown subcommand "${word}": expected "show" or "rotate"`);
     }
   },
 };
 
 function render(keys: JoinKeyList): string {
-  if (keys.length === 0) return "this machine knows no join key: everybody waits for approval\n";
+  if (keys.length === 0) return "the cluster has no join key, so every new node needs approval\n";
   const rows = keys.map(({ id, joinKey: key, isRetired, isGiven }) => [
     id,
-    isRetired ? "retired" : "lets in",
-    isGiven ? "given file" : "cluster",
+    isRetired ? "retired" : "active",
+    isGiven ? "config file" : "cluster",
     key,
   ]);
   return renderTable(["ID", "STATE", "FROM", "JOIN KEY"], rows);

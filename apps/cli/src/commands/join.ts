@@ -8,14 +8,17 @@ const DEPARTURE = "/var/lib/cluster-os/left";
 export const join: Command = {
   name: "join",
   usage: "[N]",
-  summary: "bring machine N back after `leave`; on a node: this machine",
-  details: ["A machine that never left needs no command: it finds its cluster by itself."],
+  summary: "rejoin the cluster after `leave`",
+  details: [
+    "A node that never left joins automatically and does not need this command.",
+    "On a node, omit N. In a lab, N is the machine, for example m2.",
+  ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["N"], optional: 1 });
     const machine = await findMachine(positionals[0], context);
     const isOut = (await machine.capture(["test", "-e", DEPARTURE])).exitCode === 0;
     if (!isOut) {
-      context.stdout.write(`${machine.name} has not left\n`);
+      context.stdout.write(`${machine.name} has not left its cluster, so there is nothing to do\n`);
       return 0;
     }
     for (const argv of [
@@ -26,7 +29,7 @@ export const join: Command = {
       if (exitCode !== 0)
         throw new CommandError(`${argv.join(" ")} failed on ${machine.name}: ${stderr.trim()}`);
     }
-    context.stdout.write(`${machine.name} joins its cluster again\n`);
+    context.stdout.write(`${machine.name} is rejoining its cluster\n`);
     return 0;
   },
 };

@@ -13,12 +13,12 @@ const PATIENCE_MS = 30_000;
 export const key: Command = {
   name: "key",
   usage: "rotate | status [-o json]",
-  summary: "the ring key that seals what members tell each other: change it, or see who has it",
+  summary: "show or rotate the ring key, which encrypts gossip",
   details: [
-    "rotate    a server makes a new key and hands it to every admitted member, sealed to each; then all seal with it.",
-    "          Nothing is interrupted, and members that are away get it when they are back. Revoking a node does the same.",
-    "status    the newest key and who holds it",
-    "-o json   the list in the shape of docs/reference",
+    "rotate              create a new key and distribute it to all members without interruption; members that are",
+    "                    offline receive it when they return. Revoking a node also rotates the key.",
+    "status              show the newest key and which members have it",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values, positionals } = parseWords(
@@ -29,7 +29,7 @@ export const key: Command = {
     const format = parseFormat(values.output);
     const [word] = positionals;
     if (word !== "rotate" && word !== "status")
-      throw new UsageError(`a key is rotated, or has a status; not "${word}"`);
+      throw new UsageError(`unknown subcommand "${word}": expected "rotate" or "status"`);
     const report = word === "rotate" ? await rotate(context) : await look(context);
     context.stdout.write(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : render(report));
     return 0;
@@ -55,8 +55,8 @@ async function look(context: Context): Promise<RingKeyReport> {
 function render({ number, stage, members }: RingKeyReport): string {
   const living = members.filter(({ status }) => status === "healthy" || status === "suspect");
   const having = living.filter(({ isNewest }) => isNewest).length;
-  const state = stage === "active" ? "seals what members tell each other" : "is being handed to members";
-  const head = `Ring key ${number} ${state}; ${having} of ${living.length} living members hold it\n`;
+  const state = stage === "active" ? "is active" : "is being distributed";
+  const head = `Ring key ${number} ${state}; ${having} of ${living.length} live members have it\n`;
   const rows = members.map((member) => [
     member.name,
     member.status,
@@ -77,11 +77,11 @@ async function find(context: Context, role?: "server"): Promise<Machine> {
   const [only] = observations;
   if (observations.length === 1 && only?.status?.role === "worker") {
     const names = only.status.controlPlane.voters.map(({ name }) => name).join(", ");
-    throw new CommandError("this machine is a worker, and a server makes ring keys", {
-      hint: `on a server: ${names}`,
+    throw new CommandError("this node is a worker, and only a server can rotate the ring key", {
+      hint: `run it on a server: ${names}`,
     });
   }
-  throw new CommandError(only?.silence ?? "no machine here is in a cluster", {
+  throw new CommandError(only?.silence ?? "no reachable node is a member of a cluster", {
     hint: `${context.program} status`,
   });
 }

@@ -6,13 +6,17 @@ export const kill: Command = {
   name: "kill",
   usage: "N",
   summary: "cut the power of machine N",
-  details: ["Nothing is flushed and nobody is told, as when a plug is pulled. Its disk stays."],
+  details: [
+    "The machine stops at once, without flushing its disk or notifying other nodes. Its disk is kept.",
+  ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["N"] });
     const machine = await findLabMachine(positionals[0] ?? "", context);
     const wasRunning = await machine.isRunning();
     await machine.kill();
-    context.stdout.write(wasRunning ? `${machine.name} has no power\n` : `${machine.name} was off already\n`);
+    context.stdout.write(
+      wasRunning ? `${machine.name} is powered off\n` : `${machine.name} was already off\n`,
+    );
     return 0;
   },
 };

@@ -5,10 +5,10 @@ import { findSite } from "../site.ts";
 export const kubectl: Command = {
   name: "kubectl",
   usage: "ARGUMENTS...",
-  summary: "run kubectl as the administrator, on a machine that serves the API",
+  summary: "run kubectl on a server as the cluster administrator",
   details: [
-    "Everything after the word is kubectl's, and so is the exit code. Standard input passes: a file of this host goes in",
-    "with `kubectl apply -f - < FILE`, because file names are those of the machine.",
+    "All arguments go to kubectl, and its exit code is returned. File names refer to the server. To use a file from a lab",
+    "host, pass it on standard input: `cluster-os kubectl apply -f - < FILE`.",
   ],
   async run(args, context) {
     const { machines } = await findSite(context);

@@ -8,13 +8,14 @@ import type { LocalApi, Machine } from "../machines.ts";
 export const leave: Command = {
   name: "leave",
   usage: "[N] [--anyway]",
-  summary: "take machine N out of the cluster in good order; on a node: this machine",
+  summary: "remove a node from the cluster until `join`",
   details: [
-    "Its pods end and start elsewhere, the others are told, and it stays out, through reboots too, until `join`. It keeps",
-    "its identity and its index. A control-plane server hands its place over first: a worker becomes a server, then this",
-    "machine leaves etcd. Where nobody can take its place it is refused, and you are told why.",
-    "  --anyway  go all the same, with one vote fewer for the others; never the last server",
-    "Until its work ends, it is called off by ending this command.",
+    "The node's pods move to other nodes. It stays out of the cluster across reboots, and keeps its identity and index.",
+    "A server is first replaced by a worker; if no worker can replace it, the command fails and shows why.",
+    "To cancel, interrupt the command before the node stops its workloads.",
+    "On a node, omit N. In a lab, N is the machine, for example m2.",
+    "",
+    "--anyway   leave without a replacement, so that etcd has one voter fewer; the last server cannot leave",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(

@@ -8,12 +8,12 @@ const OURS = "cluster-os-*";
 export const logs: Command = {
   name: "logs",
   usage: "N [-f] [-n LINES] [--unit UNIT | --all]",
-  summary: "show the log of machine N, also of one that is off",
+  summary: "show the logs of machine N, even if it is off",
   details: [
-    "-f, --follow        go on with new lines",
-    "-n, --lines LINES   the last lines only",
-    "--unit UNIT         of one unit, for example kubelet (default: all units of Cluster-OS)",
-    "--all               of everything on the machine",
+    "-f, --follow        keep printing new lines",
+    "-n, --lines LINES   print only the last lines",
+    "--unit UNIT         show one systemd unit, for example kubelet (default: all Cluster-OS units)",
+    "--all               show the whole journal",
   ],
   async run(args, context) {
     const { values, positionals } = parseWords(

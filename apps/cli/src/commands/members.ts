@@ -8,8 +8,8 @@ import { pickWitness } from "../witness.ts";
 export const members: Command = {
   name: "members",
   usage: "[-o json]",
-  summary: "list the members: roles, capabilities, and how the others see them",
-  details: ["-o json   the list in the shape of docs/reference"],
+  summary: "list the nodes with their roles, hardware and health",
+  details: ["-o, --output json   print JSON"],
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
     const format = parseFormat(values.output);
@@ -24,6 +24,8 @@ async function ask(context: Context): Promise<MemberList> {
   const observations = await observe(machines);
   const machine = pickWitness(machines, observations);
   if (machine !== undefined) return (await machine.api()).members();
-  const reason = observations[0]?.silence ?? "every machine of the lab is off";
-  throw new CommandError(`nobody can list the members: ${reason}`, { hint: `${context.program} status` });
+  const reason = observations[0]?.silence ?? "all lab machines are off";
+  throw new CommandError(`cannot get the member list from any node: ${reason}`, {
+    hint: `${context.program} status`,
+  });
 }

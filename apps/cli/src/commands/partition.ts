@@ -5,10 +5,10 @@ import { findLabMachine } from "../site.ts";
 export const partition: Command = {
   name: "partition",
   usage: "A|B",
-  summary: "split the lab's network into groups of machines that do not hear each other",
+  summary: "split the lab's network into isolated groups",
   details: [
-    "Groups are separated by | and machines by commas: partition 'm1|m2,m3' cuts m1 off. Machines that are not named",
-    "are together in one more group. The next `partition` replaces this one; `heal` ends it.",
+    "Separate groups with | and machines with commas: `partition 'm1|m2,m3'` isolates m1. Machines that you do not name",
+    "form one more group. A new partition replaces the current one, and `heal` removes it.",
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["A|B"] });
@@ -30,6 +30,6 @@ async function parseGroups(text: string, context: Context): Promise<readonly (re
   );
   const named = groups.flat();
   const twice = named.find((number, at) => named.indexOf(number) !== at);
-  if (twice !== undefined) throw new UsageError(`m${twice} is in two groups: a machine has one cable`);
+  if (twice !== undefined) throw new UsageError(`m${twice} is in two groups; name each machine only once`);
   return groups;
 }

@@ -6,25 +6,27 @@ import { findServer } from "../site.ts";
 export const pending: Command = {
   name: "pending",
   usage: "[-o json]",
-  summary: "show the machines that wait to be let in; on a control-plane server",
+  summary: "list the nodes that are waiting for approval",
   details: [
-    "A machine waits when it has no join key, one that was retired, or where the ClusterConfiguration says `Approve`.",
-    "`approve` lets it in. kubectl shows the same: ClusterNodes whose condition Member is False, reason Pending.",
+    "Run it on a server. A node needs approval if it has no join key or a retired one, or if admission is `Approve` in the",
+    "ClusterConfiguration. Admit it with `approve`. In kubectl, its ClusterNode has the condition Member=False, reason Pending.",
+    "",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
     const format = parseFormat(values.output);
     const waiting = await (await findServer(context)).pending();
     if (format === "json") context.stdout.write(`${JSON.stringify(waiting, undefined, 2)}\n`);
-    else if (waiting.length === 0) context.stdout.write("nobody waits\n");
+    else if (waiting.length === 0) context.stdout.write("no nodes are waiting for approval\n");
     else {
       const rows = waiting.map(({ name, nodeId, appliedAt, isApproved }) => [
         name,
-        isApproved ? "approved" : "waits",
+        isApproved ? "approved" : "pending",
         appliedAt,
         nodeId,
       ]);
-      context.stdout.write(renderTable(["NAME", "STATE", "LAST ASKED", "NODE ID"], rows));
+      context.stdout.write(renderTable(["NAME", "STATE", "LAST REQUEST", "NODE ID"], rows));
     }
     return 0;
   },

@@ -8,11 +8,11 @@ import { renderAutopilot } from "../views.ts";
 export const plan: Command = {
   name: "plan",
   usage: "[-o json]",
-  summary: "show what autopilot would do with the control plane next, and why it waits",
+  summary: "show autopilot's next change to the control plane, or why it is waiting",
   details: [
-    "-o json   the plan in the shape of docs/reference",
+    "It changes nothing. Use `pause` to stop autopilot from making the change.",
     "",
-    "Changes nothing. `pause` keeps autopilot from doing it.",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
@@ -28,8 +28,10 @@ export const plan: Command = {
 export const pause: Command = {
   name: "pause",
   usage: "[REASON...]",
-  summary: "keep autopilot from changing who runs the control plane",
-  details: ["The reason is shown by `status` and `plan` until `resume`. What is under way already goes on."],
+  summary: "stop autopilot from changing the control plane",
+  details: [
+    "`status` and `plan` show the reason until you run `resume`. A change that is already in progress continues.",
+  ],
   async run(args, context) {
     const reason = args.join(" ") || "by hand";
     return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}=${reason}`, context);
@@ -39,7 +41,7 @@ export const pause: Command = {
 export const resume: Command = {
   name: "resume",
   usage: "",
-  summary: "let autopilot act again after `pause`",
+  summary: "resume autopilot after `pause`",
   details: [],
   run(args, context) {
     parseWords(args, {});
@@ -60,7 +62,7 @@ async function ask(context: Context): Promise<AutopilotStatus> {
   const told = (await observe(machines)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
   const found = told.find(({ isLeader }) => isLeader) ?? told[0];
   if (found) return found;
-  throw new CommandError("no control-plane server answers that could tell", {
+  throw new CommandError("cannot get autopilot's plan: no server responded with one", {
     hint: `${context.program} status`,
   });
 }

@@ -6,15 +6,15 @@ import { findMachine } from "../site.ts";
 export const recover: Command = {
   name: "recover",
   usage: "[N] [--yes] [--from SNAPSHOT]",
-  summary:
-    "bring the control plane back when most of its servers are lost for good; on a server that is left",
+  summary: "restore the control plane after etcd has permanently lost quorum",
   details: [
-    "Without --yes it shows how things stand and what would be done, and does nothing. With it, etcd begins anew on this one",
-    "server: from its own data, or from a snapshot. Workers and pods go on; other workers become servers afterwards, by",
-    "themselves. Servers that are thought lost and return become workers; what they had lies in /var/lib/cluster-os/set-aside,",
-    "as does what this server had. What was written in the last moments and never reached this server is lost.",
-    "  --yes   do it",
-    "  --from  the snapshot to begin from, instead of this server's own data; here or on another machine that lives",
+    "Run it on a surviving server. It restarts etcd with this server as the only member, from the server's own data or from",
+    "a snapshot. Pods keep running, and workers are then promoted automatically. Writes that had not reached this server are",
+    "lost. If a lost server returns, it becomes a worker. Previous etcd data is archived in /var/lib/cluster-os/set-aside.",
+    "On a node, omit N. In a lab, N is the machine, for example m2.",
+    "",
+    "--yes             recover; without it, only show the current state and what would happen",
+    "--from SNAPSHOT   restore this snapshot, which may be stored on this node or on another running node",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
@@ -34,19 +34,19 @@ export const recover: Command = {
 
 function describe(answer: RecoverAnswer, { program }: Context) {
   const { state, refusal, source, takenAtMs, holders, lost, isDone } = answer;
-  if (refusal !== undefined) return [`${state}.`, `Nothing is recovered: ${refusal}`];
+  if (refusal !== undefined) return [`${state}.`, `Cannot recover: ${refusal}`];
   const when = takenAtMs === undefined ? "" : ` of ${new Date(takenAtMs).toISOString()}`;
   const where = holders === undefined ? "" : ` (kept by ${holders.join(" and ")})`;
   const from = source === "own" ? "its own data" : `snapshot ${source}${when}${where}`;
   if (isDone) {
     return [
-      `etcd has begun anew from ${from}; ${lost.join(" and ")} will be workers if they return`,
-      `workers take their places by themselves: ${program} plan`,
+      `etcd was restored from ${from}; ${lost.join(" and ")} will be workers if they return`,
+      `autopilot now promotes workers to replace them; follow it with: ${program} plan`,
     ];
   }
   return [
     `${state}.`,
-    `etcd would begin anew on this machine from ${from}, without ${lost.join(" and ")}.`,
-    `If they can be brought back, that is better: nothing is lost then. To do it: the same with --yes`,
+    `etcd would be restored on this node from ${from}, without ${lost.join(" and ")}.`,
+    `If you can bring those servers back, do that instead, because it loses no data. To recover, add --yes`,
   ];
 }

@@ -6,13 +6,14 @@ import { findNode, findServer } from "../site.ts";
 export const revoke: Command = {
   name: "revoke",
   usage: "NODE [-o json]",
-  summary: "take a node out of the cluster for ever, whatever it says; on a control-plane server",
+  summary: "permanently ban a lost or compromised node",
   details: [
-    "NODE is a node's name or its public key; in a lab, also a machine (m3). It is cut off from the mesh and from Kubernetes",
-    "within seconds, and its key is never admitted again. Whoever holds the join key that it knew waits for approval from",
-    "then on. The machine keeps its data. Of a server, more has to be done by hand: see the guide to revoking nodes.",
-    "For a machine that is only to be elsewhere, `leave` is enough.",
-    "  -o json  what was revoked, as in docs/reference/local-api.md",
+    "Run it on a server. NODE is a node name or public key, or in a lab a machine such as m3. The node loses access to the mesh",
+    "and to Kubernetes within seconds, and its key is never admitted again. The join key that it knew is retired. Its disk is",
+    "not erased. Revoking a server needs further steps: see docs/guides/revoking-nodes.md.",
+    "To remove a node temporarily, use `leave`.",
+    "",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
@@ -32,11 +33,11 @@ export const revoke: Command = {
 function describe({ name, wasServer, retiredJoinKeys }: RevokeAnswer): string {
   const lines = [`${name} is revoked: it is out of the mesh, and its key is never admitted again`];
   if (retiredJoinKeys.length > 0) {
-    lines.push("machines that come with the join key it knew wait for approval from now on");
+    lines.push("its join key is retired: new nodes with that key must wait for approval");
   }
   if (wasServer) {
     lines.push(
-      "it was a control-plane server and had the cluster's root keys: replace them, see docs/guides/revoking-nodes.md",
+      "it was a server and had the cluster's root keys; to replace them, see docs/guides/revoking-nodes.md",
     );
   }
   return lines.join("\n");

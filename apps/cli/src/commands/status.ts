@@ -8,11 +8,11 @@ import { pickWitness } from "../witness.ts";
 export const status: Command = {
   name: "status",
   usage: "[-o json]",
-  summary: "show the cluster: its nodes, who serves, the mesh, and what is wrong",
+  summary: "show the cluster's nodes, control plane, mesh and problems",
   details: [
-    "-o json   the cluster as one member sees it, in the shape of docs/reference",
+    "On a node, it queries that node. On a lab host, it queries all machines.",
     "",
-    "On a node it asks that node; on a host with a lab it asks all machines.",
+    "-o, --output json   print JSON",
   ],
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
@@ -52,6 +52,8 @@ async function askCluster(site: Site, seen: readonly Seen[]): Promise<ClusterSta
 
 function nobodyAnswers(seen: readonly Seen[], { program }: Context): CommandError {
   const [first] = seen;
-  const reason = first?.silence ?? "every machine of the lab is off";
-  return new CommandError(`nobody can tell of the cluster: ${reason}`, { hint: `${program} help` });
+  const reason = first?.silence ?? "all lab machines are off";
+  return new CommandError(`cannot get the cluster status from any node: ${reason}`, {
+    hint: `${program} doctor`,
+  });
 }

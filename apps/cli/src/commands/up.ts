@@ -36,29 +36,29 @@ interface Pace {
 export const up: Command = {
   name: "up",
   usage:
-    "[--nodes N] [--driver DRIVER] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
-  summary: "boot N machines on this host (default 3) and wait until they are one cluster",
+    "[--nodes N] [--driver nspawn|qemu] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
+  summary: "start a lab on this host and wait until its cluster is ready",
   details: [
-    "--nodes N           how many machines, 1 to 50 (default 3)",
-    "--driver DRIVER     nspawn: containers with a systemd each (default); qemu: emulated computers, with kernels of",
-    "                    their own and much slower. The variable CLUSTER_OS_DRIVER changes the default.",
-    "--expect N          how many of them found the cluster; the others join it (default: all of them);",
-    "                    0: they are told no number, and those that hear each other found it",
-    "--max-servers N     how many of them run the control plane at most: 1, 3 or 5 (default 5)",
-    "--timeout SECONDS   how long to wait until every node is Ready (default 600; emulated 3600)",
+    "Needs root. It builds missing packages and images first. If the lab is already running, it only waits.",
+    "",
+    "--nodes N           number of machines, 1 to 50 (default 3)",
+    "--driver DRIVER     nspawn: systemd containers (default); qemu: virtual machines with their own kernels, much",
+    "                    slower. CLUSTER_OS_DRIVER sets the default.",
+    "--expect N          number of machines that create the cluster; the others join it (default: all).",
+    "                    With 0, the machines that discover each other create it.",
+    "--max-servers N     maximum number of control-plane nodes: 1, 3 or 5 (default 5)",
+    "--timeout SECONDS   how long to wait for all nodes to be Ready (default 600; with qemu 3600)",
     "--failed-server-grace TIME",
-    "                    after how long a worker takes a lost server's place, for example 20s (default 5m). The variable",
-    "                    CLUSTER_OS_FAILED_SERVER_GRACE changes the default.",
-    "--network KIND      lan: a router gives out IPv4 leases, a default route and a name server, and a laptop is on",
+    "                    how long autopilot waits before it replaces a failed server, for example 20s (default 5m).",
+    "                    CLUSTER_OS_FAILED_SERVER_GRACE sets the default.",
+    "--network KIND      lan: a router provides IPv4 leases, a default route and a name server, and a laptop is on",
     "                    the same network (default); link-local: a bare switch, with IPv6 link-local addresses only",
     "--lan-subnet CIDR   the LAN's private /24 (default 192.168.77.0/24)",
     "--lease-delay SECONDS",
     "                    how long the router takes to offer a lease, 0 to 60 (default 3)",
     "--config-line LINE  a line to append to every node's config file; can be repeated",
-    "--mpi               at the end, an MPI job by SLURM over all of them",
-    "--no-wait           only boot them; typed again without it, it waits",
-    "",
-    "Builds what machines are made of where it is missing; needs root. When machines run already, it waits for them.",
+    "--mpi               finish by running an MPI job on all nodes with SLURM",
+    "--no-wait           return once the machines have started; run `up` again to wait for the cluster",
   ],
   async run(args, context) {
     const { values } = parseWords(args, {
@@ -76,7 +76,9 @@ export const up: Command = {
       "no-wait": { type: "boolean" },
     });
     if (values.mpi && values["no-wait"])
-      throw new UsageError("--mpi waits for the cluster, --no-wait does not");
+      throw new UsageError(
+        "--mpi and --no-wait cannot be combined, because the MPI job needs a ready cluster",
+      );
     const nodes = parseWhole(values.nodes ?? "3", "--nodes", 1, MOST_NODES);
     const expect = parseWhole(values.expect ?? String(nodes), "--expect", 0, nodes);
     const driver = parseDriver(values.driver) ?? context.lab.defaultDriver;
@@ -115,18 +117,18 @@ export const up: Command = {
 
 function parseDriver(text: string | undefined): LabDriver | undefined {
   if (text === undefined || text === "nspawn" || text === "qemu") return text;
-  throw new UsageError(`the driver is nspawn or qemu, not "${text}"`);
+  throw new UsageError(`--driver must be nspawn or qemu, not "${text}"`);
 }
 
 function parseGrace(text: string | undefined): string | undefined {
   if (text === undefined || Number.isFinite(durationMs(text))) return text;
-  throw new UsageError(`--failed-server-grace is a time such as 20s, 5m or 1h, not "${text}"`);
+  throw new UsageError(`--failed-server-grace must be a duration such as 20s, 5m or 1h, not "${text}"`);
 }
 
 function parseMaxServers(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (["1", "3", "5"].includes(text)) return Number(text);
-  throw new UsageError(`--max-servers is 1, 3 or 5, so that a majority is more than half, not "${text}"`);
+  throw new UsageError(`--max-servers must be 1, 3 or 5, not "${text}"`);
 }
 
 function checkConfig(config: string): void {
@@ -152,7 +154,7 @@ async function bootOrFind(
   }
   if (found.length !== nodes) {
     throw new UsageError(
-      `${found.length} machines run already, not ${nodes}; end them first: ${context.program} down`,
+      `${found.length} machines are already running, not ${nodes}; stop them first: ${context.program} down`,
     );
   }
   progress.step(`found ${nodes} machines running`);
@@ -205,12 +207,12 @@ function firstDeath(observations: readonly Observation[], { program }: Context):
   if (dead === undefined) return undefined;
   const { machine, fault } = dead;
   if (fault !== undefined) {
-    return new CommandError(`the kernel of ${machine} stopped while the cluster formed: ${fault}`, {
-      log: `${program} info ${machine} names the file of its console`,
+    return new CommandError(`the kernel of ${machine} stopped while the cluster was forming: ${fault}`, {
+      log: `${program} info ${machine} shows the path of its console log`,
       hint: `${program} kill ${machine}, then ${program} start ${machine}`,
     });
   }
-  return new CommandError(`${machine} went off while the cluster formed`, {
+  return new CommandError(`${machine} powered off while the cluster was forming`, {
     log: `${program} logs ${machine} --all`,
     hint: `${program} start ${machine}`,
   });
@@ -227,7 +229,7 @@ function tooSlow(
   const slowest = last.find(({ status }) => status?.kubernetes.state !== "ready") ?? last[0];
   const states = last.map((observation) => `\n  ${describeMachine(observation)}`).join("");
   return new CommandError(
-    `not every node was Ready within ${timeoutMs / 1000} s; the machines run on:${states}`,
+    `not every node was Ready within ${timeoutMs / 1000} s; the machines are still running:${states}`,
     {
       log: `${context.program} logs ${slowest?.machine ?? "m1"}`,
       hint: `${context.program} status, or ${context.program} up again to wait longer`,
@@ -251,7 +253,7 @@ Try next:
   ${program} status
   ${program} kubectl get nodes,pods --all-namespaces -o wide
   ${program} shell m1     # or: shell laptop
-  ${program} kill m1      # the others carry on; look at it with status, bring it back with start m1
+  ${program} kill m1      # the cluster keeps running; check with status, undo with start m1
   ${program} down
 `);
 }

@@ -9,17 +9,17 @@ import { findServer } from "../site.ts";
 export const upgrade: Command = {
   name: "upgrade",
   usage: "kubernetes FILE.deb [--yes] | status [-o json]",
-  summary: "bring every machine to another Kubernetes, one after the other; on a server",
+  summary: "upgrade Kubernetes, one node at a time",
   details: [
-    "kubernetes  FILE.deb is the package cluster-os-kubernetes that brings the wanted version, on that server. Without --yes it",
-    "            shows what would be done, and does nothing. With it, the machines fetch the package from each other and are",
-    "            upgraded one at a time, servers first, as long as all others are well. Pods and jobs go on meanwhile. It goes",
-    "            on by itself, whether anybody watches or not; a machine that is away has its turn when it is back.",
-    "status      how far it is",
-    "--yes       do it, and watch until all that are here are through, or one failed",
-    "-o json     the state in the shape of docs/reference",
+    "Run it on a server. Nodes fetch the package from each other and are upgraded one at a time, servers first, while all",
+    "others are healthy. Pods and jobs keep running. The upgrade continues if you interrupt this command, and an offline node",
+    "is upgraded when it returns. Upgrade by one minor version at a time; downgrades are not supported. `pause` holds back",
+    "the remaining nodes.",
     "",
-    "One minor version at a time, and never back. `pause` keeps further machines from having their turn.",
+    "kubernetes FILE.deb   upgrade to the cluster-os-kubernetes package FILE.deb, a path on that server",
+    "status                show the progress",
+    "--yes                 start the upgrade and wait until it finishes or fails; without it, only show the plan",
+    "-o, --output json     print JSON",
   ],
   async run(args, context) {
     const { values, positionals } = parseWords(
@@ -32,15 +32,18 @@ export const upgrade: Command = {
     if (word === "status" && file === undefined)
       return show(await (await findServer(context)).upgrade(), format, context);
     if (word !== "kubernetes")
-      throw new UsageError(`kubernetes is upgraded, or has a status; not "${args.join(" ")}"`);
-    if (file === undefined) throw new UsageError("which package? `upgrade kubernetes FILE.deb`");
+      throw new UsageError(`expected "kubernetes FILE.deb" or "status", not "${args.join(" ")}"`);
+    if (file === undefined)
+      throw new UsageError("FILE.deb is missing: name the cluster-os-kubernetes package to upgrade to");
     const confirmed = values.yes === true;
     const server = await findServer(context);
     const report = await server.upgradeKubernetes({ package: resolve(file), confirmed });
     if (confirmed) return watch(format, context);
     const code = show(report, format, context);
     if (format !== "json" && report.state === "planned")
-      context.stdout.write(`To do it: the same with --yes, on the server that has ${basename(file)}\n`);
+      context.stdout.write(
+        `To start the upgrade, add --yes and run it on the server that has ${basename(file)}\n`,
+      );
     return code;
   },
 };
@@ -72,7 +75,7 @@ function show(report: UpgradeReport, format: "text" | "json", { stdout }: Contex
 function lineOf({ wanted, state, what }: UpgradeReport): string {
   return wanted === undefined
     ? what
-    : `Kubernetes ${wanted}: ${state === "planned" ? "not asked for yet" : what}`;
+    : `Kubernetes ${wanted}: ${state === "planned" ? "planned, not started" : what}`;
 }
 
 function render(report: UpgradeReport): string {
@@ -80,7 +83,7 @@ function render(report: UpgradeReport): string {
     name,
     role,
     version,
-    isAway ? "away" : isReady ? "ready" : "not ready",
+    isAway ? "offline" : isReady ? "ready" : "not ready",
   ]);
   return `${lineOf(report)}\n${renderTable(["NODE", "ROLE", "KUBERNETES", "STATE"], rows)}`;
 }

@@ -4,7 +4,7 @@ import type { Command } from "../command.ts";
 export const version: Command = {
   name: "version",
   usage: "",
-  summary: "print the version of this program",
+  summary: "print the version",
   details: [],
   run(args, context) {
     parseWords(args, {});

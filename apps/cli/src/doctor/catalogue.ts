@@ -1,34 +1,35 @@
-/** What doctor can find: how bad it is, what it means, and what to do. The guide's table is made from this. */
+/** Every finding of doctor, with its severity, meaning and remedy. The troubleshooting guide's table is generated from this. */
 export const CATALOGUE = {
   "machine-off": {
     severity: "error",
-    means: "the machine has no power",
-    remedy: "start it; it finds back by itself",
+    means: "the lab machine is powered off",
+    remedy: "start it with `cluster-os lab start N`; it rejoins automatically",
   },
   "bootstrap-silent": {
     severity: "error",
-    means: "cluster-os-bootstrap does not answer on its socket, so nothing is looked after on this machine",
-    remedy: "read its log (`journalctl -u cluster-os-bootstrap`); a refused file names the line to mend",
+    means: "cluster-os-bootstrap does not respond on its socket, so this node is not being managed",
+    remedy:
+      "read `journalctl -u cluster-os-bootstrap`; if the config file is invalid, the log names the line",
   },
   "unit-down": {
     severity: "error",
-    means: "a service that has to run at this stage does not",
-    remedy: "read the last line of its log here, mend what it names, and start the unit",
+    means: "a required systemd service is not running",
+    remedy: "correct the error in its log, then start the unit",
   },
   "no-interface": {
     severity: "error",
-    means: "no network interface leads to other machines",
-    remedy: "plug in a network card that this kernel knows (`ip link`), or load its driver",
+    means: "the node has no network interface that can reach other nodes",
+    remedy: "install a NIC that the kernel supports (`ip link`), or load its driver",
   },
   "link-down": {
     severity: "error",
-    means: "the interface is there, but nothing is at the other end of the cable",
-    remedy: "plug the cable in, or look at the switch's port",
+    means: "the interface has no carrier",
+    remedy: "plug in the cable, or check the switch port",
   },
   "no-address": {
     severity: "error",
-    means: "the interface has no address, not even the link-local one that Linux gives by itself",
-    remedy: "allow IPv6 on it (`sysctl net.ipv6.conf.all.disable_ipv6=0`), or give it an address",
+    means: "the interface has no IP address, not even an IPv6 link-local one",
+    remedy: "enable IPv6 (`sysctl net.ipv6.conf.all.disable_ipv6=0`), or assign an address",
   },
   "foreign-firewall": {
     severity: "error",
@@ -46,169 +47,165 @@ export const CATALOGUE = {
   },
   "firewall-failed": {
     severity: "warning",
-    means:
-      "the firewall of this machine could not be put in place, so the local network reaches what listens here",
-    remedy:
-      "install nftables, or load the kernel's nf_tables (`modprobe nf_tables`); `firewall: off` accepts it as it is",
+    means: "bootstrap could not install the node's firewall, so all its ports are reachable from the LAN",
+    remedy: "install nftables or run `modprobe nf_tables`; to run without a firewall, set `firewall: off`",
   },
   "nobody-heard": {
     severity: "error",
     means:
-      "links are up and no other machine is heard: it is alone, on the wrong network, or the switch drops multicast",
+      "the link is up but no other node was discovered: this node is alone or on the wrong network, or the switch drops multicast",
     remedy:
-      "check that the others have power and are on the same network; on the switch, allow IPv6 link-local multicast (ff02::/16) or turn MLD snooping off; or list a member in `seeds`",
+      "check that the other nodes are on and on the same network; on the switch, allow IPv6 link-local multicast (ff02::/16) or disable MLD snooping; or list a member in `seeds`",
   },
   "client-isolation": {
     severity: "error",
     means:
-      "the network lets this machine reach the router and no other machine (client isolation, a guest network, a private VLAN)",
+      "the network lets this node reach only the router (client isolation, a guest network or a private VLAN)",
     remedy:
-      "turn client isolation off for this network (often called AP isolation, guest mode or protected ports), or use a cable or another network",
+      "disable client isolation (also called AP isolation, guest mode or protected ports), or use a cable or another network",
   },
   "wrong-interface": {
     severity: "error",
-    means: "this machine looks for others on a network on which there are none, and has another one",
+    means: "this node finds no others on its active interface, and another interface is down",
     remedy:
-      "plug the machines' network into an interface on which this machine looks, or mend the one that is down; or list a member in `seeds`",
+      "connect the cluster's network to an active interface, or bring up the other one; or list a member in `seeds`",
   },
   "multicast-filtered": {
     severity: "warning",
     means:
-      "members answer when they are spoken to, but their announcements to all do not arrive: the network drops multicast",
-    remedy:
-      "on the switch, allow IPv6 link-local multicast (ff02::/16) or turn MLD and IGMP snooping off; new machines would not be found",
+      "members are reachable by unicast but the network drops multicast, so new nodes would not be discovered",
+    remedy: "on the switch, allow IPv6 link-local multicast (ff02::/16) or disable MLD and IGMP snooping",
   },
   "not-heard-by-others": {
     severity: "error",
-    means: "this machine hears others, and they say that they hear nobody: what it sends to all is dropped",
-    remedy: "look for a filter of multicast on this machine's port, or for a firewall on this machine",
+    means: "this node receives beacons, but its own multicast does not reach the other nodes",
+    remedy: "check for a multicast filter on this node's switch port, or a firewall on this node",
   },
   "waiting-for-machines": {
     severity: "warning",
-    means: "fewer machines are there than the given file's `expect` says",
-    remedy: "start the missing machines, or write the number there is into `expect` everywhere",
+    means: "fewer nodes were discovered than `expect` in the config file requires",
+    remedy: "start the missing nodes, or lower `expect` on every node",
   },
   "other-join-key": {
     severity: "error",
-    means: "a machine on this network has another join key, so the two never become one cluster",
+    means: "a node on this network has a different join key, so it will not join this cluster",
     remedy:
-      "if it is to be in this cluster, give it the same `joinKey` in /etc/cluster-os/cluster-os.yaml and restart cluster-os-bootstrap",
+      "if it should join, set the same `joinKey` in its /etc/cluster-os/cluster-os.yaml and restart cluster-os-bootstrap",
   },
   "no-join-key": {
     severity: "warning",
-    means: "this machine was given no join key, so it waits for a person's approval",
-    remedy: "give it the cluster's stick, or approve it on a member",
+    means: "this node has no join key, so it needs an administrator's approval",
+    remedy: "set `joinKey` in its config file, or run `cluster-os approve` on a server",
   },
   "other-cluster": {
     severity: "error",
     means: "another cluster with the same join key is on this network",
     remedy:
-      "if nobody uses one of the two, nothing: it dissolves into the other, unless machines need a person's approval there. Else give one up: `cluster-os dissolve --yes` on a server of that one",
+      "an unused cluster merges into the other automatically, unless that one requires approval; otherwise run `cluster-os dissolve --yes` on a server of the cluster that you want to delete",
   },
   "duplicate-identity": {
     severity: "error",
-    means: "two machines run with one identity: a disk was cloned",
+    means: "two nodes have the same identity, because a disk was cloned",
     remedy:
-      "on one of them, stop cluster-os-bootstrap, remove /var/lib/cluster-os and start it; it becomes a new node",
+      "on one of them, stop cluster-os-bootstrap, remove /var/lib/cluster-os and start the service again; it joins as a new node",
   },
   "identity-yielded": {
     severity: "error",
     means:
-      "another machine runs with this machine's identity and started last, so this one has ended its work: a disk was cloned",
+      "a clone of this node's disk started later with the same identity, so this node has stopped its workloads",
     remedy:
-      "stop cluster-os-bootstrap here, remove /var/lib/cluster-os and start it: this machine becomes a new node",
+      "stop cluster-os-bootstrap here, remove /var/lib/cluster-os and start the service again; it joins as a new node",
   },
   "clock-skew": {
     severity: "error",
-    means: "this clock is too far from the servers' for certificates to be valid on both sides",
+    means: "this node's clock differs so much from the servers' clocks that certificates are rejected",
     remedy:
-      "see `chronyc sources`; `chronyc makestep` sets the clock at once; in a container, set its host's clock",
+      "check `chronyc sources`, and run `chronyc makestep` to set the clock at once; in a container, set the host's clock",
   },
   "clock-unsynchronized": {
     severity: "warning",
-    means: "the clock follows nothing, or is being corrected",
-    remedy: "see `chronyc sources` and `systemctl status chrony`; give `timeSources` if there are any",
+    means: "the clock has no time source, or is still being corrected",
+    remedy:
+      "check `chronyc sources` and `systemctl status chrony`; set `timeSources` if you have NTP servers",
   },
   "kernel-feature": {
     severity: "error",
-    means: "the kernel lacks what containers or the mesh need",
-    remedy: "boot a kernel that has it, or load the module (`modprobe NAME`)",
+    means: "the kernel lacks a feature that containers or the mesh need",
+    remedy: "load the module (`modprobe NAME`), or boot a kernel that has it",
   },
   "state-unwritable": {
     severity: "error",
     means:
-      "what this machine promises others has to be on its disk first, so it says nothing, and is taken for failed",
+      "bootstrap cannot save its state, so it stops sending messages and other nodes consider this one failed",
     remedy:
-      "make room on the disk of /var/lib/cluster-os, or mount it for writing; it goes on by itself within ten seconds",
+      "free space on the disk of /var/lib/cluster-os, or remount it read-write; bootstrap resumes within ten seconds",
   },
   "disk-short": {
     severity: "warning",
-    means: "a disk is nearly full: the kubelet removes pods and images, and etcd stops at a full one",
-    remedy: "make room (`du -xh --max-depth=2 PATH`), or give the machine a larger disk",
+    means:
+      "a disk is nearly full: the kubelet evicts pods and deletes images, and etcd stops when it is full",
+    remedy: "free space (`du -xh --max-depth=2 PATH`), or install a larger disk",
   },
   "memory-short": {
     severity: "warning",
-    means: "too little memory: the kernel or the kubelet will end processes",
-    remedy: "run less on this machine, or give it more memory; 2 GiB is the least for a server",
+    means: "memory is low, so the kernel or the kubelet will kill processes",
+    remedy: "run less on this node, or add memory; a server needs at least 2 GiB",
   },
   "peer-silent": {
     severity: "warning",
-    means: "a living member's encrypted link is silent: its packets to the WireGuard port do not arrive",
-    remedy: "allow UDP port 51820 (or `wireguardPort`) between the machines, both ways",
+    means: "a member is alive, but its WireGuard packets do not arrive",
+    remedy: "allow UDP port 51820 (or `wireguardPort`) between the nodes in both directions",
   },
   "path-too-narrow": {
     severity: "error",
-    means:
-      "small packets arrive at a member and full-size ones do not, so its pages and files stall: something between the machines drops frames of the size that this machine's interface is set to",
+    means: "the network drops frames as large as this node's MTU, so large transfers to a member stall",
     remedy:
-      "give all machines the frame size that every switch and tunnel between them carries (`ip link set dev eth0 mtu 1500`); the mesh follows by itself. Until then it sends smaller packets; if it is the switch that you set to larger ones, restart cluster-os-bootstrap",
+      "set an MTU on all nodes that every switch and tunnel supports (`ip link set dev eth0 mtu 1500`); until then the mesh sends smaller packets. If you raise the switch's MTU instead, restart cluster-os-bootstrap",
   },
   "mesh-in-program": {
     severity: "warning",
     means:
-      "the kernel has learned WireGuard since this machine's mesh was made in a program; it stays there until the next boot, and is several times slower",
-    remedy: "restart the machine when it suits you",
+      "the kernel supports WireGuard now, but the mesh keeps the slower userspace implementation until the next boot",
+    remedy: "reboot the node when convenient",
   },
   "member-failed": {
     severity: "warning",
-    means: "members of the cluster do not answer any machine",
-    remedy: "look at them, or give them power; they find back by themselves",
+    means: "no node can reach some members of the cluster",
+    remedy: "check their power and network; they rejoin automatically",
   },
   "api-unreachable": {
     severity: "error",
-    means: "the Kubernetes API does not answer through this machine's balancer",
+    means: "the Kubernetes API does not respond through this node's balancer",
     remedy:
-      "see `cluster-os status` for who serves; on a server, `crictl ps -a` and the logs of kube-apiserver",
+      "find the servers with `cluster-os status`; on one, check `crictl ps -a` and the kube-apiserver logs",
   },
   "etcd-unhealthy": {
     severity: "error",
-    means: "a voter of the control plane does not answer; without a majority the API takes no writes",
-    remedy: "bring that machine back; its log is under `journalctl -u kubelet`",
+    means: "an etcd voter is not responding; without quorum, the API rejects writes",
+    remedy: "bring that node back, and check `journalctl -u kubelet` on it",
   },
   "etcd-full": {
     severity: "error",
-    means: "etcd has grown to its quota, and the API takes no writes",
+    means: "etcd has reached its storage quota, so the API rejects writes",
     remedy:
-      "wait a minute: servers free what is outdated by themselves; if it stays so, delete objects that nobody needs",
+      "wait a minute for the servers to compact etcd; if it stays full, delete objects that you do not need",
   },
   "certificate-invalid": {
     severity: "error",
-    means: "a certificate is not valid now",
+    means: "a certificate has expired or is not valid yet",
     remedy:
-      "check the clock first; bootstrap gets a kubelet another one within a minute or two, and a server renews its own at once: " +
-      "`journalctl -u cluster-os-bootstrap` says why it did not",
+      "check the clock first; bootstrap normally renews certificates within two minutes, and `journalctl -u cluster-os-bootstrap` shows why it did not",
   },
   "certificate-ending": {
     severity: "warning",
-    means: "a certificate ends soon and was not renewed",
+    means: "a certificate expires soon and has not been renewed",
     remedy:
-      "restart the kubelet to renew its own; a server waits until all others are well, and for its turn: " +
-      "`journalctl -u cluster-os-bootstrap` names what it waits for",
+      "restart the kubelet to renew its certificate; servers renew one at a time while all others are healthy, and `journalctl -u cluster-os-bootstrap` shows what this one waits for",
   },
   other: {
     severity: "warning",
-    means: "bootstrap says something that this doctor has no name for",
-    remedy: "what it says includes the way out",
+    means: "bootstrap reports a problem that has no finding of its own",
+    remedy: "follow the advice in the message",
   },
 } as const satisfies Readonly<Record<string, CatalogueEntry>>;
 
@@ -245,7 +242,7 @@ export function catalogueTable(): string {
   const rows = (Object.entries(CATALOGUE) as [FindingKind, CatalogueEntry][]).map(
     ([kind, { severity, means, remedy }]) => `| \`${kind}\` | ${severity} | ${means} | ${remedy} |`,
   );
-  return ["| finding | severity | it means | what to do |", "| --- | --- | --- | --- |", ...rows, ""].join(
+  return ["| Finding | Severity | Meaning | What to do |", "| --- | --- | --- | --- |", ...rows, ""].join(
     "\n",
   );
 }

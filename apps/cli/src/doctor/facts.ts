@@ -78,7 +78,7 @@ export interface KernelFacts {
   readonly hasOverlay: boolean;
   /** WireGuard in the kernel. */
   readonly hasWireGuard: boolean;
-  /** The tunnel device, which WireGuard in a program needs. */
+  /** The tunnel device, which userspace WireGuard needs. */
   readonly hasTun: boolean;
   readonly hasBridgeFilter: boolean;
   readonly cgroupControllers: readonly string[];

@@ -3,6 +3,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
 import type { Machine } from "../machines.ts";
+import { isMember } from "../witness.ts";
 import { UNITS } from "./checks/units.ts";
 import type { CertificateFacts, MachineFacts, UnitFacts } from "./facts.ts";
 import { parseControllers, parseDisks, parseInterfaces, parseMemory, parseUnits } from "./parse.ts";
@@ -83,7 +84,13 @@ export async function gatherFacts(
 /** Names of what could not be read, for the report. */
 export function unread(facts: MachineFacts): readonly string[] {
   const wanted = ["units", "interfaces", "memory", "disks", "kernel"] as const;
-  return wanted.filter((name) => facts[name] === undefined);
+  const { status, packetFilter, connections } = facts;
+  const hasPeers = status !== undefined && isMember(status) && (status.mesh?.peers.length ?? 0) > 0;
+  return [
+    ...wanted.filter((name) => facts[name] === undefined),
+    ...(packetFilter === undefined ? ["firewall rules"] : []),
+    ...(hasPeers && connections === undefined ? ["connections"] : []),
+  ];
 }
 
 async function askBootstrap(

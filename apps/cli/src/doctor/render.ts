@@ -9,13 +9,13 @@ function renderMachine({ machine, node, findings, unread }: DoctorReport[number]
   const called = node === undefined ? machine : `${machine} (${node})`;
   const count = findings.length === 1 ? "1 finding" : `${findings.length} findings`;
   const lines = [
-    findings.length === 0 ? `${called}: nothing is wrong` : `${called}: ${count}`,
+    findings.length === 0 ? `${called}: no problems found` : `${called}: ${count}`,
     ...findings.flatMap(({ severity, kind, what, why, remedy }) => [
       `  ${severity === "error" ? "ERROR  " : "warning"}  ${what}  [${kind}]`,
       `           why: ${why}`,
-      `           do:  ${remedy}`,
+      `           fix: ${remedy}`,
     ]),
-    ...(unread.length === 0 ? [] : [`  could not be read: ${unread.join(", ")} (as root, more is)`]),
+    ...(unread.length === 0 ? [] : [`  could not be read: ${unread.join(", ")} (try again as root)`]),
   ];
   return lines.map((line) => `${line}\n`).join("");
 }

@@ -38,7 +38,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
     up: async ({ driver, nodes, config, lan, onStep }: LabUpOptions) => {
       if (repository === undefined) {
-        throw new CommandError("this installed program cannot build machines", {
+        throw new CommandError("the installed cluster-os cannot start a lab", {
           hint: "run it from a checkout",
         });
       }
@@ -66,7 +66,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
 function driverFrom(env: NodeJS.ProcessEnv): LabDriver {
   const driver = env["CLUSTER_OS_DRIVER"] || "nspawn";
   if (driver === "nspawn" || driver === "qemu") return driver;
-  throw new CommandError(`CLUSTER_OS_DRIVER is nspawn or qemu, not "${driver}"`);
+  throw new CommandError(`CLUSTER_OS_DRIVER must be nspawn or qemu, not "${driver}"`);
 }
 
 class RealLabMachine implements LabMachine {

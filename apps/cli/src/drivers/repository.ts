@@ -21,7 +21,7 @@ export async function buildLab(
 ): Promise<void> {
   for (const [script, ...args] of treeBuilds(driver, env))
     await build(repository, join(repository, script), args);
-  onStep("the machines' Debian tree is there");
+  onStep("the machines' Debian root file system is ready");
   await build(repository, process.execPath, [join(repository, "tools/deb/build.ts")]);
   onStep("the packages are built");
 }
@@ -35,5 +35,6 @@ async function build(repository: string, program: string, args: readonly string[
     stdout: "ignore",
     stderr: "inherit",
   });
-  if (failed) throw new CommandError(`${shortMessage}; its reason is above`, { hint: "make deps", cause });
+  if (failed)
+    throw new CommandError(`${shortMessage}; the cause is shown above`, { hint: "make deps", cause });
 }

@@ -11,13 +11,13 @@ export function checkClock({ status, clock }: MachineFacts): readonly Finding[] 
   const worst = off.reduce((most, { offsetMs }) => Math.max(most, Math.abs(offsetMs)), 0);
   const [first] = off;
   if (first) {
-    const what = `this clock is ${describeOffset(first.offsetMs)} of ${off.map(({ name }) => name).join(", ")}`;
+    const what = `this clock is ${describeOffset(first.offsetMs)}${first.offsetMs > 0 ? " of" : ""} ${off.map(({ name }) => name).join(", ")}`;
     return [
       worst > LARGEST_SKEW_MS
         ? finding("clock-skew", what)
         : finding("clock-skew", what, {
             severity: "warning",
-            why: "logs do not line up; it grows until certificates are refused",
+            why: "log timestamps do not line up, and certificates are rejected if the offset grows",
           }),
     ];
   }

@@ -9,15 +9,15 @@ export function checkKubernetes({ status, cluster, api }: MachineFacts): readonl
   const ill = voters.filter(({ healthy }) => !healthy);
   const majority = Math.floor(voters.length / 2) + 1;
   const healthy = voters.length - ill.length;
-  const stillWrites = `the API still takes writes: ${healthy} of ${voters.length} voters are enough`;
+  const stillWrites = `etcd still has quorum with ${healthy} of ${voters.length} voters`;
   return [
     ...(api && !api.isReady && status?.kubernetes.state !== "waiting"
-      ? [finding("api-unreachable", `the Kubernetes API does not answer: ${api.answer}`)]
+      ? [finding("api-unreachable", `the Kubernetes API is unreachable: ${api.answer}`)]
       : []),
     ...ill.map(({ name }) =>
       finding(
         "etcd-unhealthy",
-        `voter ${name} does not answer`,
+        `the etcd voter ${name} is not responding`,
         healthy >= majority ? { severity: "warning", why: stillWrites } : {},
       ),
     ),
@@ -30,12 +30,12 @@ export function checkCertificates({ certificates, nowMs }: MachineFacts): readon
     if (nowMs < validFrom)
       return [
         finding("certificate-invalid", `${path} is valid only from ${date(validFrom)}`, {
-          why: "this clock is behind, or its maker's was ahead",
+          why: "this node's clock is behind, or the issuer's clock was ahead",
         }),
       ];
-    if (nowMs > validTo) return [finding("certificate-invalid", `${path} ended ${date(validTo)}`)];
+    if (nowMs > validTo) return [finding("certificate-invalid", `${path} expired on ${date(validTo)}`)];
     return validTo - nowMs < warningMs(certificate)
-      ? [finding("certificate-ending", `${path} ends ${date(validTo)}`)]
+      ? [finding("certificate-ending", `${path} expires on ${date(validTo)}`)]
       : [];
   });
 }

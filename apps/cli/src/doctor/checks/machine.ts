@@ -13,18 +13,18 @@ export function checkKernel({ kernel }: MachineFacts): readonly Finding[] {
     });
   const missing = CONTROLLERS.filter((name) => !kernel.cgroupControllers.includes(name));
   return [
-    ...(kernel.hasOverlay ? [] : [lacks("overlay file system, which containers are made of", "overlay")]),
+    ...(kernel.hasOverlay ? [] : [lacks("overlay file system, which containers need", "overlay")]),
     ...(kernel.hasWireGuard || kernel.hasTun
       ? []
-      : [lacks("WireGuard and no tunnel device, so there can be no mesh", "tun")]),
+      : [lacks("WireGuard and no tunnel device, so the mesh cannot start", "tun")]),
     ...(kernel.hasBridgeFilter
       ? []
-      : [lacks("br_netfilter, so services do not work between pods of one machine", "br_netfilter")]),
+      : [lacks("br_netfilter, so Services do not work between pods on the same node", "br_netfilter")]),
     ...(missing.length === 0
       ? []
       : [
           finding("kernel-feature", `the kernel lacks the cgroup controllers ${missing.join(", ")}`, {
-            remedy: "turn them on in the boot line, for example `cgroup_enable=memory`",
+            remedy: "enable them on the kernel command line, for example `cgroup_enable=memory`",
           }),
         ]),
   ];
@@ -52,10 +52,12 @@ function checkMemory({
   // kubeadm's own least for a server is 1700 MB.
   if (totalBytes < 1700e6)
     return [
-      finding("memory-short", `the machine has ${amount(totalBytes)} of memory`, { severity: "error" }),
+      finding("memory-short", `the node has only ${amount(totalBytes)} of memory`, { severity: "error" }),
     ];
   if (availableBytes < Math.max(totalBytes * 0.05, GIB / 8))
-    return [finding("memory-short", `${amount(availableBytes)} of ${amount(totalBytes)} of memory are left`)];
+    return [
+      finding("memory-short", `${amount(availableBytes)} of ${amount(totalBytes)} of memory is available`),
+    ];
   return [];
 }
 

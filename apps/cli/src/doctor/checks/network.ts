@@ -12,13 +12,13 @@ const SESSION_MS = 180_000;
 export function checkLinks({ interfaces }: MachineFacts): readonly Finding[] {
   if (!interfaces) return [];
   if (interfaces.length === 0)
-    return [finding("no-interface", "no network interface of this machine leads to others")];
+    return [finding("no-interface", "this node has no network interface that can reach other nodes")];
   if (interfaces.some((one) => one.isUp && one.hasCarrier && one.addresses.length > 0)) return [];
   return interfaces.map(({ name, isUp, hasCarrier }) => {
     if (!isUp)
       return finding("link-down", `${name} is switched off`, {
         why: "the interface is administratively down",
-        remedy: `switch it on: \`ip link set ${name} up\``,
+        remedy: `enable it: \`ip link set ${name} up\``,
       });
     if (!hasCarrier) return finding("link-down", `${name} has no link`);
     return finding("no-address", `${name} has no address`);
@@ -39,14 +39,14 @@ export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
     findings.push(
       finding(
         "multicast-filtered",
-        `${members.alive - 1} members answer, but no beacon of theirs arrives on ${on}`,
+        `${members.alive - 1} members are reachable, but their beacons do not arrive on ${on}`,
       ),
     );
   if (discovery.unheardBy > 0)
     findings.push(
       finding(
         "not-heard-by-others",
-        `${discovery.unheardBy} machines that are heard here hear nobody themselves`,
+        `${discovery.unheardBy} nodes discovered by this one receive no beacons themselves`,
       ),
     );
   const { expect, candidates } = discovery;
@@ -54,7 +54,7 @@ export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
     findings.push(
       finding(
         "waiting-for-machines",
-        `${candidates} machines with this join key are here, and ${expect} are expected`,
+        `${candidates} nodes with this join key were discovered, and ${expect} are expected`,
       ),
     );
   return findings;
@@ -62,14 +62,14 @@ export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
 
 export function checkMesh({ status, kernel }: MachineFacts): readonly Finding[] {
   if (status?.mesh?.implementation !== "userspace" || kernel?.hasWireGuard !== true) return [];
-  return [finding("mesh-in-program", "the mesh runs in a program, and the kernel has WireGuard")];
+  return [finding("mesh-in-program", "the mesh uses userspace WireGuard, although the kernel has WireGuard")];
 }
 
 export function checkPaths({ paths = [] }: MachineFacts): readonly Finding[] {
   return paths
     .filter(({ carries }) => carries === "small")
     .map(({ peer, bytes }) =>
-      finding("path-too-narrow", `${peer} answers small packets, and none of ${bytes} bytes`),
+      finding("path-too-narrow", `${peer} replies to small packets, but not to packets of ${bytes} bytes`),
     );
 }
 
@@ -85,7 +85,7 @@ export function checkMembers({ status, nowMs }: MachineFacts): readonly Finding[
       : [
           finding(
             "member-failed",
-            failed === 1 ? "one member does not answer" : `${failed} members do not answer`,
+            failed === 1 ? "one member is unreachable" : `${failed} members are unreachable`,
           ),
         ]),
     ...silent.map(({ name, endpoint }) =>

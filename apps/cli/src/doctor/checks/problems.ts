@@ -17,7 +17,8 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
 
 export function checkProblems(facts: MachineFacts): readonly Finding[] {
   const { status, silence } = facts;
-  if (!status) return [finding("bootstrap-silent", silence ?? "bootstrap does not answer on this machine")];
+  if (!status)
+    return [finding("bootstrap-silent", silence ?? "cluster-os-bootstrap is not responding on this node")];
   return status.problems.flatMap(({ kind, message }) => {
     // Said by the clocks themselves, with figures.
     if (kind === "clock-skew") return [];

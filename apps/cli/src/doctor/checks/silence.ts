@@ -14,7 +14,7 @@ export function whyNobodyIsHeard(facts: MachineFacts, on: string): readonly Find
 
 function nobodyHeard({ status }: MachineFacts, on: string): Finding {
   const sent = status?.discovery.beaconsSent ?? 0;
-  return finding("nobody-heard", `${sent} beacons went out on ${on}, and no machine is heard`);
+  return finding("nobody-heard", `${sent} beacons were sent on ${on}, and no other node was discovered`);
 }
 
 /** No machine answers where this one looks, and it has another interface, which has lost its link or was never switched on. */
@@ -28,7 +28,7 @@ function wrongInterface(facts: MachineFacts): Finding | undefined {
   if (!dead || live.length === 0) return undefined;
   return finding(
     "wrong-interface",
-    `nobody is heard on ${words(live.map(({ name }) => name))}, and ${dead.name} is ${dead.isUp ? "without a link" : "switched off"}`,
+    `no node was discovered on ${words(live.map(({ name }) => name))}, and ${dead.name} is ${dead.isUp ? "without a link" : "switched off"}`,
     { severity: "warning" },
   );
 }
@@ -52,12 +52,10 @@ function clientIsolation({ interfaces = [], neighbours = [], status }: MachineFa
       hosts.length === 0 ? "nobody else" : `not ${hosts.map(({ address }) => address).join(", ")}`;
     const answer = `on ${name} the router ${router.address} answers, and ${asked}`;
     return isCertain
-      ? finding("client-isolation", `${answer}: ${link} keeps its clients apart`)
-      : finding(
-          "client-isolation",
-          `${answer}: the others have no power, or ${link} keeps its clients apart`,
-          { severity: "warning" },
-        );
+      ? finding("client-isolation", `${answer}: ${link} isolates its clients`)
+      : finding("client-isolation", `${answer}: the other nodes are off, or ${link} isolates its clients`, {
+          severity: "warning",
+        });
   }
   return undefined;
 }

@@ -29,11 +29,11 @@ export function checkUnits(facts: MachineFacts): readonly Finding[] {
     .filter((unit) => isNeeded(unit, facts) && !isWell(unit))
     .map((unit) => {
       const { name, lastLine } = unit;
-      const why = lastLine === undefined ? {} : { why: `the last line of its log: ${lastLine}` };
+      const why = lastLine === undefined ? {} : { why: `its last log line is: ${lastLine}` };
       return finding("unit-down", describe(unit), {
         ...why,
         remedy: unit.isLoaded
-          ? `mend what its log names (\`journalctl -u ${name}\`), then \`systemctl start ${name}\``
+          ? `correct the error in its log (\`journalctl -u ${name}\`), then run \`systemctl start ${name}\``
           : "install the packages cluster-os and cluster-os-kubernetes (or cluster-os-k3s)",
       });
     });
@@ -62,7 +62,7 @@ function isWell({ activeState, subState }: UnitFacts): boolean {
 
 function describe({ name, isLoaded, activeState, subState, result }: UnitFacts): string {
   if (!isLoaded) return `${name} is not installed`;
-  if (subState === "auto-restart") return `${name} dies again and again (${result})`;
+  if (subState === "auto-restart") return `${name} keeps crashing (${result})`;
   if (activeState === "failed") return `${name} has failed (${result})`;
   return `${name} is ${activeState}`;
 }
