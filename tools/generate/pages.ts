@@ -29,30 +29,30 @@ export function code(language: string, text: string): string {
 export function configFilePage(): string {
   const { shape } = ClusterConfigFile;
   return page(
-    "The given file",
-    `\`${CONFIG_FILE_PATH}\`: all that a machine is given. Everything else it earns. Readable by root only, because of the join key.`,
-    code("yaml", "joinKey: # what `cluster-os join-key` prints\nexpect: 3"),
+    "Config file",
+    `\`${CONFIG_FILE_PATH}\` is the only configuration that a node needs. The node generates or discovers everything else. Only root can read the file, because it contains the join key.`,
+    code("yaml", "joinKey: # the output of `cluster-os join-key`\nexpect: 3"),
     table(
-      ["field", "meaning", "write"],
+      ["field", "meaning", "value"],
       Object.keys(shape).map((name) => [`\`${name}\``, fieldMeta(name).description, fieldMeta(name).write]),
     ),
-    "A field that is not in this table is an error, and so is a value of another kind: bootstrap does not start, and its log names the line, the field and what to write. No message ever quotes a value.",
+    "An unknown field or an invalid value stops bootstrap from starting. Its log names the line, the field and the expected value. Error messages never quote a value.",
   );
 }
 
 export function localApiPage(): string {
   const endpoints = Object.values(LOCAL_API).flatMap((endpoint) => [
     `## ${endpoint.method} ${endpoint.path}`,
-    endpoint.access === "root" ? `${endpoint.description} For root only.` : endpoint.description,
+    endpoint.access === "root" ? `${endpoint.description} Requires root.` : endpoint.description,
     ...("request" in endpoint ? ["Request:", fieldTable(fieldsOf(kubernetesSchema(endpoint.request)))] : []),
     ...answerOf(endpoint.path),
   ]);
   return page(
-    "The local API",
-    `HTTP/1.1 with JSON over the unix socket \`${LOCAL_API_SOCKET}\`, which root and the group \`${LOCAL_API_GROUP}\` may open. \`${LOCAL_API_ROOT_SOCKET}\` answers the same, and what is marked as root's; only root may open it. bootstrap answers; the command line and node-agent ask. The first part of a path is the version of the protocol: an answer of the same path gets new fields at most, and none that is always there goes away.`,
-    "What is not there is answered with what is: `endpoints` lists it.",
+    "Local API",
+    `HTTP/1.1 with JSON over the unix socket \`${LOCAL_API_SOCKET}\`, which root and the group \`${LOCAL_API_GROUP}\` may open. \`${LOCAL_API_ROOT_SOCKET}\` also serves the endpoints that require root, and only root can open it. bootstrap is the server; the CLI and node-agent are its clients. Each path starts with the protocol version. Within a version, responses may gain fields, and required fields are never removed.`,
+    "The response to an unknown path lists the available paths in `endpoints`.",
     code("sh", `curl --unix-socket ${LOCAL_API_SOCKET} http://localhost${LOCAL_API.status.path}`),
-    'An answer other than 200 has this body. 503 means "not yet, ask again"; 4xx is final.',
+    "Every response other than 200 has the following body. Retry after a 503, but not after a 4xx.",
     fieldTable(fieldsOf(kubernetesSchema(LocalApiProblem))),
     ...endpoints,
   );
@@ -61,25 +61,29 @@ export function localApiPage(): string {
 function answerOf(path: string): readonly string[] {
   switch (path) {
     case LOCAL_API.cluster.path:
-      return ["Answer: as [`cluster-os status -o json`](command-line-json.md#cluster-os-status--o-json)."];
+      return [
+        "Response: the same as [`cluster-os status -o json`](command-line-json.md#cluster-os-status--o-json).",
+      ];
     case LOCAL_API.members.path:
-      return ["Answer: as [`cluster-os members -o json`](command-line-json.md#cluster-os-members--o-json)."];
+      return [
+        "Response: the same as [`cluster-os members -o json`](command-line-json.md#cluster-os-members--o-json).",
+      ];
     default: {
       const endpoint = Object.values(LOCAL_API).find((one) => one.path === path);
-      return endpoint ? ["Answer:", fieldTable(fieldsOf(kubernetesSchema(endpoint.answer)))] : [];
+      return endpoint ? ["Response:", fieldTable(fieldsOf(kubernetesSchema(endpoint.answer)))] : [];
     }
   }
 }
 
 export function commandLinePage(): string {
   return page(
-    "The command line's JSON",
-    "What `cluster-os` prints with `-o json`. Fields are added; none is renamed or taken away.",
+    "JSON output of the command line",
+    "The output of `cluster-os` with `-o json`. Later versions may add fields, but never rename or remove one.",
     "## cluster-os status -o json",
-    "The cluster as the machine that answers sees it.",
+    "The cluster as seen by the responding node.",
     fieldTable(fieldsOf(kubernetesSchema(ClusterStatus))),
     "## cluster-os members -o json",
-    "A list with one entry per admitted member, lowest index first, then one per node that was revoked: of those no more is known than who they are.",
+    "A list with one entry per admitted member, lowest index first, then one per revoked node. For revoked nodes, only the identity is known.",
     fieldTable(fieldsOf(kubernetesSchema(MemberListEntry))),
     code(
       "json",
@@ -105,7 +109,7 @@ export function commandLinePage(): string {
       ),
     ),
     "## cluster-os doctor -o json",
-    "A list with one entry per machine that was examined. The exit code is 0 when no entry has findings, else 1.",
+    "A list with one entry per node that was checked. The exit code is 1 if any entry has findings, otherwise 0.",
     fieldTable(fieldsOf(kubernetesSchema(DoctorReportEntry))),
     "## cluster-os key status",
     fieldTable(fieldsOf(kubernetesSchema(RingKeyReport))),
