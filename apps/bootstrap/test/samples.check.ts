@@ -32,6 +32,11 @@ const PROOFS = [
     words: ["twenty/roaming.ts", "card"],
     needsNamespaces: true,
   },
+  {
+    what: "the address plan avoids a late lease, an overlap is reported, and a worker follows the cluster's open ports",
+    words: ["twenty/networks.ts"],
+    needsNamespaces: true,
+  },
 ] as const;
 
 const obstacle = await whyNotHere();

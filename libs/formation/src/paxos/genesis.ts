@@ -92,7 +92,8 @@ export class GenesisBallot {
 
   get wakeAt(): Instant {
     if (!this.#context.store.mayFound) return Infinity;
-    const waits = [this.#listenUntil, this.#leaseWaitUntil, this.#stableAt].filter((at) => at > this.#now);
+    // The wait for a lease needs no timer: the next beacon wakes this node.
+    const waits = [this.#listenUntil, this.#stableAt].filter((at) => at > this.#now);
     return Math.min(this.#runner.wakeAt, ...waits);
   }
 
