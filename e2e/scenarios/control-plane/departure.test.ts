@@ -79,12 +79,12 @@ describe("servers that go", function () {
     for (const name of lost) await (await machineOf(lab, name)).kill();
     await timed("they are known to have failed", async () => {
       const { stdout } = await clusterOs(["recover", `m${witness.number}`]);
-      return stdout.includes("would begin anew");
+      return stdout.includes("would be restored");
     });
     const refused = await clusterOs(["kubectl", "create", "configmap", "refused", "--request-timeout=5s"]);
     expect(refused.exitCode).to.not.equal(0);
     const started = performance.now();
-    expect(await must(["recover", `m${witness.number}`, "--yes"])).to.include("etcd has begun anew");
+    expect(await must(["recover", `m${witness.number}`, "--yes"])).to.include("etcd was restored");
     console.log(`        (recovered: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
     await timed("the API writes", async () => {
       const { exitCode } = await clusterOs([

@@ -138,7 +138,7 @@ describe("doctor names the cause", function () {
     await addCard(1, "eth1");
     await machine.run(["systemctl", "restart", BOOTSTRAP]);
     expect((await found("m1", "wrong-interface", MINUTE_MS)).what).to.equal(
-      "nobody is heard on eth0, and eth1 is switched off",
+      "no node was discovered on eth0, and eth1 is switched off",
     );
     await machine.run(["ip", "link", "set", "eth1", "up"]);
     await found("m1", "other-join-key", MINUTE_MS);
@@ -175,7 +175,7 @@ describe("doctor names the cause", function () {
     const worker = await waitFor(() => having("worker"), { what: "a worker", timeoutMs: MINUTE_MS });
     const skewed = await found(worker.name, "clock-skew", MINUTE_MS);
     expect(skewed).to.include({ severity: "error" });
-    expect(skewed.what).to.match(/^this clock is 60 min (ahead|behind) of n-/);
+    expect(skewed.what).to.match(/^this clock is 60 min (ahead of|behind) n-/);
     await waitFor(async () => (await status(worker)).problems.find(({ kind }) => kind === "clock-skew"), {
       what: "the worker's turn, which it puts off",
       timeoutMs: 4 * MINUTE_MS,

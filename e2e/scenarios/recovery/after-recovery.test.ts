@@ -38,7 +38,7 @@ describe("a cluster that went on after its last snapshot, and is recovered from 
       for (const machine of lost) await machine.kill();
       const recover = ["recover", survivor.name, "--from", snapshot];
       await timed("it would be done", async () =>
-        (await clusterOs(recover)).stdout.includes("would begin anew"),
+        (await clusterOs(recover)).stdout.includes("would be restored"),
       );
       await must([...recover, "--yes"]);
     },

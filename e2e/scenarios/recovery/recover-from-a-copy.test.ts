@@ -56,7 +56,7 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
       await survivor.run(["dd", "if=/dev/zero", `of=${ETCD_DATA}`, "bs=64K", "count=1", "conv=notrunc"]);
       await timed("it would be done", async () => {
         const { stdout } = await clusterOs(["recover", survivor.name]);
-        return stdout.includes("would begin anew");
+        return stdout.includes("would be restored");
       });
       const started = performance.now();
       const { exitCode, stderr } = await clusterOs(["recover", survivor.name, "--yes"]);
@@ -90,7 +90,7 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
 
   async function recover(): Promise<void> {
     const started = performance.now();
-    expect(await must(["recover", survivor.name, "--from", snapshot, "--yes"])).to.include("begun anew");
+    expect(await must(["recover", survivor.name, "--from", snapshot, "--yes"])).to.include("was restored");
     console.log(`        (recovered: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
     await timed("the API writes", async () => {
       const write = ["label", "--overwrite", "configmap", "before-the-snapshot", "is-back=yes"];

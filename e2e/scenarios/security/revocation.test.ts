@@ -126,7 +126,7 @@ describe("a machine that is revoked", function () {
       const entries = JSON.parse(await must(["audit", "-o", "json"])) as readonly { readonly kind: string }[];
       expect(entries[0]?.kind).to.equal("genesis");
       expect(entries.map(({ kind }) => kind)).to.include.members(["revocation", "admission"]);
-      expect(await must(["audit", "verify"])).to.include("the log is whole");
+      expect(await must(["audit", "verify"])).to.include("the audit log is intact");
     });
   });
 

@@ -56,7 +56,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     for (const machine of parts.servers.slice(0, 1)) await give(machine, file);
     const { stdout, exitCode } = await server().exec(["cluster-os", "upgrade", "kubernetes", inside()]);
     expect(exitCode, stdout).to.equal(0);
-    expect(stdout).to.include(`Kubernetes ${version}: not asked for yet`);
+    expect(stdout).to.include(`Kubernetes ${version}: planned, not started`);
     expect(new Set((await kubeletVersions()).values())).to.not.include(version);
   });
 
