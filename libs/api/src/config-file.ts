@@ -9,6 +9,7 @@ import {
 } from "yaml";
 import { z } from "zod";
 import { ConfigAddressPlan } from "./config-address-plan.ts";
+import { ConfigInstall, ConfigStaticAddress, ConfigWifi } from "./config/machine.ts";
 import { FirewallMode } from "./firewall.ts";
 import { nearest } from "./nearest.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
@@ -151,6 +152,11 @@ export const ClusterConfigFile = z.strictObject({
     "The lowest log level that is written to the journal. Default: info.",
     "debug, info, warn or error",
   ),
+  sshKeys: field(z.array(z.string()), "Public SSH keys that can log in as root.", "a list of public keys"),
+  wifi: field(ConfigWifi, "The WiFi network.", "ssid and password"),
+  staticAddresses: field(z.array(ConfigStaticAddress), "Fixed addresses.", "a list of entries with an address"),
+  install: field(ConfigInstall, "The disk to install on.", "erase and disk"),
+  controlPlane: field(z.enum(["auto", "never"]), "Whether this node can run the control plane.", "auto or never"),
 });
 export type ClusterConfigFile = z.infer<typeof ClusterConfigFile>;
 

@@ -5,6 +5,9 @@
 export * from "./cli-output.ts";
 export * from "./ring-keys.ts";
 export * from "./config-file.ts";
+export { withJoinKey } from "./config/edit.ts";
+export { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "./config/encoding.ts";
+export type { ConfigInstall, ConfigStaticAddress, ConfigWifi } from "./config/machine.ts";
 export * from "./firewall.ts";
 export * from "./local-acts.ts";
 export * from "./local-api.ts";

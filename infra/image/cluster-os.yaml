@@ -1,0 +1,44 @@
+# Cluster-OS settings. Every PC installed from this stick gets a copy.
+# The file works as it is. To use an example, remove the # at the start of
+# each of its lines and put in your own values. Save the file as plain text.
+
+# --- SSH: who can log in as root ---
+# Paste the whole line from your public key file, such as .ssh/id_ed25519.pub.
+#sshKeys:
+#  - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA you@laptop
+
+# --- WiFi: used when no network cable is plugged in ---
+# The key of this default network is public. Replace both values with your own
+# and keep the quotes. For an open network, remove the password line.
+wifi:
+  ssid: 'TALKTALK665317'
+  password: 'NXJP7U39'
+#  hidden: true
+#  country: GB
+
+# --- Disk: what to do if no disk is blank ---
+# ask (default): erase a disk only if you agree at the keyboard.
+# never: stop. always: ERASE A DISK WITHOUT ASKING on any PC that boots this stick.
+#install:
+#  erase: ask
+
+# --- Fixed addresses: only for a network without DHCP ---
+# Write one entry for each PC. mac is the address of the PC's network card.
+#staticAddresses:
+#  - mac: 3c:52:82:1a:2b:01
+#    address: 192.168.1.11/24
+#    gateway: 192.168.1.1
+#    nameServers: [192.168.1.1]
+
+# --- Join key: PCs with the same key form one cluster ---
+# The first installation creates a key and writes it here. From then on this
+# stick is a password: anyone who has it can add a machine to your cluster.
+# To add PCs to an existing cluster, put that cluster's key here.
+#joinKey: <the key>
+
+# --- Cluster size ---
+# The number of PCs that wait for each other before they start the cluster.
+# Without it, the first PC starts alone and the others join it.
+#expect: 3
+
+# To check this file on a machine with Cluster-OS: cluster-os config check FILE
