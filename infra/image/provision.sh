@@ -1,0 +1,123 @@
+#!/bin/bash
+# provision.sh DEB_DIRECTORY: turns the Debian 13 or Ubuntu 24.04 system that it runs in into a node image. It installs the
+# lists in packages/ and every .deb in DEB_DIRECTORY, enables a node's services, and removes the machine's identity.
+# Run it as root in a chroot or a build VM, with this whole directory present. It can be run again, also with fewer packages.
+set -euo pipefail
+shopt -s nullglob
+
+here=$(dirname "$(readlink -f "$0")")
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+
+fail() {
+  echo "provision.sh: $1" >&2
+  exit "${2:-1}"
+}
+
+is_booted() { [ -d /run/systemd/system ]; }
+is_installed() { [ "$(dpkg-query --show --showformat='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+apt_get() { apt-get --yes --no-install-recommends -o DPkg::Lock::Timeout=300 -o DPkg::Options::=--force-confold "$@"; }
+
+# install_lists NAME...: installs the missing packages of those lists.
+install_lists() {
+  local wanted installed missing
+  wanted=$(cd "$here/packages" && sed -e '/^#/d' -e '/^$/d' "$@" | sort -u)
+  installed=$(dpkg-query --show --showformat='${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p' | sort -u)
+  mapfile -t missing < <(comm -23 <(echo "$wanted") <(echo "$installed"))
+  if [ ${#missing[@]} != 0 ]; then apt_get install "${missing[@]}"; fi
+}
+
+# A service that starts during the build would create the state that an image must not contain.
+block_services() {
+  if [ -e /usr/sbin/policy-rc.d ]; then return; fi
+  printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+  chmod 755 /usr/sbin/policy-rc.d
+  trap 'rm -f /usr/sbin/policy-rc.d' EXIT
+}
+
+stop_node() {
+  if is_booted; then systemctl stop 'cluster-os-*.service' 'kubelet*.service' 'k3s*.service' 'containerd*.service'; fi
+}
+
+add_firmware_component() {
+  local file
+  for file in /etc/apt/sources.list /etc/apt/sources.list.d/debian.sources; do
+    [ -f "$file" ] || continue
+    sed -E -i '/non-free-firmware/! s/^(deb|Components:).* main\b/& non-free-firmware/' "$file"
+  done
+}
+
+# GRUB would prefer the cloud kernel of a cloud image to the full one.
+remove_cloud_kernel() {
+  local kernels
+  mapfile -t kernels < <(dpkg-query --show --showformat='${db:Status-Status} ${Package}\n' |
+    sed -n 's/^installed \(linux-image-.*cloud-amd64\)$/\1/p')
+  if [ ${#kernels[@]} != 0 ]; then apt_get purge "${kernels[@]}"; fi
+}
+
+install_packages() {
+  local lists=(common "$distribution") kubeadm=("$directory"/cluster-os-kubernetes_*.deb)
+  if [ ${#kubeadm[@]} != 0 ]; then lists+=(kubeadm); fi
+  if [ "$distribution" = debian ]; then add_firmware_component; fi
+  apt-get update
+  install_lists "${lists[@]}"
+  remove_cloud_kernel
+  if [ -e "$here/ensure-slurm.sh" ]; then bash "$here/ensure-slurm.sh"; fi
+  install_lists slurm
+  # Development builds share a version number, so an installed package may differ from its file.
+  apt_get install --reinstall --allow-downgrades "${debs[@]}"
+  is_installed cluster-os || fail "$directory has no cluster-os package. Build it with: make node"
+}
+
+configure_services() {
+  local unit
+  systemctl enable systemd-networkd.service systemd-resolved.service iwd.service ssh.service
+  # Cluster-OS starts SLURM, munge and its load balancer, and owns the firewall. An administrator decides when to update.
+  for unit in {haproxy,munge,nftables,rsync,sackd,slurmctld,slurmd,slurmdbd,slurmrestd,unattended-upgrades}.service \
+    apt-daily.timer apt-daily-upgrade.timer; do
+    if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
+  done
+  # A node must finish booting without a network.
+  systemctl mask systemd-networkd-wait-online.service
+  install -D -m 644 "$here/ssh-host-keys.conf" /etc/systemd/system/ssh.service.d/host-keys.conf
+  install -D -m 600 "$here/cluster-os.yaml" /etc/cluster-os/cluster-os.yaml
+  install -d /var/log/journal
+  # The stick boots a disk that has this file. A chroot is not a disk yet.
+  if is_booted; then touch /boot/cluster-os-installed; fi
+}
+
+import_container_images() {
+  local marks=/var/lib/containerd/cluster-os-images
+  is_installed cluster-os-kubernetes || return 0
+  if [ -d "$marks" ] && [ -z "$(find /usr/lib/cluster-os/{images,pod-images} -name '*.tar' -cnewer "$marks")" ]; then return; fi
+  sh "$here/import-container-images.sh"
+  touch "$marks"
+}
+
+# Does the work that systemd would do at the first boot after a change to /usr.
+update_system_caches() {
+  ldconfig
+  systemd-sysusers
+  journalctl --update-catalog
+  /usr/lib/systemd/systemd-update-done
+}
+
+[ $# = 1 ] || fail "usage: provision.sh DEB_DIRECTORY" 2
+[ -d "$1" ] || fail "$1 is not a directory. Name the directory with the Cluster-OS packages." 2
+directory=$(readlink -f "$1")
+debs=("$directory"/*.deb)
+[ ${#debs[@]} != 0 ] || fail "$directory has no .deb files. Build them with: make node" 2
+[ "$(id -u)" = 0 ] || fail "installing packages needs root"
+# shellcheck source=/dev/null
+system=$(. /etc/os-release && echo "$ID ${VERSION_ID:-}")
+case $system in
+  "debian 13" | "ubuntu 24.04") distribution=${system% *} ;;
+  *) fail "this system is $system. Use Debian 13 or Ubuntu 24.04." ;;
+esac
+
+block_services
+stop_node
+install_packages
+configure_services
+import_container_images
+update_system_caches
+bash "$here/generalize.sh" "$distribution"
