@@ -3,6 +3,7 @@ import { isIPv6 } from "node:net";
 import type { Complaints } from "./complaints.ts";
 import { formatAddress, type Endpoint } from "./endpoint.ts";
 import { broadcastAddress, type NetworkInterface } from "./interfaces.ts";
+import { isIpv6Missing } from "./ipv6.ts";
 
 /** Where beacons go: a group of our own on every link. IPv6's works with no address configured at all. */
 const GROUP_V6 = "ff02::c05";
@@ -23,7 +24,8 @@ export interface DatagramsOptions {
  */
 export class Datagrams implements AsyncDisposable {
   readonly #options: DatagramsOptions;
-  readonly #v6: Socket;
+  /** Undefined on a kernel without IPv6. */
+  readonly #v6: Socket | undefined;
   readonly #v4: Socket;
   /** By IPv4 address. */
   readonly #senders = new Map<string, Socket>();
@@ -31,17 +33,17 @@ export class Datagrams implements AsyncDisposable {
   readonly #joined = new Set<string>();
   #interfaces: readonly NetworkInterface[] = [];
 
-  private constructor(options: DatagramsOptions, v6: Socket, v4: Socket) {
+  private constructor(options: DatagramsOptions, v6: Socket | undefined, v4: Socket) {
     this.#options = options;
     this.#v6 = v6;
     this.#v4 = v4;
   }
 
   static async open(options: DatagramsOptions): Promise<Datagrams> {
-    const v6 = await bind(createSocket({ type: "udp6", ipv6Only: true, reuseAddr: true }), "::", options);
+    const v6 = await bindIpv6(options);
     const v4 = await bind(createSocket({ type: "udp4", reuseAddr: true }), "0.0.0.0", options).catch(
       (error: unknown) => {
-        v6.close();
+        v6?.close();
         throw error;
       },
     );
@@ -50,14 +52,14 @@ export class Datagrams implements AsyncDisposable {
 
   send(to: Endpoint, bytes: Uint8Array): void {
     const socket = isIPv6(to.host) ? this.#v6 : this.#v4;
-    this.#transmit(socket, bytes, to.port, to.host);
+    if (socket) this.#transmit(socket, bytes, to.port, to.host);
   }
 
   /** One copy on every interface: IPv6 first, then IPv4's group, then the subnet's broadcast where groups are filtered. */
   multicast(bytes: Uint8Array): void {
     const { port } = this.#options;
     for (const { name, addresses } of this.#interfaces) {
-      if (addresses.some(({ family }) => family === "IPv6"))
+      if (this.#v6 && addresses.some(({ family }) => family === "IPv6"))
         this.#transmit(this.#v6, bytes, port, `${GROUP_V6}%${name}`);
       for (const { address, cidr, family } of addresses) {
         const sender = family === "IPv4" ? this.#senders.get(address) : undefined;
@@ -76,13 +78,13 @@ export class Datagrams implements AsyncDisposable {
     const v4 = interfaces.flatMap(({ addresses }) => addresses.filter(({ family }) => family === "IPv4"));
     const present = new Set([...links.map(({ name }) => name), ...v4.map(({ address }) => address)]);
     for (const gone of [...this.#joined].filter((one) => !present.has(one))) this.#joined.delete(gone);
-    for (const { name } of links) this.#join(name, () => this.#v6.addMembership(GROUP_V6, `::%${name}`));
+    for (const { name } of links) this.#join(name, () => this.#v6?.addMembership(GROUP_V6, `::%${name}`));
     for (const { address } of v4) this.#join(address, () => this.#v4.addMembership(GROUP_V4, address));
     await this.#keepSenders(new Set(v4.map(({ address }) => address)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const sockets = [this.#v6, this.#v4, ...this.#senders.values()];
+    const sockets = [this.#v6, this.#v4, ...this.#senders.values()].filter((socket) => socket !== undefined);
     await Promise.all(sockets.map((socket) => new Promise<void>((resolve) => socket.close(() => resolve()))));
   }
 
@@ -127,6 +129,17 @@ export class Datagrams implements AsyncDisposable {
     } catch (error) {
       complain(error);
     }
+  }
+}
+
+async function bindIpv6(options: DatagramsOptions): Promise<Socket | undefined> {
+  const socket = createSocket({ type: "udp6", ipv6Only: true, reuseAddr: true });
+  try {
+    return await bind(socket, "::", options);
+  } catch (error) {
+    socket.close();
+    if (isIpv6Missing(error)) return undefined;
+    throw error;
   }
 }
 

@@ -1,8 +1,10 @@
+import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { hostOf } from "../address.ts";
 import { Arrival, frameHeader } from "./arrival.ts";
 import type { Complaints } from "./complaints.ts";
 import { formatAddress, type Endpoint } from "./endpoint.ts";
+import { isIpv6Missing } from "./ipv6.ts";
 import { Reception, type Visit } from "./reception.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -44,13 +46,12 @@ export class Streams implements AsyncDisposable {
 
   static async open(options: StreamsOptions): Promise<Streams> {
     const streams = new Streams(options);
-    await new Promise<void>((resolve, reject) => {
-      streams.#server.once("error", reject);
-      streams.#server.listen({ host: "::", port: options.port }, () => {
-        streams.#server.off("error", reject);
-        resolve();
-      });
-    });
+    try {
+      await streams.#listen("::");
+    } catch (error) {
+      if (!isIpv6Missing(error)) throw error;
+      await streams.#listen("0.0.0.0");
+    }
     streams.#server.on("error", (error) => options.complaints.hear("accepting connections", error));
     return streams;
   }
@@ -65,6 +66,10 @@ export class Streams implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => this.#server.close(resolve));
+  }
+
+  async #listen(host: string): Promise<void> {
+    await once(this.#server.listen({ host, port: this.#options.port }), "listening");
   }
 
   #admit(socket: Socket): void {
