@@ -110,6 +110,62 @@ describe("TimeController", () => {
     );
   });
 
+  function server(given?: readonly string[]) {
+    const world = { offsetsMs: [] as number[], now: 0, offered: [] as string[], isServer: true, saved: 0 };
+    const chrony = Object.assign(new FakeChrony(), {
+      offered: () => Promise.resolve(world.offered),
+      fallbackPool: () => Promise.resolve("pool.example.org"),
+      saveClock: () => Promise.resolve(void (world.saved += 1)),
+    });
+    const view = {
+      isLoaded: true,
+      selfAddress: "10.86.0.1",
+      addressPlan: plan,
+      isServer: () => world.isServer,
+      otherServers: () => ["10.86.0.2"],
+    };
+    const clocks = { offsetsMs: () => world.offsetsMs, now: () => world.now };
+    const time = new TimeController({ chrony, self, view, given, clocks, logger: silentLogger });
+    return { world, chrony, view, time };
+  }
+
+  it("a returning server follows the others until it has their time, and then keeps serving", async () => {
+    const { world, chrony, time } = server();
+    for (const [now, offsetsMs, serves] of [
+      [0, [], false],
+      [60_000, [-3_600_000], false],
+      [65_000, [20], true],
+      [70_000, [-3_600_000], true],
+    ] as const) {
+      Object.assign(world, { now, offsetsMs });
+      await time.round(never);
+      expect(chrony.state.config, `at ${now}`).to.include(serves ? "orphan" : "port 0");
+      expect(time.isCatchingUp).to.equal(!serves);
+    }
+    expect(world.saved).to.equal(4);
+  });
+
+  for (const [name, given, change, hasPool] of [
+    ["a server without any source uses the pool", undefined, {}, true],
+    ["an empty timeSources turns the pool off", [], {}, false],
+    ["a DHCP offer replaces the pool", undefined, { offered: ["10.0.0.1"] }, false],
+    ["a worker leaves the pool to the servers", undefined, { isServer: false }, false],
+  ] as const) {
+    it(name, async () => {
+      const { world, chrony, time } = server(given);
+      Object.assign(world, change);
+      await time.round(never);
+      expect(chrony.state.sources?.includes("pool pool.example.org ")).to.equal(hasPool);
+    });
+  }
+
+  it("changes nothing until the node's state is read", async () => {
+    const { chrony, view, time } = server();
+    view.isLoaded = false;
+    await time.round(never);
+    expect(chrony.acts).to.deep.equal([]);
+  });
+
   it("leaves chrony alone while there is nothing to follow", async () => {
     const { chrony, time } = controller([]);
     await time.round(never);

@@ -14,7 +14,6 @@ sourcedir /run/chrony-dhcp
 driftfile /var/lib/chrony/chrony.drift
 ntsdumpdir /var/lib/chrony
 keyfile /etc/chrony/chrony.keys
-leapseclist /usr/share/zoneinfo/leap-seconds.list
 maxupdateskew 100.0
 rtcsync
 # A clock that is more than a second off is set at once, whenever that is: to slew an hour takes half a day, and meanwhile munge
@@ -33,4 +32,9 @@ bindaddress ${place.address}
 allow ${place.network}
 local stratum 10 orphan
 `;
+}
+
+/** Whether chrony serves its own clock with this configuration. */
+export function servesTime(config: string): boolean {
+  return /^local /m.test(config);
 }

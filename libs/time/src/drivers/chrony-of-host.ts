@@ -4,6 +4,8 @@ import { execa } from "execa";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { timeServersOfLease } from "../lease.ts";
 import type { TimeAction, TimeObserved } from "../plan.ts";
+import { readFallbackPool } from "./fallback-pool.ts";
+import { saveClock } from "./save-clock.ts";
 
 // Where Debian's chrony and its AppArmor profile look.
 const CONFIG = "/etc/chrony/cluster-os.conf";
@@ -28,6 +30,16 @@ export class ChronyOfHost {
     const leases = await readdir(LEASES).catch(() => []);
     const texts = await Promise.all(leases.map((name) => readText(join(LEASES, name))));
     return texts.flatMap((text) => timeServersOfLease(text ?? ""));
+  }
+
+  /** The public pool to use where no source is configured or offered; undefined if there is none. */
+  fallbackPool(): Promise<string | undefined> {
+    return readFallbackPool();
+  }
+
+  /** Ensures that the next boot does not start earlier than now. */
+  saveClock(): Promise<void> {
+    return saveClock();
   }
 
   async act(action: TimeAction, signal: AbortSignal): Promise<void> {
