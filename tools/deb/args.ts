@@ -21,8 +21,8 @@ export interface Args {
 
 /** What a machine of the lab has, in the order in which they are installed. */
 export const PACKAGE_NAMES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"] as const;
-/** Every package there is. That of k3s needs its program, see tools/k3s. */
-export const ALL_PACKAGES = [...PACKAGE_NAMES, "cluster-os-k3s"] as const;
+/** Every package there is. That of k3s needs its program, see tools/k3s. cluster-os-image is for disk images only. */
+export const ALL_PACKAGES = [...PACKAGE_NAMES, "cluster-os-k3s", "cluster-os-image"] as const;
 export type PackageName = (typeof ALL_PACKAGES)[number];
 
 export const USAGE = `usage: node tools/deb/build.ts [--out FOLDER] [--apps FOLDER] [--kubernetes vX.Y] [PACKAGE...]

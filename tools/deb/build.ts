@@ -26,6 +26,7 @@ import {
   type Minor,
 } from "./parts.ts";
 import { stageClusterOs, stageK3s, stageKubernetes, stageSlurm, type Bundled } from "./stage.ts";
+import { bundleImagePrograms, stageImage } from "./stage-image.ts";
 import { UNIT_FOLDER, unitsOf } from "./units.ts";
 
 // Folders that only exist to hold files get their mode from the umask, and with it the same bytes everywhere.
@@ -55,6 +56,7 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
       await bundle(args.apps, HOST_PROGRAMS, bundled.host);
       await bundle(args.apps, POD_PROGRAMS, bundled.pod);
     }
+    if (name === "cluster-os-image") await bundleImagePrograms(args.apps, bundled.host);
     const units = await unitsOf(name);
     const k3s =
       name === "cluster-os-k3s"
@@ -70,6 +72,7 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
       const root = join(work, "root");
       if (name === "cluster-os") await stageClusterOs(root, units, bundled, version);
       else if (name === "cluster-os-slurm") await stageSlurm(root, units);
+      else if (name === "cluster-os-image") await stageImage(root, units, bundled.host);
       else if (k3s !== undefined) await stageK3s(root, units, k3s);
       else await stageKubernetes(root, units, args.kubernetes);
       await pack({ name, version, kubernetes, units, root, file: join(draft, file) });
@@ -95,6 +98,7 @@ async function ownKey(name: PackageName): Promise<string> {
 /** The programs in a package, but for those that the environment gives. */
 async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): Promise<string> {
   if (name === "cluster-os-slurm") return keyOfFiles(await fencer());
+  if (name === "cluster-os-image") return keyOfFiles(bundled.host);
   if (name !== "cluster-os") return kubernetesKey(minor);
   return keyOf(
     await keyOfFiles(bundled.host, await nodeWireguard()),

@@ -10,7 +10,7 @@ import {
   utimes,
   writeFile,
 } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, join, relative } from "node:path";
 import { execa } from "execa";
 import { REPOSITORY, type PackageName } from "./args.ts";
 import type { Units } from "./units.ts";
@@ -46,11 +46,23 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
     await writeFile(join(control, script), fill(await readFile(join(sources, script), "utf8"), values));
     await chmod(join(control, script), script === "control" ? 0o644 : 0o755);
   }
+  const conffiles = await conffilesOf(root);
+  if (conffiles.length > 0) await writeFile(join(control, "conffiles"), `${conffiles.join("\n")}\n`);
   // Level 1: four times faster than the default, and packages are unpacked far more often than they travel.
   const args = ["--root-owner-group", "-Zzstd", "-z1", "--build", root, file];
   await execa("dpkg-deb", args, {
     env: { SOURCE_DATE_EPOCH: process.env["SOURCE_DATE_EPOCH"] ?? DEFAULT_EPOCH },
   });
+}
+
+/** Every file below /etc is a conffile, so an upgrade keeps an administrator's changes. */
+async function conffilesOf(root: string): Promise<string[]> {
+  const entries = await readdir(root, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => `/${relative(root, join(parentPath, name))}`)
+    .filter((path) => path.startsWith("/etc/"))
+    .sort();
 }
 
 /** Copies a package to where it is wanted, unless it is there, and removes other versions of it. Returns its path. */

@@ -4,6 +4,7 @@ import { REPOSITORY, type PackageName } from "./args.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { K3S_VERSION } from "../k3s/program.ts";
 import { renderManifests } from "./chart.ts";
+import { stageCompletions } from "./completion.ts";
 import { stageNetworkDefaults } from "./network-defaults.ts";
 import * as parts from "./parts.ts";
 import { programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
@@ -45,6 +46,7 @@ export async function stageClusterOs(
   await place(join(REPOSITORY, "infra/deb/cluster-os/cluster-os"), join(root, "usr/bin/cluster-os"), 0o755);
   // kubectl finds plugins by name; an underscore stands for a hyphen: kubectl cluster-os.
   await symlink("cluster-os", join(root, "usr/bin/kubectl-cluster_os"));
+  await stageCompletions(root, join(root, LIB, "cli.js"));
   for (const kind of ["sysusers", "tmpfiles"]) {
     const source = join(REPOSITORY, `infra/deb/cluster-os/${kind}.conf`);
     await place(source, join(root, `usr/lib/${kind}.d/cluster-os.conf`), 0o644);
@@ -112,7 +114,7 @@ export async function stageSlurm(root: string, units: Units): Promise<void> {
   await stageDocumentation(root, "cluster-os-slurm");
 }
 
-async function stageUnits(root: string, units: Units): Promise<void> {
+export async function stageUnits(root: string, units: Units): Promise<void> {
   for (const entry of units.entries) {
     const destination = join(root, "usr/lib/systemd/system", entry);
     if (!entry.endsWith(".d")) await place(join(UNIT_FOLDER, entry), destination, 0o644);
@@ -141,7 +143,7 @@ async function requireCalledPrograms(root: string, units: Units): Promise<void> 
   }
 }
 
-async function stageDocumentation(root: string, packageName: PackageName): Promise<void> {
+export async function stageDocumentation(root: string, packageName: PackageName): Promise<void> {
   const license = await readFile(join(REPOSITORY, "LICENSE"), "utf8");
   const note =
     "Cluster-OS, and the free software that it contains. Notices of bundled packages lie beside the programs.\n\n";

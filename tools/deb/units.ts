@@ -15,7 +15,7 @@ export interface Units {
 
 export const UNIT_FOLDER = join(REPOSITORY, "infra/systemd");
 
-/** What belongs to the packages that bring Kubernetes and SLURM; everything else is in cluster-os. */
+/** What belongs to the packages for Kubernetes, SLURM and disk images; everything else is in cluster-os. */
 const OWNERS: Readonly<Record<string, PackageName>> = {
   "kubelet.service": "cluster-os-kubernetes",
   "kubelet.service.d": "cluster-os-kubernetes",
@@ -39,11 +39,27 @@ const OWNERS: Readonly<Record<string, PackageName>> = {
   "k3s-agent.service": "cluster-os-k3s",
   "k3s-link-images": "cluster-os-k3s",
   "k3s-stop-pods": "cluster-os-k3s",
+  "cluster-os-bootstrap.service.d": "cluster-os-image",
+  "cluster-os-console.service": "cluster-os-image",
+  "cluster-os-installer.service": "cluster-os-image",
+  "cluster-os-installer.target": "cluster-os-image",
+  "cluster-os-setup.path": "cluster-os-image",
+  "cluster-os-setup.service": "cluster-os-image",
+  "cluster-os-ssh-host-keys.service": "cluster-os-image",
+  "cluster-os-wifi-retry.service": "cluster-os-image",
+  "cluster-os-wifi-retry.timer": "cluster-os-image",
+  "getty@tty1.service.d": "cluster-os-image",
+  "getty@tty2.service.d": "cluster-os-image",
+  "iwd.service.d": "cluster-os-image",
+  "systemd-networkd-wait-online.service.d": "cluster-os-image",
+  "has-login": "cluster-os-image",
+  "rescue-getty": "cluster-os-image",
 };
 
 /** The mesh and the balancer carry traffic, and outlive an upgrade. */
 const RESTARTED = new Set([
   "cluster-os-bootstrap.service",
+  "cluster-os-console.service",
   "cluster-os-node-agent.service",
   "cluster-os-pod-images.service",
 ]);

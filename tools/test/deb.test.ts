@@ -1,9 +1,10 @@
+import { execFileSync } from "node:child_process";
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { ALL_PACKAGES, parse, PACKAGE_NAMES, REPOSITORY } from "../deb/args.ts";
-import { deliver, fill } from "../deb/dpkg.ts";
+import { deliver, fill, pack } from "../deb/dpkg.ts";
 import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
 import { programsCalled, unitsOf } from "../deb/units.ts";
 
@@ -24,6 +25,11 @@ describe("deb: arguments", () => {
     });
   });
 
+  it("builds cluster-os-image only on request", () => {
+    expect(parse([]).packages).not.to.include("cluster-os-image");
+    expect(parse(["cluster-os-image"]).packages).to.deep.equal(["cluster-os-image"]);
+  });
+
   for (const argv of [["nonsense"], ["--nonsense"], ["--out"]]) {
     it(`refuses ${argv.join(" ")}`, () => expect(() => parse(argv)).to.throw(TypeError));
   }
@@ -37,6 +43,28 @@ describe("deb: packaging scripts", () => {
 
   it("leave an address with an at sign alone", () => {
     expect(fill("Maintainer: A <a@example.org>", {})).to.equal("Maintainer: A <a@example.org>");
+  });
+});
+
+describe("deb: conffiles", () => {
+  let folder: string;
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), "deb-test-"));
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  it("are all files below /etc, and no others", async () => {
+    const root = join(folder, "root");
+    for (const path of ["etc/ssh/sshd_config.d", "etc/empty", "usr/lib/etc"])
+      await mkdir(join(root, path), { recursive: true });
+    for (const path of ["etc/ssh/sshd_config.d/60-a.conf", "etc/b", "usr/lib/etc/c"])
+      await writeFile(join(root, path), "");
+    const name = "cluster-os-slurm";
+    const file = join(folder, "package.deb");
+    await pack({ name, version: "1", kubernetes: undefined, units: await unitsOf(name), root, file });
+    expect(execFileSync("dpkg-deb", ["--info", file, "conffiles"], { encoding: "utf8" })).to.equal(
+      "/etc/b\n/etc/ssh/sshd_config.d/60-a.conf\n",
+    );
   });
 });
 

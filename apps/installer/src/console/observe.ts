@@ -1,0 +1,138 @@
+/** Gathers the facts for the status screen. A source that cannot be read is left out, so the screen stays up. */
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+import {
+  CONFIG_FILE_PATH,
+  ConfigFileError,
+  LOCAL_API_SOCKET,
+  type ClusterConfigFile,
+  type ConfigProblem,
+} from "@cluster-os/api";
+import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
+import { describeError } from "@cluster-os/std";
+import { readFileIfExists } from "@cluster-os/std/drivers";
+import { parseInstalledConfig } from "../setup/config.ts";
+import type { Bootstrap, Card, Facts, WifiFailure } from "./facts.ts";
+import { wifiFailureOf } from "./network.ts";
+
+const HAS_LOGIN = "usr/lib/cluster-os/libexec/has-login";
+/** The exit status of has-login when nobody can log in. */
+const NOBODY = 3;
+const ARPHRD_ETHER = "1";
+const PROGRAM_TIMEOUT_MS = 30_000;
+const EXIT_MESSAGE = "cluster-os-bootstrap: ";
+
+export class Observer {
+  readonly #root: string;
+  /** The last valid config file, which is also the one that the network is set up from. */
+  #config: ClusterConfigFile = {};
+  #configBytes: Buffer | undefined;
+  #configProblems: readonly ConfigProblem[] = [];
+
+  /** `root` is the root of the node's file system. */
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  async observe(): Promise<Facts> {
+    await this.#readConfig();
+    const { patience = 1, wifi } = this.#config;
+    const cards = this.#cards();
+    const isOffline = cards.some(({ isWifi }) => isWifi) && !cards.some(({ hasLink }) => hasLink);
+    return {
+      hostName: this.#read("proc/sys/kernel/hostname"),
+      bootstrap: await this.#bootstrap(patience),
+      cards,
+      ...(wifi && { wifi: { ssid: wifi.ssid, ...(isOffline && { failure: await this.#wifiFailure() }) } }),
+      hasJoinKey: this.#config.joinKey !== undefined,
+      configProblems: this.#configProblems,
+      isRescueShellOpen: (await run(join(this.#root, HAS_LOGIN), [this.#root])).status === NOBODY,
+      patience,
+    };
+  }
+
+  async #readConfig(): Promise<void> {
+    try {
+      const bytes = (await readFileIfExists(join(this.#root, CONFIG_FILE_PATH))) ?? Buffer.alloc(0);
+      if (this.#configBytes?.equals(bytes)) return;
+      this.#configBytes = bytes;
+      this.#config = parseInstalledConfig(bytes);
+      this.#configProblems = [];
+    } catch (error) {
+      const isInvalid = error instanceof ConfigFileError;
+      if (!isInvalid) this.#configBytes = undefined;
+      this.#configProblems = isInvalid ? error.problems : [{ message: describeError(error) }];
+    }
+  }
+
+  async #bootstrap(patience: number): Promise<Bootstrap> {
+    try {
+      const client = new LocalApiClient({ socketPath: join(this.#root, LOCAL_API_SOCKET), patience });
+      return { state: "running", status: await client.status() };
+    } catch (error) {
+      if (!(error instanceof LocalApiError) || error.reason !== "not-running") return { state: "silent" };
+    }
+    if (existsSync(join(this.#root, "var/lib/cluster-os/left"))) return { state: "left" };
+    if (this.#configProblems.length > 0) return { state: "stopped" };
+    const log = await this.#journal("cluster-os-bootstrap.service", 10);
+    const error = log.findLast((line) => line.startsWith(EXIT_MESSAGE))?.slice(EXIT_MESSAGE.length);
+    return { state: "stopped", ...(error !== undefined && { error }) };
+  }
+
+  #cards(): readonly Card[] {
+    const addresses = networkInterfaces();
+    return this.#list("sys/class/net").flatMap((name) => {
+      const folder = `sys/class/net/${name}`;
+      const has = (entry: string): boolean => existsSync(join(this.#root, folder, entry));
+      if (!has("device") || this.#read(`${folder}/type`) !== ARPHRD_ETHER) return [];
+      return {
+        name,
+        mac: this.#read(`${folder}/address`),
+        isWifi: has("phy80211"),
+        // A WiFi card has a carrier, but is dormant, until the access point has accepted the key.
+        hasLink: this.#read(`${folder}/carrier`) === "1" && this.#read(`${folder}/operstate`) !== "dormant",
+        addresses: (addresses[name] ?? []).map(({ address }) => address),
+      };
+    });
+  }
+
+  async #wifiFailure(): Promise<WifiFailure> {
+    const isSwitchedOff = this.#list("sys/class/rfkill")
+      .map((name) => `sys/class/rfkill/${name}`)
+      .some((radio) => this.#read(`${radio}/type`) === "wlan" && this.#read(`${radio}/hard`) === "1");
+    return isSwitchedOff ? "switched-off" : wifiFailureOf(await this.#journal("iwd.service", 80));
+  }
+
+  /** The last lines that a unit's own processes have logged in this boot. */
+  async #journal(unit: string, lines: number): Promise<readonly string[]> {
+    const source = this.#root === "/" ? [] : [`--root=${this.#root}`];
+    const options = ["--boot", "--quiet", "--output=cat", `--lines=${lines}`, `_SYSTEMD_UNIT=${unit}`];
+    return (await run("journalctl", [...source, ...options])).stdout.split("\n");
+  }
+
+  #read(path: string): string {
+    try {
+      return readFileSync(join(this.#root, path), "utf8").trim();
+    } catch {
+      return "";
+    }
+  }
+
+  #list(path: string): readonly string[] {
+    try {
+      return readdirSync(join(this.#root, path)).sort();
+    } catch {
+      return [];
+    }
+  }
+}
+
+function run(program: string, args: readonly string[]): Promise<{ status: unknown; stdout: string }> {
+  return new Promise((resolve) => {
+    execFile(program, args, { timeout: PROGRAM_TIMEOUT_MS, killSignal: "SIGKILL" }, (error, stdout) =>
+      resolve({ status: error === null ? 0 : error.code, stdout }),
+    );
+  });
+}

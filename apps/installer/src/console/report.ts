@@ -1,0 +1,137 @@
+/** Turns facts into the text of the status screen. The same entries go to the screen and to the serial port. */
+import { CONFIG_FILE_PATH, type NodeStatus } from "@cluster-os/api";
+import type { Card, Facts } from "./facts.ts";
+import { networkProblem, routableAddresses } from "./network.ts";
+
+export interface Entry {
+  readonly label: string;
+  readonly text: string;
+}
+
+export interface Report {
+  readonly title: string;
+  readonly summary: readonly Entry[];
+  /** The most basic problem comes first. */
+  readonly problems: readonly string[];
+  readonly login: string;
+  /** Whether the node is in service and no change is expected soon. */
+  readonly isSettled: boolean;
+}
+
+const MAX_CARDS = 3;
+
+export function reportOf(facts: Facts): Report {
+  const status = facts.bootstrap.state === "running" ? facts.bootstrap.status : undefined;
+  const waiting = waitingFor(facts);
+  const name = status?.name ?? facts.hostName;
+  const rows: readonly (readonly [string, string | undefined])[] = [
+    ["Name", status?.label === undefined ? name : `${name} (${status.label})`],
+    ...addressesOf(facts).map((text) => ["Address", text] as const),
+    ["Mesh address", status?.address],
+    ["Stage", status && `${status.lifecycle}, Kubernetes ${status.kubernetes.state}`],
+    ["Role", status && (status.role === undefined ? "not assigned yet" : ROLES[status.role])],
+    ["Members", status && membersOf(status)],
+    waiting === undefined ? ["Status", "Ready"] : ["Waiting for", waiting],
+  ];
+  return {
+    title: status === undefined ? "Cluster-OS" : `Cluster-OS ${status.version}`,
+    summary: rows.flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }])),
+    problems: problemsOf(facts, status),
+    login: facts.isRescueShellOpen
+      ? "No SSH key or administrator is set: Alt+F2 opens a root shell, no password."
+      : "Log in with SSH, or press Alt+F2 for a login prompt.",
+    isSettled: waiting === undefined,
+  };
+}
+
+const ROLES = { server: "server (runs the control plane)", worker: "worker" };
+
+function addressesOf({ cards, wifi }: Facts): readonly string[] {
+  const describe = (card: Card): string[] => {
+    const [address = card.addresses[0]] = routableAddresses(card);
+    const medium = card.isWifi ? `WiFi${wifi === undefined ? "" : ` "${wifi.ssid}"`}` : "cable";
+    return address === undefined ? [] : [`${address} (${card.name}, ${medium})`];
+  };
+  const rank = (card: Card): number => (routableAddresses(card).length > 0 ? 0 : 2) + Number(card.isWifi);
+  const found = cards
+    .filter(({ hasLink }) => hasLink)
+    .toSorted((left, right) => rank(left) - rank(right))
+    .flatMap(describe);
+  return found.length === 0 ? ["none"] : found.slice(0, MAX_CARDS);
+}
+
+function membersOf({ clusterId, members: { alive, suspect, failed } }: NodeStatus): string {
+  if (clusterId === undefined) return "not in a cluster yet";
+  const counts = Object.entries({ alive, suspect, failed }).filter(([, count]) => count > 0);
+  return counts.map(([state, count]) => `${count} ${state}`).join(", ");
+}
+
+function waitingFor({ bootstrap, configProblems, cards, hasJoinKey }: Facts): string | undefined {
+  switch (bootstrap.state) {
+    case "left":
+      return "`cluster-os join`, because this node has left its cluster.";
+    case "silent":
+      return "an answer from the bootstrap service. The node may be overloaded.";
+    case "stopped":
+      return configProblems.length > 0
+        ? "a valid config file. The node starts by itself once the file is corrected."
+        : "the bootstrap service to start. Its log: journalctl -u cluster-os-bootstrap";
+    case "running": {
+      const { status } = bootstrap;
+      if (status.leaving !== undefined) return `${status.leaving} (this node is leaving the cluster)`;
+      if (status.clusterId !== undefined && status.discovery.stage === undefined)
+        return waitingAsMember(status);
+      return cards.some(({ hasLink }) => hasLink)
+        ? waitingToJoin(status, hasJoinKey)
+        : "a network connection.";
+    }
+  }
+}
+
+function waitingToJoin(
+  { name, discovery: { stage, candidates, expect } }: NodeStatus,
+  hasJoinKey: boolean,
+): string {
+  if (stage === "pending") return `approval. On a control-plane node, run: cluster-os approve ${name}`;
+  if (stage === "applying") return "the cluster that it found to admit this node.";
+  if (stage === "founding") return "the founding nodes to agree on the new cluster.";
+  if (!hasJoinKey)
+    return "a cluster to join. Without a joinKey in the config file, this node cannot found one.";
+  return expect === undefined
+    ? `other nodes (${candidates} found, including this one). If no cluster answers, they found a new one.`
+    : `other nodes (${candidates} of ${expect} found), because the config file sets expect: ${expect}.`;
+}
+
+function waitingAsMember({ kubernetes, controlPlane: { voters } }: NodeStatus): string | undefined {
+  const healthy = voters.filter((voter) => voter.healthy).length;
+  switch (kubernetes.state) {
+    case "waiting":
+      return healthy === 0
+        ? "the first control-plane node to start Kubernetes."
+        : "its turn to join Kubernetes.";
+    case "initialising":
+      return "Kubernetes, which this node is setting up for the cluster.";
+    case "joining":
+      return "Kubernetes to accept this node.";
+    case "starting":
+      return "the Kubernetes services on this node to start.";
+    case "ready":
+      if (voters.length > 0 && healthy * 2 <= voters.length)
+        return `a majority of the control-plane nodes: ${healthy} of ${voters.length} are healthy.`;
+      return undefined;
+  }
+}
+
+function problemsOf(facts: Facts, status: NodeStatus | undefined): readonly string[] {
+  const { bootstrap, configProblems } = facts;
+  // With an invalid config file, bootstrap's last error repeats the file's problems.
+  const exit = bootstrap.state === "stopped" && configProblems.length === 0 ? bootstrap.error : undefined;
+  return [
+    ...configProblems.map(
+      ({ line, message }) => `${CONFIG_FILE_PATH}${line === undefined ? "" : `, line ${line}`}: ${message}`,
+    ),
+    networkProblem(facts),
+    exit && `The bootstrap service stopped: ${exit}`,
+    ...(status?.problems.map(({ message }) => message) ?? []),
+  ].filter((problem) => problem !== undefined);
+}

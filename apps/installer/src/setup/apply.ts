@@ -1,0 +1,117 @@
+/** Writes the network settings and SSH keys of the config file to a node's file system. */
+import { mkdir, readdir, realpath, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { CONFIG_FILE_PATH, type ClusterConfigFile, type ConfigWifi } from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
+import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { withConfiguredKeys } from "./authorized-keys.ts";
+import { parseInstalledConfig } from "./config.ts";
+import { renderIwdMain, renderIwdNetwork } from "./iwd.ts";
+import { NETWORK_FILE_PREFIX, renderNetworkFiles } from "./networkd.ts";
+
+const STATE = "var/lib/cluster-os-image";
+
+export interface SetupHost {
+  /** The root of the node's file system. */
+  readonly root: string;
+  /** Makes a running service read its files again. Does not start it, and does not wait. */
+  readonly reload: (unit: string) => Promise<unknown>;
+  readonly log: (message: string) => void;
+}
+
+/** Applies the config file. A missing or invalid file changes nothing; an invalid one throws a `ConfigFileError`. */
+export async function applyConfigFile(host: SetupHost): Promise<void> {
+  let applied: Buffer | undefined;
+  // systemd does not watch the file while this program runs, so a change in the meantime is picked up here.
+  for (;;) {
+    const bytes = await readFileIfExists(join(host.root, CONFIG_FILE_PATH));
+    if (bytes === undefined || applied?.equals(bytes)) return;
+    await applyConfig(host, parseInstalledConfig(bytes));
+    applied = bytes;
+  }
+}
+
+/** A setting that cannot be written does not keep the others from being applied. */
+async function applyConfig({ root, reload, log }: SetupHost, config: ClusterConfigFile): Promise<void> {
+  const settings = [
+    { name: "sshKeys", write: () => writeSshKeys(root, config.sshKeys ?? []) },
+    { name: "staticAddresses", write: () => writeAddresses(root, config), unit: "systemd-networkd.service" },
+    { name: "wifi", write: () => writeWifi(root, config.wifi), unit: "iwd.service" },
+  ];
+  const failures: string[] = [];
+  for (const { name, write, unit } of settings) {
+    try {
+      if (!(await write())) continue;
+      if (unit !== undefined) await reload(unit);
+      log(`applied ${name}`);
+    } catch (error) {
+      failures.push(`could not apply ${name}: ${describeError(error)}`);
+    }
+  }
+  if (failures.length > 0) throw new Error(failures.join("; "));
+}
+
+async function writeSshKeys(root: string, keys: readonly string[]): Promise<boolean> {
+  const link = join(root, "root/.ssh/authorized_keys");
+  const path = await realpath(link).catch(() => link);
+  // Latin-1 keeps every byte of other people's lines, whatever their encoding.
+  const before = (await readFileIfExists(path))?.toString("latin1") ?? "";
+  const encoded = keys.map((key) => key.replace(/[^\s!-~]/gu, "?").replace(/\s/g, " "));
+  const after = withConfiguredKeys(before, encoded);
+  if (after === before) return false;
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await writeFileAtomic(path, Buffer.from(after, "latin1"), { mode: 0o600 });
+  return true;
+}
+
+async function writeAddresses(root: string, { staticAddresses = [] }: ClusterConfigFile): Promise<boolean> {
+  const folder = join(root, "etc/systemd/network");
+  const files = renderNetworkFiles(staticAddresses);
+  const stale = (await list(folder)).filter(
+    (name) => name.startsWith(NETWORK_FILE_PREFIX) && !files.has(name),
+  );
+  let isChanged = stale.length > 0;
+  for (const [name, content] of files)
+    if (await writeFileIfChanged(join(folder, name), content, { mode: 0o644 })) isChanged = true;
+  for (const name of stale) await rm(join(folder, name));
+  return isChanged;
+}
+
+/**
+ * iwd adds derived keys to a network's file. A copy of the file as it was written tells whether the setting has changed, and
+ * which of iwd's networks came from the config file.
+ */
+async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<boolean> {
+  const networks = join(root, "var/lib/iwd");
+  const copies = join(root, STATE, "wifi");
+  const main = join(root, STATE, "iwd/main.conf");
+  const wanted = wifi && renderIwdNetwork(wifi);
+  const stale = (await list(copies)).filter((name) => name !== wanted?.name);
+  for (const name of stale)
+    for (const folder of [networks, copies]) await rm(join(folder, name), { force: true });
+  if (wifi === undefined || wanted === undefined) {
+    await rm(main, { force: true });
+    return stale.length > 0;
+  }
+  const { name, content } = wanted;
+  const isCurrent =
+    (await readFileIfExists(join(copies, name)))?.toString("utf8") === content &&
+    Boolean((await readFileIfExists(join(networks, name)))?.length);
+  if (!isCurrent) {
+    for (const folder of [networks, copies]) {
+      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await writeFileAtomic(join(folder, name), content, { mode: 0o600 });
+    }
+  }
+  const isMainChanged = await writeFileIfChanged(main, renderIwdMain(wifi), { mode: 0o644 });
+  return stale.length > 0 || !isCurrent || isMainChanged;
+}
+
+async function list(folder: string): Promise<string[]> {
+  try {
+    return await readdir(folder);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw error;
+  }
+}

@@ -1,0 +1,6 @@
+import { decodeConfigFile, parseConfigFile, CONFIG_FILE_PATH, type ClusterConfigFile } from "@cluster-os/api";
+
+/** Parses the bytes of an installed node's config file. Throws a `ConfigFileError`. */
+export function parseInstalledConfig(bytes: Uint8Array): ClusterConfigFile {
+  return parseConfigFile(decodeConfigFile(bytes), CONFIG_FILE_PATH);
+}
