@@ -5,12 +5,16 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 NODES ?= 3
 MINUTES ?= 30
+# Only from the command line: CONFIG is a common name in the environment.
+CONFIG =
+export CONFIG
 
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help deps debian-packages node node-image cluster down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane clean \
-	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean
+	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	image usb check-config test-usb test-vm-all release verify-prereqs install-prereqs packer-validate packer-build
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -22,6 +26,27 @@ node: deps ## Build the Debian packages that make a machine a node
 
 node-image: node ## Build the container image of a node, for docker and podman (as root)
 	node tools/images/build-node.ts
+
+image: node ## Build a node's disk images: dist/cluster-os-node.qcow2, .raw and .raw.gz (as root)
+	@tools/disk-image/build.sh image
+
+usb: check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
+	@tools/disk-image/build.sh usb "$$CONFIG"
+
+release: ## Collect the packages, images and installer with checksums and an SBOM
+	node tools/release/main.ts
+
+packer-validate: ## Check the Packer templates
+	tools/packer/validate.sh
+
+packer-build: ## Build an image with Packer
+	tools/packer/build.sh
+
+verify-prereqs: ## Check that this host can build and test Cluster-OS
+	@tools/prereqs/verify.sh
+
+install-prereqs: ## Install what verify-prereqs reports as missing (as root)
+	@tools/prereqs/install.sh
 
 cluster: node ## Boot NODES machines (default 3) on this host and let them form a cluster; an MPI job over all of them ends it
 	cluster-os up --nodes $(NODES) --mpi
@@ -62,7 +87,13 @@ test-vm-5: deps ## The same with 5 machines, up to the mesh
 	CLUSTER_OS_LAB=vm CLUSTER_OS_VM_NODES=5 CLUSTER_OS_VM_PART=machines \
 	  node tools/run-tests/main.ts builds scenarios:vm/machines
 
-test-vm-integration: deps ## Run every scenario for emulated machines, SLURM included
+test-vm-integration: image ## Boot dist/cluster-os-node.qcow2 in QEMU and check the node, up to a SLURM job
+	node tools/run-tests/main.ts scenarios:image
+
+test-usb: usb ## Install emulated PCs from the stick, by BIOS and by UEFI, and run a job on their cluster
+	node tools/run-tests/main.ts scenarios:usb
+
+test-vm-all: deps ## Run every scenario for the lab's emulated machines, SLURM included
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm
 
 vm-status: node_modules ## Show the emulated machines' cluster
@@ -115,6 +146,10 @@ bench-control-plane: node ## Measure forming a cluster, losing servers and losin
 
 clean: ## Remove what builds and tests made here (caches in ~/.cache/cluster-os stay)
 	rm -rf dist .nx */dist */*/dist
+
+# Reports a mistake in CONFIG before the long builds start.
+check-config: node_modules
+	@[ -z "$$CONFIG" ] || node --conditions=@cluster-os/source tools/disk-image/check-config.ts "$$CONFIG" >/dev/null
 
 debian-packages:
 	@tools/deps/install.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # provision.sh DEB_DIRECTORY: turns the Debian 13 or Ubuntu 24.04 system that it runs in into a node image. It installs the
 # lists in packages/ and every .deb in DEB_DIRECTORY, enables a node's services, and removes the machine's identity.
+# The package cluster-os-image is what creates SSH host keys at boot and lets a node boot without a network.
 # Run it as root in a chroot or a build VM, with this whole directory present. It can be run again, also with fewer packages.
 set -euo pipefail
 shopt -s nullglob
@@ -76,9 +77,6 @@ configure_services() {
     apt-daily.timer apt-daily-upgrade.timer; do
     if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
   done
-  # A node must finish booting without a network.
-  systemctl mask systemd-networkd-wait-online.service
-  install -D -m 644 "$here/ssh-host-keys.conf" /etc/systemd/system/ssh.service.d/host-keys.conf
   install -D -m 600 "$here/cluster-os.yaml" /etc/cluster-os/cluster-os.yaml
   install -d /var/log/journal
   # The stick boots a disk that has this file. A chroot is not a disk yet.

@@ -1,0 +1,138 @@
+#!/bin/bash
+# build.sh image | usb [CONFIG]: builds the disk images of a node, or the stick and the ISO, into dist/ from the packages of
+# `make node`. See infra/image/README.md. Needs root.
+set -euo pipefail
+umask 022
+
+fail() {
+  echo "tools/disk-image/build.sh: $1" >&2
+  exit "${2:-1}"
+}
+
+case "${1:-} $#" in
+  "image 1" | "usb 1" | "usb 2") target=$1 ;;
+  *) fail "usage: build.sh image | build.sh usb [CONFIG]" 2 ;;
+esac
+case "${CLUSTER_OS_IMAGE_QUICK:-0}" in
+  0) quick=false level=15 ;;
+  1) quick=true level=1 ;;
+  *) fail "CLUSTER_OS_IMAGE_QUICK must be 0 or 1" 2 ;;
+esac
+config=${2:+$(readlink -m -- "$2")}
+
+. "$(dirname "$(readlink -f "$0")")/lib.sh"
+. "$here/../deps/lib.sh"
+PATH="$PWD/node_modules/.bin:$PATH"
+
+# The template's WiFi password is public.
+mode=644
+if [ -n "$config" ]; then mode=$(node --conditions=@cluster-os/source "$here/check-config.ts" "$config"); fi
+[ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
+
+cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/disk-image"
+mkdir -p "$cache" dist
+exec 9>"$cache/.lock"
+flock --nonblock 9 || { echo "Waiting for another image build ..." && flock 9; }
+
+# A killed build leaves only these two directories, and the next build removes them. Outputs appear complete or not at all.
+export DRAFT="$cache/draft"
+outputs="$PWD/dist/.disk-image"
+remove_drafts() { rm -rf --one-file-system "$DRAFT" "$outputs"; }
+remove_drafts
+trap remove_drafts EXIT
+mkdir -m 700 "$DRAFT" "$outputs"
+
+# isolated NAME TITLE COMMAND...: a step whose mounts and processes end with it.
+isolated() { step "image-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
+
+hash() { sha256sum | cut -d ' ' -f 1; }
+hash_files() { openssl dgst -sha256 -r "$@" | cut -d ' ' -f 1 | hash; }
+
+# cached NAME TITLE INPUTS COMMAND...: sets $result to the directory that COMMAND creates at its last argument. The command
+# runs only if no earlier build had the same INPUTS.
+cached() {
+  result="$cache/$1-$(hash <<<"$3")"
+  if [ ! -d "$result" ]; then
+    isolated "$1" "$2" "${@:4}" "$DRAFT/$1"
+    mv -T "$DRAFT/$1" "$result"
+    touch "$result"
+    tools/root-tree/forget-old.sh "$cache" "$1-*" 1 "$result"
+  fi
+}
+
+# Prints apt sources for Debian 13 on the mirrors that this host uses.
+debian_sources() {
+  local targets mirror security
+  # shellcheck disable=SC2016
+  targets=$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Created-By: Packages')
+  mirror=${CLUSTER_OS_DEBIAN_MIRROR:-$(awk '$1 == "Debian" { print $2; exit }' <<<"$targets")}
+  security=$(awk '$1 == "Debian-Security" { print $2; exit }' <<<"$targets")
+  printf 'deb %s %s main non-free-firmware\n' \
+    "${mirror:=http://deb.debian.org/debian}" trixie "$mirror" trixie-updates \
+    "${security:-http://deb.debian.org/debian-security}" trixie-security
+}
+
+# add_layer NAME TITLE DEB...: provisions the packages on top of $LAYERS.
+add_layer() {
+  cached "$1" "$2" "$LAYERS $provisioning $(hash_files "${@:3}")" "$here/provision-layer.sh" "$DRAFT/sources.list" "$cache/apt" "${@:3}"
+  LAYERS="$result:$LAYERS"
+}
+
+build_tree() {
+  local version deb packages provisioning
+  version=$(node --print 'require("./package.json").version')
+  local node_debs=("$PWD"/dist/cluster-os{-kubernetes,,-slurm}_"$version"_amd64.deb)
+  for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node"; done
+  step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
+  step image-tools "Building the tools tree" tools/vm-image/build.sh tools
+  TOOLS=$(tools/vm-image/build.sh --path tools)
+
+  debian_sources >"$DRAFT/sources.list"
+  packages=$(sed -e '/^#/d' -e '/^$/d' "$recipe"/packages/{common,debian,kubeadm,slurm} | LC_ALL=C sort -u | paste -s -d ,)
+  # The week is an input, so that new images get Debian's security updates.
+  cached debian "Installing Debian (several minutes)" "$packages $(date -u +%G-%V) $(hash_files "$here/debian-layer.sh")" \
+    "$here/debian-layer.sh" "$packages" "$DRAFT/sources.list"
+  LAYERS=$result
+
+  provisioning=$(hash_files "$recipe"/*.{sh,yaml} "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
+  add_layer node "Installing the node packages" "${node_debs[@]}"
+  add_layer image "Installing cluster-os-image" "$PWD/dist/cluster-os-image_${version}_amd64.deb"
+}
+
+compress() { tool pigz --keep "$1"; }
+
+build_image() {
+  local raw="$outputs/cluster-os-node.raw"
+  isolated disk "Writing the disk image" "$here/disk.sh" "$raw"
+  step image-qcow2 "Converting it to qcow2" tool qemu-img convert -f raw -O qcow2 "$raw" "${raw%.raw}.qcow2"
+  $quick || step image-gzip "Compressing it" compress "$raw"
+  publish cluster-os-node.{qcow2,raw,raw.gz}
+}
+
+build_usb() {
+  cached live "Compressing the system" "$LAYERS $level $(hash_files "$here/live.sh" "$recipe/boot/find-medium.sh")" "$here/live.sh" "$level"
+  local inputs=("$result" "${config:-$recipe/cluster-os.yaml}")
+  isolated stick "Writing the stick image" "$here/stick.sh" "${inputs[@]}" "$outputs/cluster-os-usb.img"
+  $quick || step image-gzip "Compressing it" compress "$outputs/cluster-os-usb.img"
+  $quick || isolated iso "Writing the ISO" "$here/iso.sh" "${inputs[@]}" "$outputs/cluster-os-installer.iso"
+  publish cluster-os-usb.img{,.gz} cluster-os-installer.iso
+}
+
+# publish NAME...: moves the outputs to dist/. An earlier version of a skipped output is removed, because it would not match.
+publish() {
+  local name
+  chmod "$mode" "$outputs"/*
+  for name in "$@"; do
+    if [ -e "$outputs/$name" ]; then
+      mv "$outputs/$name" "dist/$name"
+      echo "dist/$name ($(($(stat --format=%s "dist/$name") / 1000000)) MB)"
+    else
+      rm -f "dist/$name"
+    fi
+  done
+  if [ "$mode" = 600 ]; then echo "These files contain the secrets of $config. Only their owner can read them."; fi
+}
+
+export LAYERS TOOLS
+build_tree
+"build_$target"
