@@ -4,8 +4,8 @@ import { join } from "node:path";
 
 const SUFFIX = ".test.ts";
 
-/** Subjects that `all` leaves out: one needs QEMU, the other the packages of the last release. */
-const NOT_IN_ALL = ["compat", "vm"];
+/** Subjects that `all` leaves out: `compat` needs the packages of the last release, and the others need QEMU. */
+const NOT_IN_ALL = ["compat", "image", "usb", "vm"];
 
 const LAB = [
   "control-plane/autopilot",

@@ -6,14 +6,14 @@ import { fileOf, findScenarios, GROUPS, select, SelectionError, splitArguments }
 describe("scenario selection", () => {
   const scenarios = findScenarios();
 
-  it("reaches every scenario file through all, compat or vm", () => {
+  it("reaches every scenario file through all, compat, image, usb or vm", () => {
     const files = globSync("scenarios/**/*.test.ts", { cwd: join(import.meta.dirname, "..") });
     expect(files).to.include("scenarios/smoke/smoke.test.ts");
-    expect(select(["all", "compat", "vm"], scenarios).map(fileOf)).to.have.members(files);
+    expect(select(["all", "compat", "image", "usb", "vm"], scenarios).map(fileOf)).to.have.members(files);
   });
 
-  it("leaves only compat and vm out of all", () => {
-    const some = ["compat/release", "slurm/auth", "smoke/smoke", "vm/machines"];
+  it("leaves only compat and the subjects that need QEMU out of all", () => {
+    const some = ["compat/release", "image/node", "slurm/auth", "smoke/smoke", "usb/install", "vm/machines"];
     expect(select(["all"], some)).to.deep.equal(["slurm/auth", "smoke/smoke"]);
   });
 

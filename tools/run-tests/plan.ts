@@ -13,6 +13,7 @@ const EXCLUSIVE = [
   "vm",
   "lab",
   "resilience",
+  "images",
 ] as const;
 
 export const STAGE_NAMES = [...BACKGROUND, ...FOREGROUND, ...EXCLUSIVE] as const;
@@ -32,9 +33,12 @@ const FULL_STAGES: readonly StageName[] = [
   "samples",
   "machines",
   "vm",
+  "images",
   "scenarios:all",
   "scenarios:compat",
   "scenarios:vm",
+  "scenarios:image",
+  "scenarios:usb",
 ];
 
 export interface Plan {

@@ -38,6 +38,8 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
     scenarios(run, "vm/machines", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" }),
   lab: ({ run }) => scenarios(run, "lab"),
   resilience: ({ run }) => scenarios(run, "resilience"),
+  // The inputs of the subjects image and usb.
+  images: ({ run }) => check(run, "make", ["image", "usb"]),
 };
 
 export function runStage(name: StageName, context: StageContext): Promise<Counts> {

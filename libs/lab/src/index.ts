@@ -13,3 +13,9 @@ export { DEFAULT_LAN, LAN, lanOf, type Lan } from "./lan.ts";
 export type { Laptop } from "./laptop.ts";
 export type { Router, RouterOptions } from "./router.ts";
 export { DriverName, type LanSettings } from "./state.ts";
+// For tests that run QEMU themselves.
+export { startDaemon } from "./drivers/daemon.ts";
+export { runTool, toolCommand, type Tools } from "./drivers/tools.ts";
+export { IsolatedLan, type LanPort } from "./isolated-lan.ts";
+export { EMULATED_PROCESSOR, findPanic, quoteForShell, renderMetaData, renderUserData } from "./qemu.ts";
+export { TOOLS_SCRIPT } from "./scripts.ts";

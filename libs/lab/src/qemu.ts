@@ -55,7 +55,7 @@ const KERNEL_ARGUMENTS = [
  * string instructions are the quickest way to copy, byte by byte, and a fifth level of page tables. A tenth of the time of a
  * start of the API server's program.
  */
-const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
+export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
 
 /** How QEMU runs a machine. */
 export function qemuCommand(emulation: Emulation): readonly string[] {

@@ -1,0 +1,84 @@
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { parseConfigFile } from "@cluster-os/api";
+import { expect } from "chai";
+import { built, Site } from "../../support/pc/site.ts";
+import { partitionOf } from "../../support/pc/stick.ts";
+import { MINUTE_MS } from "../../support/scenario.ts";
+
+const RECIPE = join(import.meta.dirname, "../../../infra/image");
+
+describe("the system on the stick", function () {
+  this.timeout(10 * MINUTE_MS);
+  const site = new Site("contents");
+  const squashfs = join(site.folder, "filesystem.squashfs");
+  const read = (path: string): Promise<string> => site.tool(["unsquashfs", "-cat", squashfs, path]);
+  let paths: readonly string[] = [];
+  const matching = (pattern: RegExp): readonly string[] => paths.filter((path) => pattern.test(path));
+
+  before(async () => {
+    await site.open(0);
+    const boot = await partitionOf(site, built("cluster-os-usb.img", "usb"), 2);
+    await site.tool(["mcopy", "-n", "-i", boot, "::live/filesystem.*", site.folder]);
+    const listing = await site.tool(["unsquashfs", "-ls", "-dest", "root", squashfs]);
+    paths = listing.split("\n").map((line) => line.replace(/^root/, ""));
+    expect(paths).to.include.members(["/usr/bin/cluster-os", "/usr/sbin/cluster-os-install"]);
+  });
+
+  after(() => site.lan.down());
+
+  it("matches its checksum", async () => {
+    const bytes = await readFile(squashfs);
+    expect(JSON.parse(await readFile(join(site.folder, "filesystem.json"), "utf8"))).to.include({
+      version: 1,
+      sha256: createHash("sha256").update(bytes).digest("hex"),
+      bytes: bytes.length,
+    });
+  });
+
+  it("has no identity, key or random seed", async () => {
+    expect(
+      matching(/^\/var\/lib\/(cluster-os|cloud|iwd)\/|^\/etc\/ssh\/ssh_host_|^\/etc\/munge\/./),
+    ).to.deep.equal([]);
+    expect(
+      matching(/\/(authorized_keys|random-seed|credential\.secret|dbus\/machine-id|.*introspection\/uuid)$/),
+    ).to.deep.equal([]);
+    expect(await read("etc/machine-id")).to.equal("");
+  });
+
+  it("has no password", async () => {
+    const accounts = (await read("etc/shadow")).split("\n");
+    expect(accounts[0]).to.match(/^root:/);
+    expect(accounts.filter((line) => !/^[^:]+:[!*]+:/.test(line))).to.deep.equal([]);
+  });
+
+  it("has the template as its config file, without a join key", async () => {
+    const text = await read("etc/cluster-os/cluster-os.yaml");
+    expect(`${text}\n`).to.equal(await readFile(join(RECIPE, "cluster-os.yaml"), "utf8"));
+    expect(parseConfigFile(text)).to.have.all.keys("wifi");
+  });
+
+  it("has Debian's apt sources and nothing of the build", async () => {
+    const sources = "/etc/apt/sources.list.d/debian.sources";
+    expect(matching(/^\/etc\/apt\/sources\.list($|\.d\/)/)).to.deep.equal([sources]);
+    expect(`${await read(sources)}\n`).to.equal(await readFile(join(RECIPE, "apt/debian.sources"), "utf8"));
+    expect(matching(/mmdebstrap|^\/usr\/sbin\/policy-rc\.d$|^\/(run|tmp)\/./)).to.deep.equal([]);
+  });
+
+  it("is not marked as installed", () => {
+    expect(paths).not.to.include("/boot/cluster-os-installed");
+  });
+
+  it("starts none of the services that Cluster-OS controls", () => {
+    const enabled = /^\/etc\/systemd\/system\/.*\.wants\/(haproxy|munge|nftables|sackd|slurm\w+)\.service$/;
+    expect(matching(enabled)).to.deep.equal([]);
+    expect(paths).to.include("/etc/systemd/system/multi-user.target.wants/cluster-os-bootstrap.service");
+  });
+
+  it("has the container images imported", () => {
+    expect(matching(/^\/var\/lib\/containerd\/cluster-os-images\/./)).to.have.length(
+      matching(/^\/usr\/lib\/cluster-os\/(pod-)?images\/.*\.tar$/).length,
+    );
+  });
+});

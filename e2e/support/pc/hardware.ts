@@ -1,0 +1,64 @@
+import { EMULATED_PROCESSOR, type LanPort } from "@cluster-os/lab";
+
+/** UEFI firmware that enforces Secure Boot, and variables with Microsoft's keys, as in a PC from a shop. */
+export const OVMF = {
+  code: "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd",
+  variables: "/usr/share/OVMF/OVMF_VARS_4M.ms.fd",
+} as const;
+
+/** The QEMU device ID of the stick. */
+export const STICK_DEVICE = "stick";
+
+export interface Media {
+  /** A raw image that is plugged in as a USB mass storage device. */
+  readonly stick?: string;
+  /** Which device the firmware tries first. Default: the disk. */
+  readonly first?: "disk" | "stick";
+  /** A raw image for cloud-init. */
+  readonly seed?: string;
+}
+
+export interface Hardware extends Media {
+  readonly name: string;
+  readonly port: LanPort;
+  /** A qcow2 image. */
+  readonly disk: string;
+  /** The file with the UEFI variables. Without it, the PC has a BIOS. */
+  readonly variables: string | undefined;
+  readonly serialLog: string;
+  readonly qmpSocket: string;
+}
+
+/** The QEMU command for a PC that boots from its own firmware. */
+export function qemuCommand(hardware: Hardware): readonly string[] {
+  const { name, port, disk, variables, serialLog, qmpSocket, stick, first, seed } = hardware;
+  return [
+    ...["qemu-system-x86_64", "-name", name, "-nodefaults", "-no-user-config"],
+    ...["-accel", "tcg,thread=multi,tb-size=512", "-cpu", EMULATED_PROCESSOR, "-smp", "2", "-m", "4096"],
+    ...(variables === undefined ? ["-machine", "q35"] : secureBoot(variables)),
+    ...["-device", "VGA", "-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
+    ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],
+    ...["-drive", `id=disk,if=none,file=${disk},format=qcow2,cache=unsafe,discard=unmap,detect-zeroes=unmap`],
+    ...["-device", `virtio-blk-pci,drive=disk,serial=disk-${name},bootindex=1`],
+    ...["-netdev", `tap,id=lan,ifname=${port.tap},script=no,downscript=no`],
+    ...["-device", `virtio-net-pci,netdev=lan,mac=${port.mac},romfile=`],
+    ...["-device", "virtio-rng-pci", "-device", "qemu-xhci"],
+    ...(stick === undefined ? [] : usbStick(stick, first === "stick" ? 0 : 2)),
+    ...(seed === undefined ? [] : ["-drive", `if=virtio,file=${seed},format=raw,readonly=on`]),
+  ];
+}
+
+function secureBoot(variables: string): readonly string[] {
+  return [
+    ...["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"],
+    ...["-drive", `if=pflash,unit=0,file=${OVMF.code},format=raw,readonly=on`],
+    ...["-drive", `if=pflash,unit=1,file=${variables},format=raw`],
+  ];
+}
+
+function usbStick(image: string, bootIndex: number): readonly string[] {
+  return [
+    ...["-drive", `id=usb,if=none,file=${image},format=raw,cache=unsafe`],
+    ...["-device", `usb-storage,id=${STICK_DEVICE},drive=usb,removable=on,bootindex=${bootIndex}`],
+  ];
+}

@@ -1,0 +1,35 @@
+/** Questions to the node that runs on an emulated PC. They use small programs, because starting the CLI is slow there. */
+import { LOCAL_API_SOCKET, type ClusterNodeObject, type NodeStatus } from "@cluster-os/api";
+import { isReady } from "../nodes.ts";
+import type { Pc } from "./pc.ts";
+
+/** kubectl and sinfo take CPU time from the services that the test waits for. */
+const SELDOM_MS = 20_000;
+
+export async function statusOf(pc: Pc): Promise<NodeStatus> {
+  const url = "http://localhost/v1/status";
+  return JSON.parse(
+    await pc.run("curl", "--silent", "--fail", "--unix-socket", LOCAL_API_SOCKET, url),
+  ) as NodeStatus;
+}
+
+export function kubectl(pc: Pc, ...args: readonly string[]): Promise<string> {
+  return pc.run("kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=60s", ...args);
+}
+
+/** Waits until the ClusterNode of a control-plane node is Ready. */
+export async function untilReady(pc: Pc): Promise<void> {
+  await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 45, SELDOM_MS);
+  const { name } = await statusOf(pc);
+  const clusterNode = async (): Promise<ClusterNodeObject> =>
+    JSON.parse(await kubectl(pc, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
+  await pc.until("Ready", async () => isReady(await clusterNode()), 30, SELDOM_MS);
+}
+
+/** Waits until the node accepts jobs, runs a command there as a SLURM job, and returns its output. */
+export async function runJob(pc: Pc, ...command: readonly string[]): Promise<string> {
+  const { name } = await statusOf(pc);
+  const state = (): Promise<string> => pc.run("sinfo", "--noheader", `--nodes=${name}`, "--format=%T");
+  await pc.until("idle in SLURM", async () => (await state()).split("\n").includes("idle"), 30, SELDOM_MS);
+  return pc.run("srun", "--immediate=600", "--chdir=/tmp", `--nodelist=${name}`, ...command);
+}

@@ -1,0 +1,169 @@
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
+import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
+import { execa } from "execa";
+import { MINUTE_MS } from "../scenario.ts";
+import { OVMF, qemuCommand, STICK_DEVICE, type Media } from "./hardware.ts";
+import { qmp } from "./qmp.ts";
+import type { Site } from "./site.ts";
+
+/** An emulated PC on a site's LAN. Its state is in files, so a later test run can continue with it. */
+export class Pc {
+  readonly name: string;
+  readonly #site: Site;
+  readonly #port: number;
+  readonly #firmware: "bios" | "secure-boot";
+
+  constructor(site: Site, name: string, port: number, firmware: "bios" | "secure-boot") {
+    this.name = name;
+    this.#site = site;
+    this.#port = port;
+    this.#firmware = firmware;
+  }
+
+  get disk(): string {
+    return this.#file("disk.qcow2");
+  }
+
+  /** Switches the PC off and gives it new firmware settings and a new 40 GiB disk: blank, or a copy-on-write view of `base`. */
+  async reset(base?: { readonly file: string; readonly format: "raw" | "qcow2" }): Promise<void> {
+    await this.powerOff();
+    const backing = base === undefined ? [] : ["-b", base.file, "-F", base.format];
+    await this.#site.tool(["qemu-img", "create", "-f", "qcow2", ...backing, this.disk, "40G"]);
+    await this.#site.tool(["cp", OVMF.variables, this.#file("variables.fd")]);
+    await writeFile(this.#log("serial.log"), "");
+  }
+
+  async powerOn(media: Media = {}): Promise<void> {
+    const port = this.#site.lan.port(this.#port);
+    const command = qemuCommand({
+      ...media,
+      name: this.name,
+      port,
+      disk: this.disk,
+      variables: this.#firmware === "bios" ? undefined : this.#file("variables.fd"),
+      serialLog: this.#log("serial.log"),
+      qmpSocket: this.#file("qmp.sock"),
+    });
+    const log = this.#log("qemu.log");
+    const qemu = await startDaemon([...port.enter, ...this.#site.toolCommand(command)], { log });
+    await waitFor(async () => qemu.exitCode !== null || (await this.isOn()), {
+      what: `QEMU of ${this.name}`,
+      timeoutMs: 2 * MINUTE_MS,
+      everyMs: 200,
+    });
+    if (qemu.exitCode !== null) throw new Error(`QEMU did not start: ${await readFile(log, "utf8")}`);
+  }
+
+  /** Cuts the power. The disk image keeps everything that the PC has written. */
+  async powerOff(): Promise<void> {
+    if (await this.isOn()) {
+      // Pausing writes QEMU's cached qcow2 metadata to the file.
+      await this.#qmp("stop");
+    }
+    await this.#site.lan.clearPort(this.#port);
+    await rm(this.#file("ssh.sock"), { force: true });
+  }
+
+  isOn(): Promise<boolean> {
+    return this.#qmp("query-status").then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** Pulls out the stick, if it is in. */
+  async removeStick(): Promise<void> {
+    if (!(await this.isOn())) return;
+    const devices = (await this.#qmp("qom-list", { path: "/machine/peripheral" })) as readonly {
+      name: string;
+    }[];
+    if (devices.some(({ name }) => name === STICK_DEVICE))
+      await this.#qmp("device_del", { id: STICK_DEVICE });
+  }
+
+  async screenshot(name: string): Promise<void> {
+    await this.#qmp("screendump", { filename: this.#log(`${name}.png`), format: "png" });
+  }
+
+  /** Everything that the serial port has printed since `reset`. */
+  async serial(): Promise<string> {
+    return stripVTControlCharacters((await readFileIfExists(this.#log("serial.log")))?.toString() ?? "");
+  }
+
+  /** Waits for a condition and prints the time. Fails early if the PC stops, its kernel panics or its installer gives up. */
+  async until(
+    what: string,
+    condition: () => Promise<boolean>,
+    minutes: number,
+    everyMs = 5_000,
+  ): Promise<void> {
+    const started = performance.now();
+    const look = async (): Promise<true | string | undefined> => {
+      const fault = await this.#fault();
+      if (fault === undefined) return (await condition()) || undefined;
+      return (await condition().catch(() => false)) || fault;
+    };
+    const outcome = await waitFor(look, {
+      what: `${this.name}: ${what}`,
+      timeoutMs: minutes * MINUTE_MS,
+      everyMs,
+    });
+    if (outcome !== true) throw new Error(`${this.name} failed before "${what}": ${outcome}`);
+    console.log(`        (${this.name}: ${what}: ${((performance.now() - started) / 1000).toFixed(0)} s)`);
+  }
+
+  async untilSerial(text: string, minutes: number): Promise<void> {
+    await this.until(text.trim(), async () => (await this.serial()).includes(text), minutes, 1_000);
+  }
+
+  async untilSsh(): Promise<void> {
+    await this.until("SSH", async () => (await this.run("true")) === "", 20);
+  }
+
+  /** Runs a command as root, by SSH from the LAN's laptop, and returns its output. Throws if it fails. */
+  async run(...argv: readonly string[]): Promise<string> {
+    const address = await this.#site.lan.leaseOf(this.#port);
+    if (address === undefined) throw new Error(`${this.name} has no DHCP lease`);
+    const options = [
+      ...["BatchMode=yes", "LogLevel=ERROR", "StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"],
+      // A login takes an emulated PC several seconds, so all commands share one connection.
+      ...["ControlMaster=auto", `ControlPath=${this.#file("ssh.sock")}`, "ControlPersist=1h"],
+      ...["KexAlgorithms=curve25519-sha256", "ConnectTimeout=120", "ServerAliveInterval=60"],
+    ];
+    const [program = "", ...args] = [
+      ...[...this.#site.lan.laptop, "ssh", "-F", "/dev/null", "-i", this.#site.sshKey],
+      ...options.flatMap((option) => ["-o", option]),
+      ...[`root@${address}`, quoteForShell(argv)],
+    ];
+    return (await execa(program, args, { stdin: "ignore", timeout: 15 * MINUTE_MS })).stdout.trim();
+  }
+
+  /** Saves the journal next to the serial log, or the reason why it cannot be read. */
+  async saveJournal(): Promise<void> {
+    await writeFile(
+      this.#log("journal.log"),
+      await this.run("journalctl", "--boot", "--no-pager").catch(String),
+    );
+  }
+
+  async #fault(): Promise<string | undefined> {
+    const serial = await this.serial();
+    const fault = findPanic(serial) ?? /Installation stopped:.*/.exec(serial)?.[0];
+    return fault ?? ((await this.isOn()) ? undefined : "QEMU is not running");
+  }
+
+  #qmp(command: string, args?: object): Promise<unknown> {
+    return qmp(this.#file("qmp.sock"), command, args);
+  }
+
+  #file(name: string): string {
+    return join(this.#site.folder, `${this.name}-${name}`);
+  }
+
+  #log(name: string): string {
+    return join(this.#site.logs, `${this.name}-${name}`);
+  }
+}

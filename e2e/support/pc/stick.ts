@@ -1,0 +1,50 @@
+import { existsSync } from "node:fs";
+import { rename, stat, truncate } from "node:fs/promises";
+import { join } from "node:path";
+import { parseConfigFile, type ClusterConfigFile } from "@cluster-os/api";
+import { built, type Site } from "./site.ts";
+
+const STICK_BYTES = 8 * 2 ** 30;
+
+/** The name by which mtools opens a partition of a disk image, counted from 1. */
+export async function partitionOf(site: Site, image: string, number: number): Promise<string> {
+  const { partitiontable } = JSON.parse(await site.tool(["sfdisk", "--json", image])) as {
+    readonly partitiontable: { readonly partitions: readonly { readonly start: number }[] };
+  };
+  return `${image}@@${(partitiontable.partitions[number - 1]?.start ?? Number.NaN) * 512}`;
+}
+
+/** A USB stick to which dist/cluster-os-usb.img was written. */
+export class Stick {
+  readonly image: string;
+  readonly #site: Site;
+
+  constructor(site: Site) {
+    this.#site = site;
+    this.image = join(site.folder, "stick.img");
+  }
+
+  /** Writes the stick and adds an SSH key and `patience` to its settings. A kept stick is rewritten only for a newer build, with its settings. */
+  async prepare(): Promise<void> {
+    const source = built("cluster-os-usb.img", "usb");
+    const isKept = existsSync(this.image);
+    if (isKept && (await stat(this.image)).birthtimeMs > (await stat(source)).mtimeMs) return;
+    const text = isKept
+      ? await this.#read(this.image)
+      : `${await this.#read(source)}\nsshKeys: ["${await this.#site.publicKey()}"]\npatience: 10`;
+    const draft = `${this.image}.new`;
+    await this.#site.tool(["cp", "--sparse=always", "--remove-destination", source, draft]);
+    await truncate(draft, STICK_BYTES);
+    const partition = await partitionOf(this.#site, draft, 1);
+    await this.#site.tool(["mcopy", "-o", "-i", partition, "-", "::cluster-os.yaml"], `${text}\n`);
+    await rename(draft, this.image);
+  }
+
+  async settings(): Promise<ClusterConfigFile> {
+    return parseConfigFile(await this.#read(this.image));
+  }
+
+  async #read(image: string): Promise<string> {
+    return this.#site.tool(["mtype", "-i", await partitionOf(this.#site, image, 1), "::cluster-os.yaml"]);
+  }
+}

@@ -1,0 +1,21 @@
+import { MINUTE_MS } from "../scenario.ts";
+import type { Pc } from "./pc.ts";
+import type { Site } from "./site.ts";
+
+/** Sets up a suite whose tests build on each other. After each test, it prints the time and saves the PCs' screens. */
+export function usePcs(suite: Mocha.Suite, site: Site, pcs: readonly Pc[]): void {
+  suite.timeout(90 * MINUTE_MS);
+  suite.bail(true);
+  suite.beforeAll("create the LAN", () => site.open(pcs.length));
+  suite.afterAll("remove the LAN", () => site.close());
+  suite.afterEach("save the screens", async function (this: Mocha.Context) {
+    const test = this.currentTest;
+    if (test === undefined) return;
+    console.log(`        (test time: ${((test.duration ?? 0) / 1000).toFixed(0)} s)`);
+    for (const pc of pcs) {
+      if (!(await pc.isOn())) continue;
+      await pc.screenshot(`after-test-${suite.tests.indexOf(test) + 1}`);
+      if (test.isFailed()) await pc.saveJournal();
+    }
+  });
+}

@@ -1,0 +1,90 @@
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { readFileIfExists } from "@cluster-os/std/drivers";
+import { cleanLab, emptyNamespace } from "./drivers/clean.ts";
+import {
+  changeFabric,
+  layTap,
+  listNamespaces,
+  NAMESPACES,
+  readFabric,
+  unmountNamespaceFolder,
+} from "./drivers/ip.ts";
+import { layLan } from "./drivers/lan.ts";
+import { LabStore } from "./drivers/store.ts";
+import { planFabric } from "./fabric.ts";
+import { DEFAULT_LAN, LAN } from "./lan.ts";
+import { labNames, type LabNames } from "./names.ts";
+import { cardAddress, TAP } from "./qemu.ts";
+
+/** Where an emulator connects to the LAN. */
+export interface LanPort {
+  /** A command prefix that enters the port's network namespace. */
+  readonly enter: readonly string[];
+  readonly tap: string;
+  readonly mac: string;
+}
+
+/** A lab's LAN without its machines: a switch, the router and the laptop, with no uplink. It outlives this process. */
+export class IsolatedLan {
+  readonly #names: LabNames;
+  readonly #folder: string;
+
+  /** `name` must not be that of a lab. `folder` belongs to the LAN, and is removed with it. */
+  constructor(name: string, folder: string) {
+    this.#names = labNames(name);
+    this.#folder = folder;
+  }
+
+  async isUp(): Promise<boolean> {
+    return (await listNamespaces()).includes(this.#names.router);
+  }
+
+  /** Creates the LAN with ports numbered from 1, and starts the router. */
+  async up(ports: number): Promise<void> {
+    const names = this.#names;
+    const machines = Array.from({ length: ports }, (_, index) => index + 1);
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await changeFabric(
+      names,
+      planFabric(names, await readFabric(names), { machines, groups: [], unplugged: [] }),
+    );
+    for (const number of machines) await layTap(names.machine(number));
+    await layLan({ ...LAN, ...DEFAULT_LAN, names, folder: this.#folder });
+  }
+
+  /** Kills every process on the LAN, and removes the LAN and its folder. */
+  async down(): Promise<void> {
+    if (await cleanLab({ names: this.#names, store: new LabStore(this.#folder) }))
+      await unmountNamespaceFolder();
+  }
+
+  port(number: number): LanPort {
+    const namespace = this.#names.machine(number);
+    return { enter: enter(namespace), tap: TAP, mac: cardAddress(namespace) };
+  }
+
+  /** Kills the processes that run at a port. */
+  async clearPort(number: number): Promise<void> {
+    await emptyNamespace(this.#names.machine(number));
+  }
+
+  /** A command prefix that enters the laptop's network namespace. */
+  get laptop(): readonly string[] {
+    return enter(this.#names.laptop);
+  }
+
+  /** The address that the router has leased to a port. */
+  async leaseOf(number: number): Promise<string | undefined> {
+    const leases = (await readFileIfExists(join(this.#folder, "router/leases")))?.toString() ?? "";
+    const { mac } = this.port(number);
+    return leases
+      .split("\n")
+      .map((line) => line.split(" "))
+      .findLast((fields) => fields[1] === mac)?.[2];
+  }
+}
+
+function enter(namespace: string): readonly string[] {
+  return ["nsenter", `--net=${NAMESPACES}/${namespace}`];
+}
