@@ -230,6 +230,8 @@ export interface Distribution {
   endReadmission(): Promise<void>;
   /** Restarts the kubelet, which creates a missing Node only when it starts. Pods keep running. */
   registerAnew(signal: AbortSignal): Promise<void>;
+  /** Makes the files that an action wrote survive a power cut. Call it before recording the action as complete. */
+  flush?(): Promise<void>;
   /** Has the images of the installed package taken in, and resolves when they are. Repeating it costs little. */
   loadImages(signal: AbortSignal): Promise<void>;
   /**

@@ -5,6 +5,8 @@ export interface MachineFacts {
   /** Whether this process may lower OOM scores (CAP_SYS_RESOURCE); containers cannot start where runc tries in vain. */
   readonly canLowerOomScore: boolean;
   readonly hasAppArmor: boolean;
+  /** Whether this node is a container, whose disk and power are its host's. Default: false. */
+  readonly isContainer?: boolean;
   /** Whether there is an /etc/resolv.conf that the kubelet can hand to pods. */
   readonly hasResolvConf: boolean;
   /** Name servers that another machine could ask as well: no loopback, no link-local addresses. */

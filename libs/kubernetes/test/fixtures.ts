@@ -36,6 +36,7 @@ export const labMachine: MachineFacts = {
   cgroupVersion: 1,
   canLowerOomScore: false,
   hasAppArmor: false,
+  isContainer: true,
   hasResolvConf: false,
   nameservers: [],
 };

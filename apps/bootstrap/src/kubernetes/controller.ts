@@ -243,7 +243,9 @@ export class KubernetesController {
   }
 
   async #end(act: ActRecord["act"], epoch: number): Promise<void> {
-    const { record, step, onJoined, observe } = this.#options;
+    const { distribution, record, step, onJoined, observe } = this.#options;
+    // A complete action is never repeated, so its files have to be on the disk before the record is.
+    await distribution.flush?.();
     await record.write({ act, epoch, rolesEpoch: observe().rolesEpoch, isComplete: true });
     this.#isResumed = act !== "set-aside";
     this.#role = roleAfter(act);

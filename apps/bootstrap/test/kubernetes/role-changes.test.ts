@@ -98,6 +98,7 @@ class Scene {
   #distribution(): Distribution {
     return {
       resume: () => this.#do("resume", () => {}),
+      flush: () => this.#do("flush", () => {}),
       registerAnew: () => this.#do("registered anew", () => {}),
       initServer: async () => {
         this.#requireNothing();
@@ -233,6 +234,7 @@ describe("a change of role", () => {
       await scene.run();
       expectDone(scene, isToServe);
       expect((await scene.record)?.act).to.be.oneOf(acts);
+      expect(scene.done[scene.done.indexOf(`record ${acts[0]} done`) - 1]).to.equal("flush");
       scene.done = [];
       await scene.run();
       expect(scene.done).to.deep.equal(["resume"]);

@@ -1,6 +1,11 @@
 import type { MachineFacts } from "../machine.ts";
 import { PAUSE_IMAGE } from "../settings.ts";
 
+/** Not in a container, where each layer would flush the host's whole file system. */
+const FLUSH_PULLS = `  # Without this, a power cut after a pull can leave empty files in the image.
+  image_pull_with_sync_fs = true
+`;
+
 /** containerd's configuration for this machine, in the format of containerd 1.7 (version 2). */
 export function renderContainerdConfig(machine: MachineFacts): string {
   return `# Rendered by cluster-os-bootstrap for this machine. Changes are overwritten.
@@ -11,7 +16,7 @@ version = 2
   # Where this process may not lower OOM scores, a container that asks for a low one would not start.
   restrict_oom_score_adj = ${!machine.canLowerOomScore}
   disable_apparmor = ${!machine.hasAppArmor}
-  [plugins."io.containerd.grpc.v1.cri".containerd]
+${machine.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".containerd]
     snapshotter = "overlayfs"
     default_runtime_name = "runc"
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]

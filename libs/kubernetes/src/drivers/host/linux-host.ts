@@ -141,6 +141,7 @@ async function inspect(): Promise<MachineFacts> {
     cgroupVersion: type === CGROUP2_MAGIC ? 2 : 1,
     canLowerOomScore: canLowerOomScore(await readFile("/proc/self/status", "utf8")),
     hasAppArmor: appArmor?.toString("utf8").trim() === "Y",
+    isContainer: (await readFileIfExists("/run/systemd/container")) !== undefined,
     hasResolvConf: resolvConf !== undefined,
     nameservers: await readNameservers(),
   };

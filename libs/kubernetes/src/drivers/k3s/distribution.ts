@@ -8,6 +8,7 @@ import type { Context } from "../context.ts";
 import { makeRoom } from "../etcd/make-room.ts";
 import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
+import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
 import { readStatus } from "../status.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
@@ -59,6 +60,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     kubeletAccess: () => Promise.resolve("good"),
     readmit: () => Promise.reject(new KubernetesError("k3s makes its own certificates when it starts")),
     endReadmission: () => Promise.resolve(),
+    flush: () => flush(context),
     registerAnew: async (signal) => {
       const { kind } = await lookAtK3s(context);
       await startK3sUnattended(context, kind === "server" ? "server" : "worker", "restart", signal);

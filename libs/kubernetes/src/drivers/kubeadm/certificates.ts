@@ -17,6 +17,7 @@ import { knownPlacement } from "./machine.ts";
 import { installedVersion } from "./version.ts";
 import { ownApiServer } from "./own-api-server.ts";
 import { ownEtcd } from "../etcd/own-etcd.ts";
+import { flush } from "../host/flush.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { replaceManifest } from "./static-pods.ts";
 
@@ -113,6 +114,7 @@ async function renewFiles(context: Context, kept: Before | undefined, signal: Ab
     await host.remove(UNDER_WAY);
     throw error;
   }
+  await flush(context, signal);
   await host.writeFile(UNDER_WAY, "{}", 0o600);
 }
 

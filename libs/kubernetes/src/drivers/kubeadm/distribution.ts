@@ -3,6 +3,7 @@ import { KubernetesError } from "../../errors.ts";
 import { PROVIDERS } from "../../plan/choice.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { renderKubeletEnvironment } from "../../render/kubelet.ts";
+import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { systemctl } from "../host/programs.ts";
@@ -60,6 +61,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     kubeletAccess: () => kubeletAccess(context),
     readmit: (request, signal) => readmit(context, request, signal),
     endReadmission: () => endReadmission(context),
+    flush: () => flush(context),
     registerAnew: (signal) => systemctl(context, "restart", UNITS.kubelet, signal),
     loadImages: (signal) => loadImages(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),

@@ -7,6 +7,7 @@ import { renewedConfiguration } from "../../render/common-configuration.ts";
 import { renderUpgradeConfiguration } from "../../render/upgrade.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
+import { flush } from "../host/flush.ts";
 import { systemctl } from "../host/programs.ts";
 import { KubeApi } from "../kube-api.ts";
 import { IMPORT_TIMEOUT_MS, knownPlacement, placeKubeadm } from "./machine.ts";
@@ -111,6 +112,7 @@ async function runKubeadm(
   await withSecretFile(context, "upgrade.yaml", configuration, (path) =>
     kubeadm(context, `upgrade-${part}`, ["upgrade", verb, "--config", path], signal, KUBEADM_TIMEOUT_MS),
   );
+  await flush(context, signal);
 }
 
 async function readUnderWay({ host }: Context): Promise<UnderWay | undefined> {
