@@ -232,6 +232,8 @@ export interface Distribution {
   registerAnew(signal: AbortSignal): Promise<void>;
   /** Makes the files that an action wrote survive a power cut. Call it before recording the action as complete. */
   flush?(): Promise<void>;
+  /** On a server: deletes the replaced pods that a node's shutdown left behind. Calling it often costs nothing. */
+  removeShutdownPods?(signal: AbortSignal): Promise<void>;
   /** Has the images of the installed package taken in, and resolves when they are. Repeating it costs little. */
   loadImages(signal: AbortSignal): Promise<void>;
   /**

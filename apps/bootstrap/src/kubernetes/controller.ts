@@ -275,6 +275,7 @@ export class KubernetesController {
       status.kind === "server" ? status.apiReady : status.kind === "worker" && status.kubeletActive;
     this.#tell(isReady ? "ready" : "starting", stored.epoch);
     await this.#options.maintain(status, signal);
+    if (status.kind === "server" && isReady) await this.#options.distribution.removeShutdownPods?.(signal);
   }
 
   /** Once after each recovery: what etcd began from may be older than this machine's Node. */

@@ -4,7 +4,7 @@ import type { MachineFacts } from "../machine.ts";
 import { API_NAME, API_SERVER_PORT, API_URL, CLUSTER_DOMAIN, etcdOptions, PAUSE_IMAGE } from "../settings.ts";
 import { apiServerArgs, controllerManagerArgs, leaderElectionArgs } from "./controllers.ts";
 import { yamlDocuments } from "./document.ts";
-import { kubeletSettings } from "./kubelet.ts";
+import { GRACEFUL_SHUTDOWN, kubeletSettings } from "./kubelet.ts";
 import { dnsAddress } from "./networks.ts";
 
 /** Whether a server founds the cluster or belongs to one. */
@@ -93,9 +93,13 @@ export function renderKubeletDropIn(
   placement: MachinePlacement,
   machine: MachineFacts,
   patience = 1,
+  previous?: string,
 ): string {
+  // A node whose previous file has no graceful shutdown keeps it off: with it, a reboot ends pods without a controller.
+  const isGraceful = !machine.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
   return yamlDocuments({
     ...kubeletSettings(patience),
+    ...(isGraceful && GRACEFUL_SHUTDOWN),
     address: placement.meshAddress,
     ...(machine.cgroupVersion === 1 && { failCgroupV1: false }),
   });

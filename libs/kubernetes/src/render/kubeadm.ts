@@ -14,7 +14,7 @@ import {
 import { apiServerArgs, controllerManagerArgs, duration, leaderElectionArgs } from "./controllers.ts";
 import { yamlDocuments } from "./document.ts";
 import { featureGates } from "./feature-gates.ts";
-import { kubeletSettings } from "./kubelet.ts";
+import { GRACEFUL_SHUTDOWN, kubeletSettings } from "./kubelet.ts";
 import { dnsAddress } from "./networks.ts";
 
 export const KUBEADM_API = "kubeadm.k8s.io/v1beta4";
@@ -228,6 +228,7 @@ function clusterConfiguration(
 function kubeletConfiguration(plan: NetworkPlan, patience: number): object {
   return {
     ...kubeletSettings(patience),
+    ...GRACEFUL_SHUTDOWN,
     cgroupDriver: "systemd",
     clusterDNS: [dnsAddress(plan)],
     clusterDomain: CLUSTER_DOMAIN,

@@ -1,5 +1,20 @@
 import { duration } from "./controllers.ts";
 
+/**
+ * At a shutdown, ordinary pods get 20 s to stop and then critical ones 10 s. The sum must not exceed logind's
+ * InhibitDelayMaxSec, which the package sets. Without logind the kubelet logs an error and runs as usual.
+ */
+export const GRACEFUL_SHUTDOWN = {
+  shutdownGracePeriod: "30s",
+  shutdownGracePeriodCriticalPods: "10s",
+} as const;
+
+/** For a node in a container, which its host stops without asking logind. */
+export const IMMEDIATE_SHUTDOWN = {
+  shutdownGracePeriod: "0s",
+  shutdownGracePeriodCriticalPods: "0s",
+} as const;
+
 /** What kubelets are told whatever starts them, on machines that are `patience` times slower than usual ones. */
 export function kubeletSettings(patience: number): Readonly<Record<string, unknown>> {
   return {

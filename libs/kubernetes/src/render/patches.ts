@@ -1,5 +1,6 @@
 import type { MachinePlacement } from "../distribution.ts";
 import type { MachineFacts } from "../machine.ts";
+import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
 
 /**
  * kubeadm's patches of this one machine, by file name. What differs between machines must not reach the cluster-wide
@@ -21,6 +22,7 @@ export function renderPatches(
       ...(machine.cgroupVersion === 1 && { failCgroupV1: false }),
       // Without the file the kubelet would refuse every pod that asks for the machine's own name servers.
       ...(!machine.hasResolvConf && { resolvConf: "" }),
+      ...(machine.isContainer && IMMEDIATE_SHUTDOWN),
     }),
     ...renderStaticPods(patience),
   };

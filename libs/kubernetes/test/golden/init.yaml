@@ -100,6 +100,8 @@ evictionHard:
   nodefs.available: 1Gi
   nodefs.inodesFree: 2%
   imagefs.available: 1Gi
+shutdownGracePeriod: 30s
+shutdownGracePeriodCriticalPods: 10s
 cgroupDriver: systemd
 clusterDNS:
   - 10.87.0.10

@@ -10,6 +10,7 @@ import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../opti
 import { knownPlacement } from "../kubeadm/machine.ts";
 import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
+import { ShutdownPods } from "../repair/shutdown-pods.ts";
 import { readStatus } from "../status.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { issueKubeconfig, mintCredentials } from "./credentials.ts";
@@ -27,6 +28,7 @@ const K3S_GUIDE = "see `k3s etcd-snapshot` and `k3s server --cluster-reset`, and
 /** k3s: one program that is server or agent, with a container runtime and etcd of its own. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareK3s);
+  const shutdownPods = new ShutdownPods(context);
   const repair = new HostRepair(context, {
     units: async () => [UNITS.balancer, (await lookAtK3s(context)).unit],
     files: async () => ({ [K3S.resolvConf]: renderResolvConf(await context.host.inspect()) }),
@@ -61,6 +63,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     readmit: () => Promise.reject(new KubernetesError("k3s makes its own certificates when it starts")),
     endReadmission: () => Promise.resolve(),
     flush: () => flush(context),
+    removeShutdownPods: (signal) => shutdownPods.round(signal),
     registerAnew: async (signal) => {
       const { kind } = await lookAtK3s(context);
       await startK3sUnattended(context, kind === "server" ? "server" : "worker", "restart", signal);

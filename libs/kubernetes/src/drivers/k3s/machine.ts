@@ -27,7 +27,8 @@ export async function placeK3s(
 ): Promise<void> {
   const { host } = context;
   const facts = await host.inspect();
-  await host.writeFile(K3S.kubeletDropIn, renderKubeletDropIn(placement, facts, host.patience), 0o644);
+  const dropIn = renderKubeletDropIn(placement, facts, host.patience, await host.readFile(K3S.kubeletDropIn));
+  await host.writeFile(K3S.kubeletDropIn, dropIn, 0o644);
   await host.writeFile(K3S.resolvConf, renderResolvConf(facts), 0o644);
   await placeMachine(context, placement, signal);
 }

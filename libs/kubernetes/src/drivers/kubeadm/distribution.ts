@@ -5,6 +5,7 @@ import { PATHS, UNITS } from "../../settings.ts";
 import { renderKubeletEnvironment } from "../../render/kubelet.ts";
 import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
+import { ShutdownPods } from "../repair/shutdown-pods.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { systemctl } from "../host/programs.ts";
 import { chooseCorruptionCheck } from "./corruption-check.ts";
@@ -27,6 +28,7 @@ import { loadImages, readVersions, upgrade } from "./upgrade.ts";
 export function kubeadmDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareRuntime);
   const { balancer, prepare } = context;
+  const shutdownPods = new ShutdownPods(context);
   const repair = new HostRepair(context, {
     units: () => Promise.resolve([UNITS.containerd, UNITS.balancer, UNITS.kubelet]),
     files: ({ nodeName }) =>
@@ -62,6 +64,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     readmit: (request, signal) => readmit(context, request, signal),
     endReadmission: () => endReadmission(context),
     flush: () => flush(context),
+    removeShutdownPods: (signal) => shutdownPods.round(signal),
     registerAnew: (signal) => systemctl(context, "restart", UNITS.kubelet, signal),
     loadImages: (signal) => loadImages(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),

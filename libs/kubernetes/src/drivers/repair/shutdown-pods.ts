@@ -1,0 +1,64 @@
+import { describeError } from "@cluster-os/std";
+import { z } from "zod";
+import { PATHS } from "../../settings.ts";
+import type { Context } from "../context.ts";
+import { KubeApi } from "../kube-api.ts";
+
+const EVERY_MS = 300_000;
+
+/** Ended pods of Deployments. DaemonSets and StatefulSets delete theirs, and those of Jobs are a record. */
+const ENDED_PODS = {
+  labelSelector: "pod-template-hash",
+  fieldSelector: "status.phase!=Running,status.phase!=Pending,status.phase!=Unknown",
+  limit: "100",
+};
+
+const Page = z.object({
+  metadata: z.object({ continue: z.string().default("") }),
+  items: z.array(
+    z.object({
+      metadata: z.object({ namespace: z.string(), name: z.string() }),
+      status: z.object({ reason: z.string().default(""), message: z.string().default("") }),
+    }),
+  ),
+});
+
+/**
+ * Deletes the pods of Deployments that a node's shutdown stopped or rejected. They have been replaced, but Kubernetes keeps
+ * them until the cluster has 12,500 ended pods.
+ */
+export class ShutdownPods {
+  readonly #context: Pick<Context, "host" | "clock" | "logger">;
+  #nextAt = Number.NEGATIVE_INFINITY;
+
+  constructor(context: Pick<Context, "host" | "clock" | "logger">) {
+    this.#context = context;
+  }
+
+  /** For servers. Does nothing most of the time; a failure is logged and tried again later. */
+  async round(signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#context;
+    if (clock.now() < this.#nextAt) return;
+    this.#nextAt = clock.now() + EVERY_MS;
+    try {
+      await this.#remove(signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      logger.debug("could not delete the pods that a shutdown stopped", { reason: describeError(error) });
+    }
+  }
+
+  async #remove(signal: AbortSignal): Promise<void> {
+    const api = await KubeApi.open(this.#context.host, PATHS.adminKubeconfig);
+    let next = "";
+    do {
+      const query = new URLSearchParams({ ...ENDED_PODS, continue: next });
+      const page = Page.parse(await api.read(`/api/v1/pods?${query.toString()}`, signal));
+      for (const { metadata, status } of page.items) {
+        if (status.reason === "NodeShutdown" || status.message.includes("imminent node shutdown"))
+          await api.remove(`/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`, signal);
+      }
+      next = page.metadata.continue;
+    } while (next !== "");
+  }
+}

@@ -1,0 +1,70 @@
+import { silentLogger } from "@cluster-os/std";
+import { expect } from "chai";
+import { parse, stringify } from "yaml";
+import type { Context } from "../src/drivers/context.ts";
+import type { HttpsRequest } from "../src/drivers/host/host.ts";
+import { placeK3s } from "../src/drivers/k3s/machine.ts";
+import { ShutdownPods } from "../src/drivers/repair/shutdown-pods.ts";
+import { K3S } from "../src/k3s-settings.ts";
+import { PATHS } from "../src/settings.ts";
+import { FakeCluster } from "./fake-cluster.ts";
+import { FakeMachine } from "./fake-machine.ts";
+import { nodeName, placement, realMachine, server } from "./fixtures.ts";
+
+const { signal } = new AbortController();
+const machine = () => new FakeMachine(new FakeCluster(), nodeName(1), server(1).address);
+
+describe("graceful node shutdown with k3s", () => {
+  for (const [name, existing, expected] of [
+    ["is on for a new node", undefined, "30s"],
+    ["stays off for an upgraded node", "failSwapOn: false\n", undefined],
+  ] as const) {
+    it(`${name}, also after a restart`, async () => {
+      const host = Object.assign(machine(), { facts: realMachine });
+      if (existing) host.files.set(K3S.kubeletDropIn, existing);
+      const context = { host, meshInterface: "cos0" } as unknown as Context;
+      for (let start = 0; start < 2; start += 1) await placeK3s(context, placement(1), signal);
+      const settings = parse(host.files.get(K3S.kubeletDropIn) ?? "") as Record<string, unknown>;
+      expect(settings["shutdownGracePeriod"]).to.equal(expected);
+    });
+  }
+});
+
+describe("pods that a shutdown stopped", () => {
+  const pod = (name: string, status: object) => ({ metadata: { namespace: "lab", name }, status });
+  const pages: Record<string, object> = {
+    "": {
+      metadata: { continue: "second" },
+      items: [
+        pod("stopped", { message: "Pod was terminated in response to imminent node shutdown." }),
+        pod("evicted", { reason: "Evicted", message: "The node was low on resource: memory." }),
+      ],
+    },
+    second: { metadata: {}, items: [pod("rejected", { reason: "NodeShutdown" }), pod("other", {})] },
+  };
+
+  it("are deleted from every page, once per interval, and an API that is away is no error", async () => {
+    const deleted: string[] = [];
+    const world = { now: 0, status: 503 };
+    const host = Object.assign(machine(), {
+      request: ({ method, url }: HttpsRequest) => {
+        const { pathname, searchParams } = new URL(url);
+        if (method === "DELETE") deleted.push(pathname);
+        const body = JSON.stringify(pages[searchParams.get("continue") ?? ""]);
+        return Promise.resolve({ status: world.status, body });
+      },
+    });
+    const clusters = [{ cluster: { server: "https://api.invalid", "certificate-authority-data": "" } }];
+    const users = [{ user: { "client-certificate-data": "", "client-key-data": "" } }];
+    host.files.set(PATHS.adminKubeconfig, stringify({ clusters, users }));
+    const clock = { now: () => world.now, wallTime: () => 0 };
+    const pods = new ShutdownPods({ host, clock, logger: silentLogger });
+    await pods.round(signal);
+    Object.assign(world, { now: 300_000, status: 200 });
+    await pods.round(signal);
+    await pods.round(signal);
+    expect(deleted).to.deep.equal(
+      ["stopped", "rejected"].map((name) => `/api/v1/namespaces/lab/pods/${name}`),
+    );
+  });
+});
