@@ -1,8 +1,10 @@
-import { readdir, readFile } from "node:fs/promises";
+import { glob, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "chai";
 import { REPOSITORY } from "../deb/args.ts";
+import { IMAGE_FILES } from "../deb/stage-image.ts";
 import { KUBERNETES_PROGRAMS } from "../deb/stage.ts";
+import { unitsOf } from "../deb/units.ts";
 
 const DRIVERS = join(REPOSITORY, "libs/kubernetes/src/drivers");
 /** By which Debian package a machine has what is not the package's own. */
@@ -38,5 +40,50 @@ describe("programs that the driver of Kubernetes calls by name", () => {
       return owner === undefined || !(ESSENTIAL.includes(owner) || control.join().includes(owner));
     });
     expect(missing).to.deep.equal([]);
+  });
+});
+
+describe("programs that cluster-os-image calls by name", () => {
+  /** The Debian package of each program. The first three are essential. */
+  const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
+    coreutils: ["chroot", "cp", "sync"],
+    dash: ["sh"],
+    "util-linux": ["blkid", "blockdev", "findmnt", "flock", "lsblk", "wipefs"],
+    dosfstools: ["mkfs.vfat"],
+    e2fsprogs: ["debugfs", "mkfs.ext4"],
+    efibootmgr: ["efibootmgr"],
+    fdisk: ["sfdisk"],
+    kbd: ["setlogcons"],
+    mount: ["mount", "umount"],
+    "openssh-server": ["ssh-keygen"],
+    procps: ["kill"],
+    rfkill: ["rfkill"],
+    "squashfs-tools": ["unsquashfs"],
+    systemd: ["journalctl", "systemctl"],
+    udev: ["udevadm"],
+  };
+
+  async function matchesIn(paths: readonly string[], pattern: RegExp): Promise<string[]> {
+    const found = await Array.fromAsync(glob([...paths], { cwd: REPOSITORY }));
+    const texts = await Promise.all(found.map((path) => readFile(join(REPOSITORY, path), "utf8")));
+    return texts.flatMap((text) => [...text.matchAll(pattern)].map(([, program = ""]) => program));
+  }
+
+  it("are its own, or in a package that it depends on", async () => {
+    const { entries } = await unitsOf("cluster-os-image");
+    const units = entries.map((entry) => `infra/systemd/${entry}${entry.endsWith(".d") ? "/*" : ""}`);
+    const inCode = /(?:\b(?:run|tryRun)\(|execFile\)\(|runLocked\(\s*\w+,\s*\[)\s*"([\w.-]+)"/g;
+    const called = new Set([
+      ...(await matchesIn(["apps/installer/src/**/*.ts"], inCode)),
+      ...(await matchesIn(units, /^Exec\w+=[-+]*(?:\/usr)?\/s?bin\/(\S+)/gm)),
+    ]);
+    expect([...called]).to.include.members(["journalctl", "sfdisk", "rfkill", "cluster-os-setup"]);
+    const [depends = ""] = await matchesIn(["infra/deb/cluster-os-image/control"], /^Depends: (.*)$/gm);
+    const installed = [...Object.keys(PROGRAMS).slice(0, 3), ...depends.split(/[, ]+/)];
+    const available = [
+      ...(await readdir(join(IMAGE_FILES, "usr/sbin"))),
+      ...installed.flatMap((name) => PROGRAMS[name] ?? []),
+    ];
+    expect([...called].filter((program) => !available.includes(program))).to.deep.equal([]);
   });
 });

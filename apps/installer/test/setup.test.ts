@@ -63,11 +63,6 @@ describe("setup: static addresses", () => {
     expect(wifi.split("\n")).to.include.members(["Type=wlan", `MACAddress=${mac}`, "Metric=600"]);
     expect(other).to.include("Address=10.0.0.9/24").and.include("Kind=!*").and.not.include("MACAddress");
   });
-
-  it("keep DHCP for IPv4 if only an IPv6 address is set", () => {
-    const [content] = renderNetworkFiles([{ address: "fd00::2/64" }]).values();
-    expect(content).to.include("DHCP=ipv4").and.include("[DHCPv4]\nRouteMetric=100");
-  });
 });
 
 describe("setup: applying the config file", () => {

@@ -15,21 +15,18 @@ type CardKind = typeof WIRED;
  */
 export function renderNetworkFiles(entries: readonly ConfigStaticAddress[]): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
-  for (const mac of new Set(entries.map((entry) => entry.mac))) {
-    const ofCard = entries.filter((entry) => entry.mac === mac);
-    const stem = mac === undefined ? "other" : `mac-${mac.replaceAll(":", "")}`;
-    for (const kind of mac === undefined ? [WIRED] : [WIRED, WIFI])
-      files.set(`${NETWORK_FILE_PREFIX}${stem}-${kind.name}.network`, renderCard(kind, mac, ofCard));
+  for (const entry of entries) {
+    const stem = entry.mac === undefined ? "other" : `mac-${entry.mac.replaceAll(":", "")}`;
+    for (const kind of entry.mac === undefined ? [WIRED] : [WIRED, WIFI])
+      files.set(`${NETWORK_FILE_PREFIX}${stem}-${kind.name}.network`, renderCard(kind, entry));
   }
   return files;
 }
 
 function renderCard(
   { type, metric }: CardKind,
-  mac: string | undefined,
-  entries: readonly ConfigStaticAddress[],
+  { mac, address, gateway, nameServers = [] }: ConfigStaticAddress,
 ): string {
-  const hasIpv4 = entries.some(({ address }) => !address.includes(":"));
   const sections = [
     [
       "# Written by cluster-os-setup from staticAddresses in the config file.",
@@ -40,18 +37,13 @@ function renderCard(
     ],
     [
       "[Network]",
-      `DHCP=${hasIpv4 ? "no" : "ipv4"}`,
+      "DHCP=no",
       "LinkLocalAddressing=ipv6",
       "IPv6AcceptRA=yes",
-      ...entries.flatMap(({ nameServers = [] }) => nameServers.map((server) => `DNS=${server}`)),
+      ...nameServers.map((server) => `DNS=${server}`),
     ],
-    ...entries.flatMap(({ address, gateway }) => [
-      ["[Address]", `Address=${address}`, `RouteMetric=${metric}`],
-      ...(gateway === undefined
-        ? []
-        : [["[Route]", `Gateway=${gateway}`, "GatewayOnLink=yes", `Metric=${metric}`]]),
-    ]),
-    ...(hasIpv4 ? [] : [["[DHCPv4]", `RouteMetric=${metric}`, "ClientIdentifier=mac", "UseHostname=no"]]),
+    ["[Address]", `Address=${address}`, `RouteMetric=${metric}`],
+    ...(gateway === undefined ? [] : [["[Route]", `Gateway=${gateway}`, `Metric=${metric}`]]),
     ["[DHCPv6]", "UseHostname=no"],
     ["[IPv6AcceptRA]", `RouteMetric=${metric}`],
   ];
