@@ -3,9 +3,10 @@
 # each of its lines and put in your own values. Save the file as plain text.
 
 # --- SSH: who can log in as root ---
-# Paste the whole line from your public key file, such as .ssh/id_ed25519.pub.
+# After the dash, paste the line from your public key file, such as
+# .ssh/id_ed25519.pub. It looks like: ssh-ed25519 AAAAC3NzaC1l... you@laptop
 #sshKeys:
-#  - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA you@laptop
+#  -
 
 # --- WiFi: used when no network cable is plugged in ---
 # The key of this default network is public. Replace both values with your own
@@ -17,8 +18,9 @@ wifi:
 #  country: GB
 
 # --- Disk: what to do if no disk is blank ---
-# ask (default): erase a disk only if you agree at the keyboard.
-# never: stop. always: ERASE A DISK WITHOUT ASKING on any PC that boots this stick.
+# ask     erase a disk only if you agree at the keyboard (the default)
+# never   do not install on that PC
+# always  ERASE A DISK WITHOUT ASKING, on any PC that boots this stick
 #install:
 #  erase: ask
 
@@ -33,8 +35,7 @@ wifi:
 # --- Join key: PCs with the same key form one cluster ---
 # The first installation creates a key and writes it here. From then on this
 # stick is a password: anyone who has it can add a machine to your cluster.
-# To add PCs to an existing cluster, put that cluster's key here.
-#joinKey: <the key>
+# To add PCs to an existing cluster, copy its joinKey line here instead.
 
 # --- Cluster size ---
 # The number of PCs that wait for each other before they start the cluster.

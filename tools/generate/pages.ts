@@ -1,7 +1,8 @@
 import {
-  ClusterConfigFile,
   ClusterStatus,
   CONFIG_FILE_PATH,
+  ConfigCheckReport,
+  configFieldNames,
   fieldMeta,
   kubernetesSchema,
   LOCAL_API,
@@ -10,6 +11,7 @@ import {
   LOCAL_API_SOCKET,
   LocalApiProblem,
   DoctorReportEntry,
+  MAX_CONFIG_FILE_BYTES,
   MemberListEntry,
   RingKeyReport,
 } from "@cluster-os/api";
@@ -27,16 +29,25 @@ export function code(language: string, text: string): string {
 }
 
 export function configFilePage(): string {
-  const { shape } = ClusterConfigFile;
   return page(
     "Config file",
     `\`${CONFIG_FILE_PATH}\` is the only configuration that a node needs. The node generates or discovers everything else. Only root can read the file, because it contains the join key.`,
     code("yaml", "joinKey: # the output of `cluster-os join-key`\nexpect: 3"),
     table(
       ["field", "meaning", "value"],
-      Object.keys(shape).map((name) => [`\`${name}\``, fieldMeta(name).description, fieldMeta(name).write]),
+      configFieldNames().map((name) => [`\`${name}\``, fieldMeta(name).description, fieldMeta(name).write]),
     ),
-    "An unknown field or an invalid value stops bootstrap from starting. Its log names the line, the field and the expected value. Error messages never quote a value.",
+    "An unknown field or an invalid value stops bootstrap from starting. Its log names the line, the field and the expected value. Error messages never quote a value. `cluster-os config check FILE` validates a file on any machine and prints the values as they are read.",
+    "## File format",
+    `The file is YAML of at most ${MAX_CONFIG_FILE_BYTES / 1024} KiB, saved as plain text in UTF-8, UTF-16 or Windows-1252 with any line ends. These deviations are accepted:`,
+    [
+      "- Tabs, non-breaking spaces, uneven indentation, and a missing space after a field's colon or a list's dash.",
+      "- Typographic quotes around a value, and typographic dashes.",
+      "- Field names and fixed values in upper or lower case, numbers in quotes, and `yes` or `no` for `true` or `false`.",
+      "- A single value, or values separated by commas, where a list is expected.",
+      "- A field that is set twice to the same value.",
+    ].join("\n"),
+    "`wifi.ssid` and `wifi.password` are used exactly as written, even if they look like numbers. Put them in single quotes. Without quotes, a value that is followed by ` #` is refused, because the rest of the line could be a comment or part of the value.",
   );
 }
 
@@ -111,6 +122,13 @@ export function commandLinePage(): string {
     "## cluster-os doctor -o json",
     "A list with one entry per node that was checked. The exit code is 1 if any entry has findings, otherwise 0.",
     fieldTable(fieldsOf(kubernetesSchema(DoctorReportEntry))),
+    "## cluster-os config check -o json",
+    "The result for one [config file](config-file.md). The exit code is 1 if the file is invalid, otherwise 0.",
+    fieldTable(
+      fieldsOf(kubernetesSchema(ConfigCheckReport)).map((field) =>
+        field.path === "config" ? { ...field, type: "group" } : field,
+      ),
+    ),
     "## cluster-os key status",
     fieldTable(fieldsOf(kubernetesSchema(RingKeyReport))),
   );

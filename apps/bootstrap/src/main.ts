@@ -4,6 +4,7 @@
  */
 import {
   ConfigFileError,
+  decodeConfigFile,
   durationSeconds,
   parseConfigFile,
   settingsOfFile,
@@ -110,7 +111,7 @@ async function main(): Promise<void> {
 
 async function readConfig(): Promise<ClusterConfigFile> {
   const content = await readFileIfExists(settings.configPath);
-  return parseConfigFile(content?.toString("utf8") ?? "", settings.configPath);
+  return parseConfigFile(content ? decodeConfigFile(content) : "", settings.configPath);
 }
 
 function stopOnSignal(daemon: AsyncDisposable, logger: Logger): void {

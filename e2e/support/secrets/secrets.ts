@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { parseConfigFile } from "@cluster-os/api";
+import { decodeConfigFile, parseConfigFile } from "@cluster-os/api";
 import { decodeNodeState } from "@cluster-os/formation";
 import type { Machine } from "@cluster-os/lab";
 import { z } from "zod";
@@ -35,7 +35,7 @@ const Jwks = z.object({ keys: z.array(z.object({ k: z.string() })) });
 /** What nobody but root may know of a machine: its own keys, and what its cluster gave it. */
 export async function secretsOf(machine: Machine): Promise<readonly Secret[]> {
   const read = async (path: string) => Buffer.from(await machine.run(["base64", "--wrap=0", path]), "base64");
-  const { joinKey = "" } = parseConfigFile((await read(CONFIG)).toString("utf8"), CONFIG);
+  const { joinKey = "" } = parseConfigFile(decodeConfigFile(await read(CONFIG)), CONFIG);
   const { ringKeys, authoritySeed } = decodeNodeState(await read(STATE));
   const slurm = SLURM.map(async (path) =>
     (await machine.exec(["test", "-e", path])).exitCode === 0

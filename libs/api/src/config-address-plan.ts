@@ -1,5 +1,5 @@
-import { BlockList, isIPv4 } from "node:net";
 import { z } from "zod";
+import { overlaps, parseCidr } from "./config/ipv4.ts";
 
 /**
  * The allowed prefix lengths. The longest ones leave room for 4,094 nodes. The shortest ones are the limits of
@@ -38,28 +38,16 @@ function problemsOf(plan: Readonly<Record<NetworkName, string>>): readonly strin
 }
 
 function problemOf(name: NetworkName, cidr: string): string | undefined {
-  const [, address = "", length] = /^([0-9.]+)\/(0|[1-9][0-9]?)$/.exec(cidr) ?? [];
-  const prefix = Number(length);
-  if (!isIPv4(address) || prefix > 32)
+  const network = parseCidr(cidr);
+  if (network === undefined)
     return "is not an IPv4 network; write it in CIDR notation, for example 10.86.0.0/16";
+  const { address, first, prefix } = network;
   const { shortest, longest } = PREFIXES[name];
   if (prefix < shortest || prefix > longest)
     return `is too ${prefix > longest ? "small" : "large"}; use a prefix length from /${shortest} to /${longest}`;
-  const number = address.split(".").reduce((value, octet) => value * 256 + Number(octet), 0);
-  if (number % 2 ** (32 - prefix) !== 0)
+  if (address !== first)
     return "has host bits set; write the first address of the network, for example 10.112.0.0/12 instead of 10.113.0.1/12";
   if (RESERVED.some((reserved) => overlaps(reserved, cidr)))
     return `overlaps a reserved range (${RESERVED.join(", ")}); use a private network`;
   return undefined;
-}
-
-function overlaps(left: string, right: string): boolean {
-  return containsStartOf(left, right) || containsStartOf(right, left);
-}
-
-function containsStartOf(outer: string, inner: string): boolean {
-  const [address = "", prefix] = outer.split("/");
-  const list = new BlockList();
-  list.addSubnet(address, Number(prefix));
-  return list.check(inner.split("/")[0] ?? "");
 }

@@ -1,29 +1,21 @@
-import {
-  isMap,
-  isScalar,
-  LineCounter,
-  parseDocument,
-  type Document,
-  type YAMLError,
-  type YAMLMap,
-} from "yaml";
 import { z } from "zod";
 import { ConfigAddressPlan } from "./config-address-plan.ts";
-import { ConfigInstall, ConfigStaticAddress, ConfigWifi } from "./config/machine.ts";
+import { field, metaOf, subfieldsOf, type FieldMeta } from "./config/field.ts";
+import { ConfigInstall } from "./config/install.ts";
+import { ConfigSshKeys } from "./config/ssh-keys.ts";
+import { ConfigStaticAddresses } from "./config/static-addresses.ts";
+import { ConfigWifi } from "./config/wifi.ts";
 import { FirewallMode } from "./firewall.ts";
-import { nearest } from "./nearest.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
 
 /** The path of the config file on a node. */
 export const CONFIG_FILE_PATH = "/etc/cluster-os/cluster-os.yaml";
 
-/** An optional field with its description for the reference, and the valid values for error messages. */
-function field<Schema extends z.ZodType>(schema: Schema, description: string, write: string) {
-  return schema.optional().meta({ description, write });
-}
-
 /** Appended to the description of each field in `SEEDING_FIELDS`. */
 const SEEDS = "Seeds the ClusterConfiguration and is ignored once that resource exists.";
+
+/** Appended to the description of each field that the package cluster-os-image applies. */
+const IMAGE_ONLY = "Applied at each boot, only on nodes installed from the USB stick or a disk image.";
 
 const Port = z.int().min(1).max(65_535);
 const TimeoutScale = z.int().min(1).max(20);
@@ -32,7 +24,7 @@ const TIME_SOURCE = /^[0-9A-Za-z]([0-9A-Za-z.:-]{0,252}[0-9A-Za-z])?$/;
 const DURATION = /^[1-9][0-9]{0,4}(s|m|h)$/;
 const SEED = /^(\[[0-9A-Fa-f:.]+(%[\w.-]+)?\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):([1-9]\d{0,4})$/;
 
-/** A node's config file. Every field is optional. With an empty file, the node waits for an administrator's approval. */
+/** A node's config file. Every field is optional.  */
 export const ClusterConfigFile = z.strictObject({
   joinKey: field(
     z.string().refine(isJoinKey),
@@ -61,13 +53,13 @@ export const ClusterConfigFile = z.strictObject({
   label: field(
     z.string().regex(/^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/),
     "Your own name for this node. It is shown next to the node name, which is derived from the node's key.",
-    "1 to 63 letters, digits, dots, hyphens and underscores, for example rack4-node7",
+    "1 to 63 letters (A to Z), digits, dots, hyphens and underscores, for example rack4-node7",
   ),
   zone: field(
     z.string().regex(/^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/),
     "The node's failure domain, such as a rack, a room or a power circuit. Control-plane nodes are spread across " +
       "zones. Sets the label topology.kubernetes.io/zone on the ClusterNode, unless that label is already set.",
-    "1 to 63 letters, digits, dots, hyphens and underscores, for example room-2",
+    "1 to 63 letters (A to Z), digits, dots, hyphens and underscores, for example room-2",
   ),
   gossipPort: field(
     Port,
@@ -152,11 +144,32 @@ export const ClusterConfigFile = z.strictObject({
     "The lowest log level that is written to the journal. Default: info.",
     "debug, info, warn or error",
   ),
-  sshKeys: field(z.array(z.string()), "Public SSH keys that can log in as root.", "a list of public keys"),
-  wifi: field(ConfigWifi, "The WiFi network.", "ssid and password"),
-  staticAddresses: field(z.array(ConfigStaticAddress), "Fixed addresses.", "a list of entries with an address"),
-  install: field(ConfigInstall, "The disk to install on.", "erase and disk"),
-  controlPlane: field(z.enum(["auto", "never"]), "Whether this node can run the control plane.", "auto or never"),
+  controlPlane: field(
+    z.enum(["auto", "never"]),
+    "Whether this node can be chosen as a control-plane node. Use `never` for a machine that is slow or often " +
+      "switched off. Default: auto.",
+    "auto or never",
+  ),
+  sshKeys: field(
+    ConfigSshKeys,
+    `The public SSH keys that can log in as root. ${IMAGE_ONLY}`,
+    "a list of at most 64 public keys, each the whole line from a .pub file",
+  ),
+  wifi: field(
+    ConfigWifi,
+    `The WiFi network to use when there is no wired connection. ${IMAGE_ONLY}`,
+    "ssid and password on indented lines below it",
+  ),
+  staticAddresses: field(
+    ConfigStaticAddresses,
+    `Fixed addresses to use instead of DHCP. One file can serve many nodes, so each entry names a network card. ${IMAGE_ONLY}`,
+    "a list of at most 256 entries, each with mac and address",
+  ),
+  install: field(
+    ConfigInstall,
+    "How the installer chooses a disk. An installed node ignores it.",
+    "erase or disk on indented lines below it",
+  ),
 });
 export type ClusterConfigFile = z.infer<typeof ClusterConfigFile>;
 
@@ -167,161 +180,23 @@ export function durationMs(text: string): number {
   return Number(text.slice(0, -1)) * (units[text.slice(-1)] ?? Number.NaN);
 }
 
-/** One thing that is wrong with the file. */
-export interface ConfigProblem {
-  /** Counted from 1. */
-  readonly line?: number;
-  readonly message: string;
-}
-
-/** The config file is invalid. The message lists every problem and never quotes a value, because the join key is secret. */
-export class ConfigFileError extends Error {
-  override readonly name = "ConfigFileError";
-  readonly problems: readonly ConfigProblem[];
-
-  constructor(path: string, problems: readonly ConfigProblem[]) {
-    const lines = problems.map(({ line, message }) =>
-      line === undefined ? message : `line ${line}: ${message}`,
-    );
-    super(`${path} cannot be used: ${lines.join("; ")}`);
-    this.problems = problems;
-  }
-}
-
-/** Reads the text of `cluster-os.yaml`. Throws a {@link ConfigFileError} with everything that is wrong. */
-export function parseConfigFile(text: string, path: string = CONFIG_FILE_PATH): ClusterConfigFile {
-  const lines = new LineCounter();
-  // Not "pretty": that would quote the line, and the line may hold the join key.
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, version: "1.2" });
-  if (document.errors.length > 0) {
-    throw new ConfigFileError(
-      path,
-      document.errors.map((error) => describeSyntaxError(error, lines)),
-    );
-  }
-  const { contents } = document;
-  if (contents === null || (isScalar(contents) && contents.value === null)) return {};
-  if (!isMap(contents)) {
-    throw new ConfigFileError(path, [
-      {
-        line: 1,
-        message: "the file is not a YAML mapping; write each field as `name: value`, for example `expect: 3`",
-      },
-    ]);
-  }
-  const given = valuesOf(document, path);
-  const parsed = ClusterConfigFile.safeParse(given);
-  const lineOfField = (name: string) => lineOf(name, contents, lines);
-  const problems = [
-    ...(parsed.error?.issues ?? []).flatMap((issue) => describeIssue(issue, given, lineOfField)),
-    ...aliasConflicts(given).map((message) => ({ ...lineOfField("patience"), message })),
-  ];
-  if (!parsed.success || problems.length > 0) throw new ConfigFileError(path, inOrder(problems));
-  return resolveAliases(parsed.data);
-}
-
-function valuesOf(document: Document, path: string): Readonly<Record<string, unknown>> {
-  try {
-    return document.toJS() as Record<string, unknown>;
-  } catch {
-    // The library's own message names the alias, and an alias may be what became of a key.
-    throw new ConfigFileError(path, [
-      { message: "a value that starts with * is an alias in YAML; put it in quotes" },
-    ]);
-  }
-}
-
-/** Moves `timeoutScale` to `patience`, the name that programs read. */
-function resolveAliases({ timeoutScale, ...config }: ClusterConfigFile): ClusterConfigFile {
-  return timeoutScale === undefined ? config : { ...config, patience: timeoutScale };
-}
-
-function aliasConflicts({ timeoutScale, patience }: Readonly<Record<string, unknown>>): readonly string[] {
-  if (timeoutScale === undefined || patience === undefined || timeoutScale === patience) return [];
-  return ["timeoutScale and patience are the same setting but have different values; remove patience"];
-}
-
 function isJoinKey(text: string): boolean {
   const bytes = Buffer.from(text, "base64");
   return bytes.length === 32 && bytes.toString("base64") === text;
 }
 
-// Only errors that people make; the library's own message may quote the source, so it is never passed on.
-const SYNTAX: Readonly<Record<string, string>> = {
-  BAD_INDENT: "the indentation does not match the line above",
-  BLOCK_AS_IMPLICIT_KEY: "a field starts where a value is expected; check the quotes and the indentation",
-  DUPLICATE_KEY: "the field is set twice; remove one",
-  MISSING_CHAR: "a quote, bracket, comma or colon is missing",
-  MULTILINE_IMPLICIT_KEY: "a field must be on one line, as `name: value`",
-  TAB_AS_INDENT: "indent with spaces, not with tabs",
-};
-
-function describeSyntaxError(error: YAMLError, lines: LineCounter): ConfigProblem {
-  const { line } = lines.linePos(error.pos[0]);
-  return { line, message: SYNTAX[error.code] ?? "this is not valid YAML; write each field as `name: value`" };
+/** What the reference and the error messages say about a field, such as "expect" or "wifi.ssid". */
+export function fieldMeta(name: string): FieldMeta {
+  return metaOf(
+    name
+      .split(".")
+      .reduce<z.ZodType | undefined>((schema, part) => subfieldsOf(schema)[part], ClusterConfigFile),
+  );
 }
 
-function describeIssue(
-  issue: z.core.$ZodIssue,
-  given: Readonly<Record<string, unknown>>,
-  lineOfField: (name: string) => { readonly line?: number },
-): ConfigProblem[] {
-  if (issue.code === "unrecognized_keys" && issue.path.length === 0) {
-    return issue.keys.map((key) => ({ ...lineOfField(key), message: describeUnknown(key) }));
-  }
-  const name = String(issue.path[0]);
-  const message =
-    name === "addressPlan" && issue.code === "custom"
-      ? issue.message
-      : `${name} ${describeValue(issue, given[name])}; write ${fieldMeta(name).write}`;
-  return [{ ...lineOfField(name), message }];
-}
-
-function describeUnknown(key: string): string {
-  const known = Object.keys(ClusterConfigFile.shape);
-  // What does not look like a field's name may be a key that lost its field.
-  if (!/^[A-Za-z][\w.-]{0,31}$/.test(key))
-    return `there is no such field; the fields are ${known.join(", ")}`;
-  const meant = nearest(key, known);
-  return `there is no field ${key}; ${meant ? `did you mean ${meant}?` : `the fields are ${known.join(", ")}`}`;
-}
-
-function describeValue(issue: z.core.$ZodIssue, actual: unknown): string {
-  const [, part] = issue.path;
-  if (typeof part === "number") return `has an invalid entry at position ${part + 1}`;
-  if (part !== undefined) return `needs a string for ${String(part)}`;
-  if (issue.code === "unrecognized_keys") return "has an unknown field";
-  if (issue.code === "invalid_type") return `is ${kindOf(actual)}`;
-  if (issue.code !== "too_big" && issue.code !== "too_small") return "has an invalid value";
-  return Array.isArray(actual) ? "has too many entries" : "is out of range";
-}
-
-function kindOf(value: unknown): string {
-  if (value === null || value === undefined) return "empty";
-  if (Array.isArray(value)) return "a list";
-  if (typeof value === "number") return Number.isInteger(value) ? "a whole number" : "a number";
-  if (typeof value === "boolean") return "a boolean";
-  return typeof value === "string" ? "a string" : "a mapping";
-}
-
-function lineOf(name: string, contents: YAMLMap, lines: LineCounter): { readonly line?: number } {
-  const pair = contents.items.find(({ key }) => isScalar(key) && String(key.value) === name);
-  const start = pair && isScalar(pair.key) ? pair.key.range?.[0] : undefined;
-  return start === undefined ? {} : { line: lines.linePos(start).line };
-}
-
-/** What the reference page and the errors say of a field. */
-export function fieldMeta(name: string): { readonly description: string; readonly write: string } {
-  const schema = (ClusterConfigFile.shape as Record<string, z.ZodType>)[name];
-  const { description, write } = (schema?.meta() ?? {}) as {
-    readonly description?: string;
-    readonly write?: string;
-  };
-  return { description: description ?? "", write: write ?? "something else" };
-}
-
-/** From the top of the file; a field with two things wrong is listed once, since both messages say what to write. */
-function inOrder(problems: readonly ConfigProblem[]): ConfigProblem[] {
-  const unique = [...new Map(problems.map((problem) => [problem.message, problem])).values()];
-  return unique.sort((left, right) => (left.line ?? 0) - (right.line ?? 0));
+/** The names of all fields that have a description, each followed by its subfields: "wifi", "wifi.ssid". */
+export function configFieldNames(): readonly string[] {
+  return Object.entries(subfieldsOf(ClusterConfigFile))
+    .flatMap(([name, schema]) => [name, ...Object.keys(subfieldsOf(schema)).map((part) => `${name}.${part}`)])
+    .filter((name) => fieldMeta(name).description !== "");
 }

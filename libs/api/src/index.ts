@@ -5,9 +5,14 @@
 export * from "./cli-output.ts";
 export * from "./ring-keys.ts";
 export * from "./config-file.ts";
+export * from "./config/check.ts";
 export { withJoinKey } from "./config/edit.ts";
 export { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "./config/encoding.ts";
-export type { ConfigInstall, ConfigStaticAddress, ConfigWifi } from "./config/machine.ts";
+export * from "./config/error.ts";
+export type { ConfigInstall } from "./config/install.ts";
+export { parseConfigFile } from "./config/parse.ts";
+export type { ConfigStaticAddress } from "./config/static-addresses.ts";
+export type { ConfigWifi } from "./config/wifi.ts";
 export * from "./firewall.ts";
 export * from "./local-acts.ts";
 export * from "./local-api.ts";

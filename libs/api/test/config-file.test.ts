@@ -32,6 +32,12 @@ describe("the config file", () => {
     });
   });
 
+  it("is read with a single value for a list, a tab, or no space after a colon", () => {
+    expect(parseConfigFile("seeds: 10.0.0.7:8686")).to.deep.equal({ seeds: ["10.0.0.7:8686"] });
+    expect(parseConfigFile("seeds:\n\t- a:1")).to.deep.equal({ seeds: ["a:1"] });
+    expect(parseConfigFile("expect:3")).to.deep.equal({ expect: 3 });
+  });
+
   for (const text of ["", "\n", "# nothing\n", "---\n", "{}"]) {
     it(`may say nothing: ${JSON.stringify(text)}`, () => expect(parseConfigFile(text)).to.deep.equal({}));
   }
@@ -85,13 +91,12 @@ describe("the config file", () => {
       text: "expect: 1\nseeds: [10.0.0.7]",
       problems: [/^2: seeds has an invalid entry at position 1/],
     },
-    { name: "one seed, not a list", text: "seeds: 10.0.0.7:8686", problems: [/^1: seeds is a string/] },
+    { name: "a mapping for a list", text: "seeds: { a: 1 }", problems: [/^1: seeds has an invalid entry/] },
     {
       name: "a field twice",
       text: "expect: 1\nexpect: 2",
-      problems: ["2: the field is set twice; remove one"],
+      problems: ["2: expect is set twice, here and on line 1; remove one"],
     },
-    { name: "a tab", text: "seeds:\n\t- a:1", problems: [/^2: indent with spaces/] },
     {
       name: "an open quote",
       text: `label: "x\nexpect: 1`,
@@ -103,11 +108,11 @@ describe("the config file", () => {
       problems: [/^1: the file is not a YAML mapping; write each field/],
     },
     {
-      name: "no space after the colon",
-      text: "expect:3",
+      name: "no colon",
+      text: "expect 3",
       problems: [/^1: the file is not a YAML mapping; write each field/],
     },
-    { name: "an alias", text: "label: *x", problems: [/^a value that starts with \* is an alias/] },
+    { name: "an alias", text: "label: *x", problems: [/^1: a value that starts with \* is an alias/] },
     {
       name: "all at once",
       text: "expct: 1\nlabel: _\nlogLevel: 3",

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { access, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
-import { parseConfigFile, settingsOfFile } from "@cluster-os/api";
+import { decodeConfigFile, parseConfigFile, settingsOfFile } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";
 import { loadOrCreateKeys } from "@cluster-os/identity/drivers";
@@ -67,7 +67,7 @@ async function start() {
   for (const path of [...folders, settings.manifestsPath, settings.sockets.root])
     await mkdir(dirname(path), { recursive: true });
   await writeFile(settings.manifestsPath, JSON.stringify({ version: "0", digest: "0", objects: [] }));
-  const config = parseConfigFile(await readFile(settings.configPath, "utf8"), settings.configPath);
+  const config = parseConfigFile(decodeConfigFile(await readFile(settings.configPath)), settings.configPath);
   const keys = await loadOrCreateKeys(settings.identityFolder, systemRng);
   await Daemon.start({
     settings,
@@ -78,7 +78,7 @@ async function start() {
       logger: silentLogger,
     }),
     keys,
-    capabilities: { cpu: 1, memoryBytes: 2 ** 30, gpus: 0 },
+    capabilities: { cpu: 1, memoryBytes: 4 * 2 ** 30, gpus: 0 },
     version: "0.0.0",
     mesh: { implementation: "userspace", device, ensure: startWireGuard, remove: stopWireGuard },
     names: { keep: nothing },

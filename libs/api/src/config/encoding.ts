@@ -21,9 +21,11 @@ export function decodeConfigFile(bytes: Uint8Array): string {
 export function encodingOf(bytes: Uint8Array): Encoding {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return "utf-16le";
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return "utf-16be";
+  if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return "utf-8";
   // In UTF-16, every second byte of ASCII text is zero. Zeros at the end are padding.
   const content = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
-  const zeros = (parity: number): number => content.filter((byte, at) => byte === 0 && at % 2 === parity).length;
+  const zeros = (parity: number): number =>
+    content.filter((byte, at) => byte === 0 && at % 2 === parity).length;
   const [even, odd] = [zeros(0), zeros(1)];
   if (odd > content.length / 5 && odd > even * 4) return "utf-16le";
   if (even > content.length / 5 && even > odd * 4) return "utf-16be";
@@ -34,7 +36,8 @@ export function encodingOf(bytes: Uint8Array): Encoding {
 export function withoutPadding(text: string): string {
   let end = text.length;
   while (end > 0 && "\0\x1a".includes(text.charAt(end - 1))) end -= 1;
-  return text.slice(0, end);
+  // A file with nothing else is damaged, not empty.
+  return end === 0 ? text : text.slice(0, end);
 }
 
 /** Encodes `text` in the same way as `original`, with a byte order mark if that has one. */
@@ -44,7 +47,9 @@ export function encodeLike(original: Uint8Array, text: string): Uint8Array {
     const characters = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte));
     return Uint8Array.from(text, (character) => characters.indexOf(character));
   }
-  const hasMark = new TextDecoder(encoding, { ignoreBOM: true }).decode(original.subarray(0, 4)).startsWith("\uFEFF");
+  const hasMark = new TextDecoder(encoding, { ignoreBOM: true })
+    .decode(original.subarray(0, 4))
+    .startsWith("\uFEFF");
   const bytes = Buffer.from(hasMark ? `\uFEFF${text}` : text, encoding === "utf-8" ? "utf8" : "utf16le");
   return encoding === "utf-16be" ? bytes.swap16() : bytes;
 }

@@ -1,0 +1,27 @@
+import { z } from "zod";
+import { checkedString, field } from "./field.ts";
+
+/** The `install` field of the config file. */
+export const ConfigInstall = z.strictObject({
+  erase: field(
+    z.enum(["ask", "always", "never"]),
+    "Whether the installer may erase a disk that has data. `ask`: only after confirmation at the keyboard. " +
+      "`always`: without confirmation, on any machine that boots the installer. Default: ask.",
+    "ask, always or never",
+  ),
+  disk: field(
+    checkedString(diskProblem),
+    "The disk to install on. Default: the installer chooses one.",
+    "the disk's serial number or its name in /dev/disk/by-id",
+  ),
+});
+export type ConfigInstall = z.infer<typeof ConfigInstall>;
+
+function diskProblem(disk: string): string | undefined {
+  const fix = "write the disk's serial number or its name in /dev/disk/by-id";
+  if (/^(\/dev\/)?([shv]d[a-z]|nvme\d+n\d+|mmcblk\d+)$|^[A-Za-z]:\\?$/.test(disk))
+    return `is a device name, which can mean another disk after each boot; ${fix}`;
+  return /^(\/dev\/disk\/by-id\/)?[\w#+:=@-][\w #+.:=@-]{0,254}$/.test(disk)
+    ? undefined
+    : `has an invalid value; ${fix}`;
+}
