@@ -21,6 +21,8 @@ export interface Context {
   readonly lab: LabControl;
   /** The machine this runs on, if it is a node of a cluster. */
   readonly thisMachine: Machine;
+  /** Reads at most `maxBytes` from the start of a file on this host. */
+  readonly readFile: (path: string, maxBytes: number) => Promise<Uint8Array>;
   readonly clock: Clock;
   readonly rng: Rng;
   /** Time between two looks at something awaited, in milliseconds. */

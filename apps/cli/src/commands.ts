@@ -2,6 +2,7 @@ import { parseWords } from "./arguments.ts";
 import { UsageError, type Command, type CommandGroup } from "./command.ts";
 import { approve } from "./commands/approve.ts";
 import { audit } from "./commands/audit.ts";
+import { config } from "./commands/config.ts";
 import { dissolve } from "./commands/dissolve.ts";
 import { doctor } from "./commands/doctor.ts";
 import { down } from "./commands/down.ts";
@@ -73,7 +74,7 @@ const LAB: CommandGroup = {
 
 export const GROUPS: readonly CommandGroup[] = [
   { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl] },
-  { title: "Add and remove nodes", commands: [joinKey, pending, approve, leave, join, revoke] },
+  { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },
   { title: "Secure and recover the cluster", commands: [key, audit, recover, dissolve] },
   LAB,

@@ -19,6 +19,7 @@ import type {
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Context, Output } from "../src/command.ts";
+import { readFileStart } from "../src/drivers/files.ts";
 import { runCommandLine } from "../src/run-command-line.ts";
 import type { Captured, LabControl, LabMachine, LabUpOptions, LogChoice, Machine } from "../src/machines.ts";
 
@@ -209,6 +210,7 @@ export async function type(
     version: "0.1.0",
     lab,
     thisMachine,
+    readFile: readFileStart,
     clock: { now: () => (seconds += secondsPerLook) * 1000, wallTime: () => NOW_MS },
     rng: seededRng(7),
     pollMs: 1,

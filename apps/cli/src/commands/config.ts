@@ -1,0 +1,55 @@
+import { checkConfigFile, MAX_CONFIG_FILE_BYTES, type ConfigCheckReport } from "@cluster-os/api";
+import { parseFormat, parseWords } from "../arguments.ts";
+import { UsageError, type Command } from "../command.ts";
+
+export const config: Command = {
+  name: "config",
+  usage: "check FILE [-o json]",
+  summary: "validate a config file and print its values",
+  details: [
+    "It needs no cluster and changes nothing. The join key and the WiFi password are not printed.",
+    "The exit code is 1 if the file is invalid or cannot be read.",
+    "",
+    "check FILE          read a cluster-os.yaml as a node or the installer does, and list each problem with its line",
+    "-o, --output json   print JSON",
+  ],
+  async run(args, { readFile, stdout, stderr }) {
+    const { values, positionals } = parseWords(
+      args,
+      { output: { type: "string", short: "o" } },
+      { names: ["check", "FILE"], optional: 1 },
+    );
+    const format = parseFormat(values.output);
+    const [word, file] = positionals;
+    if (word !== "check") throw new UsageError(`unknown subcommand "${word}": expected "check"`);
+    if (file === undefined) throw new UsageError("FILE is missing");
+    const report = checkConfigFile(await readFile(file, MAX_CONFIG_FILE_BYTES + 1));
+    if (format === "json") stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
+    else if (report.isValid) stdout.write(renderValues(file, report));
+    else stderr.write(renderProblems(file, report));
+    return report.isValid ? 0 : 1;
+  },
+};
+
+function renderValues(file: string, report: ConfigCheckReport): string {
+  const lines = Object.entries(report.config ?? {}).flatMap(([name, value]) => linesOf(name, value));
+  return lines.length === 0
+    ? `${file} is valid and sets no fields\n`
+    : `${file} is valid:\n${lines.join("")}`;
+}
+
+/** One line per value. Text is in quotes, so that spaces at its ends are visible. */
+function linesOf(path: string, value: unknown): readonly string[] {
+  if (typeof value !== "object" || value === null || Object.keys(value).length === 0)
+    return [`  ${path}: ${JSON.stringify(value)}\n`];
+  return Object.entries(value).flatMap(([key, part]) =>
+    linesOf(Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, part),
+  );
+}
+
+function renderProblems(file: string, { problems }: ConfigCheckReport): string {
+  const lines = problems.map(
+    ({ line, message }) => `  ${line === undefined ? "" : `line ${line}: `}${message}\n`,
+  );
+  return `cluster-os: ${file} is not valid:\n${lines.join("")}`;
+}

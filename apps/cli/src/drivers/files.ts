@@ -1,0 +1,20 @@
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { CommandError } from "../command.ts";
+
+const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>> = {
+  ENOENT: ["there is no such file", "check the name; Windows may have added a hidden .txt to it"],
+  EACCES: ["permission denied", "run the command with sudo"],
+  EISDIR: ["it is a directory", "name the file in it"],
+};
+
+/** Reads at most `maxBytes` from the start of a file, a pipe or a device. */
+export async function readFileStart(path: string, maxBytes: number): Promise<Uint8Array> {
+  try {
+    return await buffer(createReadStream(path, { end: maxBytes - 1 }));
+  } catch (cause) {
+    const { code = "", message } = cause as NodeJS.ErrnoException;
+    const [reason = message, hint] = REASONS[code] ?? [];
+    throw new CommandError(`cannot read ${path}: ${reason}`, { cause, ...(hint !== undefined && { hint }) });
+  }
+}
