@@ -1,5 +1,6 @@
 #!/bin/bash
 # install.sh: installs the Debian packages that the build, the tests and the lab need. Needs root only if one is missing.
+# With --list, it only prints their names.
 set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/lib.sh"
 
@@ -13,6 +14,9 @@ packages=(
   buildah                                                # the operator's image
   haproxy                                                # the balancer's tests
   wireguard-tools iputils-ping openssl                   # looking at the mesh from outside
+  fdisk e2fsprogs dosfstools squashfs-tools              # the installer's tests
+  mtools xorriso qemu-utils                              # make release reads the images
 )
 
+if [ "${1:-}" = --list ]; then printf '%s\n' "${packages[@]}" && exit; fi
 install_packages apt "Installing Debian packages" "${packages[@]}"

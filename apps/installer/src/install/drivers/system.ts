@@ -1,0 +1,90 @@
+import { mkdir, rename, utimes, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { CONFIG_FILE_PATH } from "@cluster-os/api";
+import { writeFileAtomic } from "@cluster-os/std/drivers";
+import type { Disk } from "../disk.ts";
+import { messageOf } from "../error.ts";
+import { fstab, INSTALLED_FILE, INSTALLING_FILE, partitionPath, type Layout } from "../layout.ts";
+import { progressLines, type Screen } from "../screen.ts";
+import type { BootLoader } from "./boot-loader.ts";
+import {
+  claimDisk,
+  formatEsp,
+  formatRoot,
+  partitionDisk,
+  removeClaim,
+  runLocked,
+  wipeDisk,
+} from "./partitions.ts";
+import { unpackPayload, type Payload } from "./payload.ts";
+import { run, withCleanUp } from "./run.ts";
+
+export interface Installation {
+  readonly disk: Disk;
+  readonly layout: Layout;
+  readonly payload: Payload;
+  readonly configText: string;
+  readonly workFolder: string;
+  readonly bootLoader: BootLoader;
+  readonly screen: Screen;
+}
+
+/** Writes the system to the disk. The order of the steps makes a power cut at any point recoverable. */
+export async function writeSystem(installation: Installation): Promise<void> {
+  const { disk, layout, payload, configText, workFolder, bootLoader, screen } = installation;
+  await claimDisk(disk);
+  screen.say("Erasing the disk");
+  await wipeDisk(disk, layout);
+  screen.say("Creating partitions");
+  await partitionDisk(disk, layout);
+  screen.say("Creating file systems");
+  const espUuid = await formatEsp(disk, layout);
+  screen.log("Created the EFI system partition");
+  const rootUuid = await formatRoot(disk, layout, workFolder);
+  screen.log("Created the root file system");
+
+  const root = join(workFolder, "root");
+  const flush = (): Promise<string> => run("sync", ["--file-system", root]);
+  await mkdir(root, { recursive: true });
+  // noinit_itable leaves the zeroing of inode tables to the installed system, which does it in the background.
+  await runLocked(disk, [
+    "mount",
+    "-t",
+    "ext4",
+    "-o",
+    "noatime,noinit_itable",
+    partitionPath(disk.path, layout.root),
+    root,
+  ]);
+  await withCleanUp(
+    async () => {
+      await unpackPayload(payload, root, progressLines(screen, "Unpacking"));
+      await writeFileAtomic(join(root, "etc/fstab"), fstab(rootUuid, espUuid), { mode: 0o644 });
+      await writeFileAtomic(join(root, CONFIG_FILE_PATH), configText, { mode: 0o600 });
+      await setClockFloor(root, payload.builtAt);
+      screen.say("Writing everything to the disk");
+      await flush();
+      await removeClaim(disk);
+      screen.say("Installing the boot loader");
+      await bootLoader.install({ disk, layout, root, rootUuid });
+      await flush();
+      screen.log("Installed the boot loader");
+      await rename(join(root, INSTALLING_FILE), join(root, INSTALLED_FILE));
+      await flush();
+    },
+    () => run("umount", ["--recursive", root]),
+  );
+  screen.log("Marked the installation as finished");
+
+  await bootLoader.register(disk, layout).catch((error: unknown) => {
+    screen.say(`Warning: no firmware boot entry was added (${messageOf(error)}).`);
+    screen.say("If this PC does not start without the stick, choose its disk in the firmware's boot menu.");
+  });
+}
+
+/** At boot, systemd moves a clock that is behind the modification time of this file forward to it. */
+async function setClockFloor(root: string, time: Date): Promise<void> {
+  const path = join(root, "usr/lib/clock-epoch");
+  await writeFile(path, "");
+  await utimes(path, time, time);
+}

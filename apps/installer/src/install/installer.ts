@@ -1,0 +1,164 @@
+import { isDeepStrictEqual } from "node:util";
+import { chooseDisk, diskLine } from "./choice.ts";
+import { askToErase, countDownToErase } from "./consent.ts";
+import { describeDisk, formatSize, type InspectedDisk } from "./disk.ts";
+import { listDisks, type DeviceScope } from "./drivers/block-devices.ts";
+import type { BootLoader } from "./drivers/boot-loader.ts";
+import { inspectDisk } from "./drivers/inspect.ts";
+import { findMedium, type Medium } from "./drivers/medium.ts";
+import { verifyPayload } from "./drivers/payload.ts";
+import { addJoinKey, readSettings, saveLog } from "./drivers/settings.ts";
+import { writeSystem } from "./drivers/system.ts";
+import { InstallError, messageOf } from "./error.ts";
+import { GIB, planLayout } from "./layout.ts";
+import { printable, progressLines, type Screen } from "./screen.ts";
+
+export interface InstallerOptions {
+  /** Where the stick or the ISO is mounted. */
+  readonly mediumFolder: string;
+  /** A folder for mount points. */
+  readonly workFolder: string;
+  readonly devices: DeviceScope;
+  readonly reinstall: boolean;
+  readonly screen: Screen;
+  readonly bootLoader: BootLoader;
+}
+
+/** Runs attempts until one succeeds or the user gives up. Returns what the machine does next. */
+export async function runInstaller(options: InstallerOptions): Promise<"reboot" | "poweroff"> {
+  for (;;) {
+    if ((await new Attempt(options).run()) === "installed") {
+      await options.screen.ask("Restarting in 5 seconds.", 5000);
+      return "reboot";
+    }
+    const answer = await options.screen.ask(
+      "Press Enter to try again, or type OFF to power off or RESTART to restart:",
+    );
+    const word = answer?.trim().toLowerCase();
+    if (word === "off") return "poweroff";
+    if (word === "restart") return "reboot";
+  }
+}
+
+/** One pass from reading the settings to a finished disk. Each attempt has its own log on the stick. */
+class Attempt {
+  readonly #options: InstallerOptions;
+  readonly #screen: Screen;
+  readonly #log: string[] = [];
+  readonly #logName = `install-${new Date().toISOString().replace(/[:.]/g, "-")}.log`;
+  #medium: Medium | undefined;
+  #diskChanged = false;
+
+  constructor(options: InstallerOptions) {
+    this.#options = options;
+    const record = (line: string): string => {
+      this.#log.push(`${new Date().toISOString()} ${printable(line)}`);
+      return printable(line);
+    };
+    this.#screen = {
+      say: (line) => options.screen.say(record(line)),
+      log: (line) => options.screen.log(record(line)),
+      // The machine may be switched off at any prompt, so the log is saved first. Answers are not logged.
+      ask: async (prompt, timeoutMs) => {
+        record(prompt);
+        await this.#saveLog();
+        return options.screen.ask(prompt, timeoutMs);
+      },
+    };
+  }
+
+  async run(): Promise<"installed" | "not-installed"> {
+    try {
+      return await this.#install();
+    } catch (error) {
+      this.#screen.say(`Installation stopped: ${messageOf(error)}`);
+      const advice =
+        error instanceof InstallError
+          ? error.advice
+          : ["If this happens again, check the disk and the stick."];
+      for (const line of advice) this.#screen.say(line);
+      if (!this.#diskChanged) this.#screen.say("No disk was changed.");
+      return "not-installed";
+    } finally {
+      await this.#saveLog();
+    }
+  }
+
+  async #install(): Promise<"installed" | "not-installed"> {
+    const { mediumFolder, workFolder, devices, reinstall, bootLoader } = this.#options;
+    const screen = this.#screen;
+    screen.say("Cluster-OS installer");
+    const medium = await findMedium(mediumFolder, workFolder, devices);
+    this.#medium = medium;
+    let settings = await readSettings(medium);
+    const rule = settings.config.install ?? {};
+
+    const disks = await this.#inspectDisks(medium);
+    for (const disk of disks) screen.say(`Disk ${diskLine(disk, rule)}.`);
+    const choice = chooseDisk(disks, rule, reinstall);
+    if (choice.action === "stop") throw new InstallError(choice.problem, choice.advice);
+    if (choice.action === "keep") {
+      screen.say(
+        `Installation stopped: Cluster-OS is already installed on ${choice.disk.path}. Nothing was changed.`,
+      );
+      screen.say(
+        "To start it, restart without the stick. To replace it, choose Reinstall in the stick's boot menu.",
+      );
+      return "not-installed";
+    }
+
+    if (settings.config.joinKey === undefined) {
+      settings = await addJoinKey(medium, settings);
+      screen.say("Created a join key and saved it in cluster-os.yaml on the stick.");
+      screen.say(
+        "The stick is now a password: anyone who has it can add a machine to your cluster. Keep it safe.",
+      );
+    }
+
+    const disk =
+      choice.action === "ask"
+        ? await askToErase(screen, choice.disks)
+        : choice.action === "countdown"
+          ? await countDownToErase(screen, choice.disk)
+          : choice.disk;
+    const payload = await verifyPayload(mediumFolder, progressLines(screen, "Verifying the system image"));
+    const layout = planLayout(disk.bytes);
+    if (payload.unpackedBytes + 2 * GIB > layout.root.bytes) {
+      throw new InstallError(
+        `${disk.path} is too small for this image, which unpacks to ${formatSize(payload.unpackedBytes)}.`,
+        "Use a larger disk.",
+      );
+    }
+    // A prompt can wait for days, and another disk can take the same device name in that time.
+    if (!(await this.#inspectDisks(medium)).some((current) => isDeepStrictEqual(current, disk))) {
+      throw new InstallError(`${disk.path} changed after it was chosen.`, "Check its cables and try again.");
+    }
+
+    screen.say(`Installing on ${describeDisk(disk)}. Do not remove the stick.`);
+    await this.#saveLog();
+    this.#diskChanged = true;
+    await writeSystem({ disk, layout, payload, configText: settings.text, workFolder, bootLoader, screen });
+    screen.say("Installation complete. This PC now restarts and becomes a node.");
+    screen.say("Once it has restarted, you can move the stick to the next PC.");
+    return "installed";
+  }
+
+  async #inspectDisks(medium: Medium): Promise<InspectedDisk[]> {
+    const disks: InspectedDisk[] = [];
+    for (const disk of await listDisks(this.#options.devices)) {
+      const contents = medium.devices.includes(disk.path)
+        ? ({ kind: "installer" } as const)
+        : await inspectDisk(disk);
+      disks.push({ ...disk, contents });
+    }
+    return disks;
+  }
+
+  /** A full or write-protected stick does not stop an installation. */
+  async #saveLog(): Promise<void> {
+    if (this.#medium === undefined) return;
+    await saveLog(this.#medium, this.#logName, this.#log).catch((error: unknown) =>
+      this.#options.screen.log(`The log was not saved on the stick: ${messageOf(error)}`),
+    );
+  }
+}

@@ -1,0 +1,30 @@
+/** cluster-os-install: installs Cluster-OS from the stick or the ISO that this machine was started from. */
+import { readFile, writeFile } from "node:fs/promises";
+import { grub } from "./drivers/boot-loader.ts";
+import { tryRun } from "./drivers/run.ts";
+import { Terminals } from "./drivers/terminals.ts";
+import { runInstaller } from "./installer.ts";
+
+const kernelArguments = (await readFile("/proc/cmdline", "utf8")).trim().split(/\s+/);
+if (!kernelArguments.includes("cluster-os.install")) {
+  console.error(
+    "cluster-os-install runs only on the installer stick. Start this machine from the stick to install.",
+  );
+  process.exit(2);
+}
+
+const screen = new Terminals(["/dev/tty1", "/dev/ttyS0"], (line) => console.log(line));
+const next = await runInstaller({
+  mediumFolder: "/run/live/medium",
+  workFolder: "/run/cluster-os-installer",
+  devices: { idFolder: "/dev/disk/by-id" },
+  reinstall: kernelArguments.includes("cluster-os.reinstall"),
+  screen,
+  bootLoader: grub,
+});
+await screen.close();
+
+// Everything is flushed and unmounted, so no service needs to stop. If the stick is already gone, no program can be
+// loaded, and the kernel is asked directly.
+await tryRun("systemctl", [next, "--force", "--force"]);
+await writeFile("/proc/sysrq-trigger", next === "reboot" ? "b" : "o");
