@@ -1,4 +1,5 @@
-import { glob, readdir, readFile } from "node:fs/promises";
+import { globSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "chai";
 import { REPOSITORY } from "../deb/args.ts";
@@ -64,7 +65,7 @@ describe("programs that cluster-os-image calls by name", () => {
   };
 
   async function matchesIn(paths: readonly string[], pattern: RegExp): Promise<string[]> {
-    const found = await Array.fromAsync(glob([...paths], { cwd: REPOSITORY }));
+    const found = globSync([...paths], { cwd: REPOSITORY });
     const texts = await Promise.all(found.map((path) => readFile(join(REPOSITORY, path), "utf8")));
     return texts.flatMap((text) => [...text.matchAll(pattern)].map(([, program = ""]) => program));
   }
