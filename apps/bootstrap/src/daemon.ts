@@ -1,6 +1,9 @@
+import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { KubernetesState, Retiring } from "@cluster-os/api";
 import { ringKeyNumber } from "@cluster-os/admission";
 import { describeDiagnostic, type NodeProtocol, type NodeProtocolInput } from "@cluster-os/formation";
+import { timeFlushes } from "@cluster-os/hardware";
 import { nodeName } from "@cluster-os/identity";
 import { WireGuardKeyFiles } from "@cluster-os/identity/drivers";
 import { openNetwork, type Network } from "@cluster-os/membership/drivers";
@@ -9,9 +12,15 @@ import { Loop } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { DaemonOptions } from "./daemon-options.ts";
-import { DEFAULT_GOSSIP_PORT, describeMachine, type Role } from "./protocol/description.ts";
+import {
+  DEFAULT_GOSSIP_PORT,
+  describeHost,
+  describeMachine,
+  type HostState,
+  type Role,
+} from "./protocol/description.ts";
 import { FirewallPart } from "./firewall/firewall-part.ts";
-import { readSubnets } from "./host/machine.ts";
+import { readSubnets, readUnderlayLinks } from "./host/machine.ts";
 import { departureOf } from "./departure/of-machine.ts";
 import { setClusterAside } from "./departure/dissolution.ts";
 import { endWork } from "./departure/end-of-work.ts";
@@ -21,6 +30,7 @@ import { serveLocalApi, type LocalApiAnswers } from "./local-api/server.ts";
 import { Loops } from "./loops.ts";
 import { renderMetrics } from "./local-api/metrics.ts";
 import { MeshKeys } from "./mesh/keys.ts";
+import { FlushWatch } from "./protocol/flush-watch.ts";
 import { openProtocol } from "./protocol/open.ts";
 import { ProtocolDriver, type OuterEffect, type ProtocolOutlets } from "./protocol/driver.ts";
 import { startRehearsal } from "./protocol/rehearsal.ts";
@@ -62,11 +72,18 @@ export class Daemon implements AsyncDisposable {
   #loops: Loops | undefined;
   #meshMtu: number | undefined;
   readonly #portrait: SelfPortrait;
+  readonly #flushes: FlushWatch;
+  #host: HostState = { flushes: undefined, links: readUnderlayLinks() };
 
   private constructor(options: DaemonOptions, state: Uint8Array | undefined) {
     const { keys, rng, clock } = options;
     this.#options = options;
     this.#portrait = new SelfPortrait(options);
+    this.#flushes = new FlushWatch({
+      measure: (enoughMs) => timeFlushes(dirname(options.settings.identityFolder), enoughMs),
+      patience: options.config.patience ?? 1,
+      clock,
+    });
     this.#meshKeys = new MeshKeys({
       nodeId: keys.identity.nodeId,
       current: keys.wireguard,
@@ -75,7 +92,12 @@ export class Daemon implements AsyncDisposable {
       onSwitched: () => this.#loops?.mesh.poke(),
       logger: options.logger.child({ part: "mesh" }),
     });
-    const told = { role: undefined, kubernetes: this.#portrait.kubernetes, keys: this.#meshKeys.described() };
+    const told = {
+      role: undefined,
+      kubernetes: this.#portrait.kubernetes,
+      keys: this.#meshKeys.described(),
+      host: this.#host,
+    };
     this.#protocol = openProtocol(options, describeMachine(options, told), state);
     this.#view = new View(this.#protocol);
     this.#stateFile = new StateFile({ path: options.settings.protocolStatePath, logger: options.logger });
@@ -174,6 +196,12 @@ export class Daemon implements AsyncDisposable {
       onChange: (changed) => this.#driver.feed({ kind: "lan-subnets", ...changed }),
     });
     start("subnets", 1_000, () => subnets.round());
+    start("disk", 60_000, async () => {
+      const nextMs = await this.#flushes.round();
+      this.#tellHost({ flushes: this.#flushes.history });
+      return nextMs;
+    });
+    start("links", 2_000, () => Promise.resolve(this.#tellHost({ links: readUnderlayLinks() })));
     start("open-ports", 1_000, () => this.#firewall.syncPorts());
     if ((config.patience ?? 1) === 1) return;
     start("repair", LONGEST_REPAIR_MS, () => {
@@ -289,8 +317,17 @@ export class Daemon implements AsyncDisposable {
     this.#tell();
   }
 
+  #tellHost(change: Partial<HostState>): void {
+    const before = describeHost(this.#options, this.#host);
+    this.#host = { ...this.#host, ...change };
+    const after = describeHost(this.#options, this.#host);
+    if (isDeepStrictEqual(before, after)) return;
+    this.#options.logger.info("disk or network state changed", after);
+    this.#tell();
+  }
+
   #tell(): void {
-    const description = this.#portrait.news(this.#role(), this.#meshKeys.described());
+    const description = this.#portrait.news(this.#role(), this.#meshKeys.described(), this.#host);
     if (!description) return;
     void this.#driver.feed({ kind: "describe", description });
     if (this.#portrait.kubernetes.state === "ready") this.#loops?.controlPlane.poke();

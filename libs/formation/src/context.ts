@@ -1,3 +1,4 @@
+import type { ServerLimits } from "@cluster-os/election";
 import type { AgreementKey, Identity, NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import type { AddressPlan } from "@cluster-os/mesh";
@@ -37,6 +38,7 @@ export interface FormationContext {
   readonly expect: number | undefined;
   /** Where this machine stands, if its file says so. */
   readonly zone: string | undefined;
+  readonly serverLimits: () => ServerLimits;
   readonly rng: Rng;
   readonly wallTime: () => number;
   readonly config: FormationConfig;

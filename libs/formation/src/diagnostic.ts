@@ -22,6 +22,8 @@ export type Diagnostic =
   | { readonly kind: "no-address-plan"; readonly reason: string }
   /** The founders' config files have different address plans. */
   | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
+  /** None of the nodes that could found a cluster may run its control plane. */
+  | { readonly kind: "no-eligible-server"; readonly isOptedOut: boolean }
   /** This node was revoked. */
   | { readonly kind: "revoked" }
   /** This node's cluster dissolved into another one. */
@@ -50,6 +52,10 @@ export function describeDiagnostic(diagnostic: Diagnostic): string {
       return `no cluster is founded: ${diagnostic.reason}. Alternatively, set addressPlan in the config file.`;
     case "address-plan-conflict":
       return `the founders' config files have different address plans: (${diagnostic.plans.join("), (")}). The first one is used. Set the same addressPlan on every node.`;
+    case "no-eligible-server":
+      return diagnostic.isOptedOut
+        ? "waiting for a node that can run the control plane: this node has controlPlane: never in its config file. Start another node with the same join key, or remove that setting and restart this node."
+        : "waiting for a node that can run the control plane: this node has less than the 1,700 MiB of memory that kubeadm requires. Start a node with more memory and the same join key, and this node joins it as a worker.";
     case "revoked":
       return "this node was revoked: its work here has ended, and its data is left as it is. To have the machine in a cluster again, remove /var/lib/cluster-os (it becomes a new node) and restart cluster-os-bootstrap; someone must then approve it, or give it a newer join key.";
     case "dissolved":

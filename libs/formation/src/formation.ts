@@ -147,7 +147,10 @@ export class Formation {
   }
 
   diagnostics(now: Instant): readonly Diagnostic[] {
-    return this.#context.diagnostics.list(now);
+    const isSearching = !this.#member && this.stage === "searching";
+    return this.#context.diagnostics
+      .list(now)
+      .filter(({ kind }) => isSearching || kind !== "no-eligible-server");
   }
 
   /** What this machine is at this moment, and acts as. */

@@ -49,6 +49,8 @@ export const NodeState = z.object({
   roles: Bytes.optional(),
   /** Records of clusters that dissolved. Who was in one founds no other. */
   dissolutions: z.array(Bytes).default([]),
+  /** This node founded its cluster with a version that replaces unfit servers. */
+  replacesUnfitServers: z.boolean().optional(),
   /** Where other members were last reached. */
   peers: z.array(z.tuple([NodeId, z.string()])),
 });

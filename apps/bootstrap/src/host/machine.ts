@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { countProcessors, readGpus, readMemoryBytes } from "@cluster-os/hardware";
 import { isUnderlayInterface, readHostNetworks } from "@cluster-os/mesh/drivers";
@@ -22,6 +23,24 @@ function underlay() {
     .filter(([name]) => isUnderlayInterface(name))
     .flatMap(([, addresses]) => addresses ?? [])
     .filter((address) => !address.internal);
+}
+
+/** An interface that leads to other nodes, and has a carrier and an address. */
+export interface UnderlayLink {
+  readonly name: string;
+  readonly isWireless: boolean;
+  readonly cidrs: readonly string[];
+}
+
+export function readUnderlayLinks(): readonly UnderlayLink[] {
+  return Object.entries(networkInterfaces())
+    .filter(([name]) => isUnderlayInterface(name))
+    .map(([name, addresses = []]) => ({
+      name,
+      isWireless: ["phy80211", "wireless"].some((entry) => existsSync(`/sys/class/net/${name}/${entry}`)),
+      cidrs: addresses.flatMap(({ cidr, internal }) => (cidr === null || internal ? [] : [cidr])),
+    }))
+    .filter(({ cidrs }) => cidrs.length > 0);
 }
 
 /** The IPv4 ranges that a new address plan should avoid, as CIDRs. */

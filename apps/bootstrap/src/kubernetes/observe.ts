@@ -74,6 +74,8 @@ export function autopilotNodes(view: View): AutopilotSnapshot["nodes"] {
             isAlive: status === "alive",
             isFailed: status === "failed",
             isReady: description?.kubernetes.state === "ready" && description.kubernetes.epoch === epoch,
+            limits: description?.serverLimits,
+            replacesUnfitServers: description?.replacesUnfitServers ?? false,
             ...retirementIn(description?.roles ?? []),
           },
         ],

@@ -1,5 +1,6 @@
 import { RETIRING_ROLES, type ClusterConfigFile, type KubernetesState, type Retiring } from "@cluster-os/api";
-import type { MachineCapabilities } from "../host/machine.ts";
+import { serverLimits, type FlushHistory } from "@cluster-os/election";
+import type { MachineCapabilities, UnderlayLink } from "../host/machine.ts";
 import type { DescribedKeys } from "../mesh/keys.ts";
 
 export const DEFAULT_GOSSIP_PORT = 8686;
@@ -13,6 +14,13 @@ export interface MachineFacts {
   readonly capabilities: MachineCapabilities;
   readonly version: string;
   readonly config: ClusterConfigFile;
+  readonly distribution: { readonly name: string };
+}
+
+/** The state of this node's disk and network, which can change while bootstrap runs. */
+export interface HostState {
+  readonly flushes: FlushHistory | undefined;
+  readonly links: readonly UnderlayLink[];
 }
 
 /** How far this machine is. */
@@ -23,10 +31,12 @@ export interface Progress {
   /** While it is about to leave: that it is to serve no more. */
   readonly retiring?: Retiring | undefined;
   readonly keys: DescribedKeys;
+  readonly host: HostState;
 }
 
 /** What this machine tells the other members of itself; the protocol adds its keys. */
-export function describeMachine({ capabilities, version, config }: MachineFacts, progress: Progress) {
+export function describeMachine(machine: MachineFacts, progress: Progress) {
+  const { capabilities, version, config } = machine;
   return {
     gossipPort: config.gossipPort ?? DEFAULT_GOSSIP_PORT,
     wireguardPort: config.wireguardPort ?? DEFAULT_WIREGUARD_PORT,
@@ -40,5 +50,21 @@ export function describeMachine({ capabilities, version, config }: MachineFacts,
     ...progress.keys,
     ...(config.label !== undefined && { label: config.label }),
     ...(config.zone !== undefined && { zone: config.zone }),
+    ...describeHost(machine, progress.host),
   };
+}
+
+/** The part of the description that follows from the hardware. */
+export function describeHost(
+  { capabilities, config, distribution }: MachineFacts,
+  { flushes, links }: HostState,
+) {
+  const limits = serverLimits({
+    isOptedOut: config.controlPlane === "never",
+    memoryBytes: capabilities.memoryBytes,
+    usesKubeadm: distribution.name === "kubeadm",
+    flushes,
+    hasOnlyWifi: links.length > 0 && links.every(({ isWireless }) => isWireless),
+  });
+  return { serverLimits: [...limits] };
 }

@@ -1,5 +1,6 @@
 import { compareText, type Instant } from "@cluster-os/std";
 import type { NodeId } from "@cluster-os/identity";
+import { canServe, isOptedOut, isUnfit, serverPenalty } from "../fitness.ts";
 import type { AutopilotNode, AutopilotObserved } from "./observed.ts";
 
 /** Who could become a server. */
@@ -14,13 +15,15 @@ export interface Candidates {
 
 /**
  * Workers that could become servers: alive, with a Kubernetes that works and is as new as the servers', and well for a
- * while, so that one that comes and goes never gets there. Zones with the fewest voters come first, then those that never failed to become one.
+ * while, so that one that comes and goes never gets there. Unfit nodes come last. Otherwise, zones with the fewest voters
+ * come first, then nodes that never failed to become a server, then the better hardware.
  */
 export function candidates(observed: AutopilotObserved, now: Instant): Candidates {
   const { nodes, servers, voters, policy } = observed;
   const taken = new Set([...servers, ...(voters ?? []).map(({ nodeId }) => nodeId)]);
   const workers = nodes.filter(({ nodeId, isRetiring }) => !taken.has(nodeId) && !isRetiring);
-  const well = workers.filter(
+  const eligible = workers.filter(({ limits }) => canServe(limits));
+  const well = eligible.filter(
     ({ isAlive, isReady, wellSince }) => isAlive && isReady && wellSince !== undefined,
   );
   const current = well.filter(({ isOutdated }) => isOutdated !== true);
@@ -29,13 +32,16 @@ export function candidates(observed: AutopilotObserved, now: Instant): Candidate
   // Who is lost, or is to serve no more, is what they may replace: its zone has a place.
   const stays = (server: NodeId): boolean =>
     nodes.some(
-      ({ nodeId, failedSince, isRetiring }) => nodeId === server && failedSince === undefined && !isRetiring,
+      ({ nodeId, failedSince, isRetiring, limits }) =>
+        nodeId === server && failedSince === undefined && !isRetiring && !isOptedOut(limits),
     );
   const crowd = zoneCounts(observed, servers.filter(stays));
   const sorted = ready.toSorted(
     (left, right) =>
+      Number(isUnfit(left.limits)) - Number(isUnfit(right.limits)) ||
       crowdOf(crowd, left) - crowdOf(crowd, right) ||
       left.setbacks - right.setbacks ||
+      serverPenalty(left.limits) - serverPenalty(right.limits) ||
       left.rank - right.rank ||
       compareText(left.nodeId, right.nodeId),
   );
@@ -43,26 +49,30 @@ export function candidates(observed: AutopilotObserved, now: Instant): Candidate
   return {
     ready: sorted.map(({ nodeId }) => nodeId),
     ...(Number.isFinite(next) && { readyAt: next }),
-    none: describeLack([workers.length, well.length, current.length, ready.length]),
+    none: describeLack([workers.length, eligible.length, well.length, current.length, ready.length]),
   };
 }
 
-/** The server that is missed least: one that is to serve no more, else of the fullest zone, else the one of the highest index. */
+/** The server to demote: one that is retiring, opted out, unfit, in the fullest zone, on worse hardware, or of the highest index. */
 export function leastNeeded(observed: AutopilotObserved, serving: readonly NodeId[]): NodeId {
   const crowd = zoneCounts(observed, serving);
   const known = new Map(observed.nodes.map((node) => [node.nodeId, node]));
   const weight = (nodeId: NodeId): readonly number[] => {
     const node = known.get(nodeId);
-    return [node?.isRetiring === false ? 0 : 1, node ? crowdOf(crowd, node) : 0, node?.rank ?? 0];
+    const limits = node?.limits;
+    return [
+      node?.isRetiring === false ? 0 : 1,
+      Number(isOptedOut(limits)),
+      Number(isUnfit(limits)),
+      node ? crowdOf(crowd, node) : 0,
+      serverPenalty(limits),
+      node?.rank ?? 0,
+    ];
   };
   const [least] = serving.toSorted((left, right) => {
     const [a, b] = [weight(left), weight(right)];
-    return (
-      (b[0] ?? 0) - (a[0] ?? 0) ||
-      (b[1] ?? 0) - (a[1] ?? 0) ||
-      (b[2] ?? 0) - (a[2] ?? 0) ||
-      compareText(left, right)
-    );
+    const at = a.findIndex((value, place) => value !== b[place]);
+    return at < 0 ? compareText(left, right) : Math.sign((b[at] ?? 0) - (a[at] ?? 0));
   });
   return least as NodeId;
 }
@@ -83,7 +93,9 @@ export function crowdedZone(
   const majority = Math.floor(serving.length / 2) + 1;
   if (count < majority || count - 1 >= majority) return undefined;
   const nodeId = ready.find((candidate) => {
-    const other = observed.nodes.find((node) => node.nodeId === candidate)?.zone;
+    const { zone: other, limits } = observed.nodes.find((node) => node.nodeId === candidate) ?? {};
+    // An unfit server is the first to be demoted, which would undo the promotion.
+    if (isUnfit(limits)) return false;
     return other !== undefined && other !== zone && (crowd.get(other) ?? 0) + 1 < majority;
   });
   return nodeId === undefined ? undefined : { nodeId, zone };
@@ -102,8 +114,15 @@ function crowdOf(crowd: ReadonlyMap<string, number>, { zone }: AutopilotNode): n
 }
 
 /** How many are left after each condition. */
-function describeLack([workers = 0, well = 0, current = 0, ready = 0]: readonly number[]): string {
+function describeLack([
+  workers = 0,
+  eligible = 0,
+  well = 0,
+  current = 0,
+  ready = 0,
+]: readonly number[]): string {
   if (workers === 0) return "there is no other machine";
+  if (eligible === 0) return "every worker has controlPlane: never or too little memory";
   if (well === 0) return "no worker is well";
   if (current === 0) return "no worker that is well runs the servers' Kubernetes yet";
   return ready === 0

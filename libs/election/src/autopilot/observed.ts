@@ -1,5 +1,6 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
+import type { ServerLimits } from "../fitness.ts";
 import { DEFAULT_VOTER_THRESHOLDS, type VoterThresholds } from "../voter-count.ts";
 
 /** An admitted machine that has not left, as its fellow members know it. */
@@ -22,6 +23,10 @@ export interface AutopilotNode {
   readonly mayReduce?: boolean;
   /** Whether its Kubernetes is of an older minor version than the servers': it could not join them. */
   readonly isOutdated?: boolean;
+  /** What makes it a worse server than an ordinary PC. */
+  readonly limits?: ServerLimits;
+  /** Whether it founded the cluster with a version that replaces unfit servers. Upgraded clusters have no such node. */
+  readonly replacesUnfitServers?: boolean;
   /** How often it was to become a server and did not get there. */
   readonly setbacks: number;
 }

@@ -1,7 +1,9 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText, type Instant } from "@cluster-os/std";
+import { canServe, isOptedOut } from "../fitness.ts";
 import { voterCount } from "../voter-count.ts";
 import { candidates, crowdedZone, leastNeeded, type Candidates } from "./choice.ts";
+import { findHandover } from "./handover.ts";
 import type { AutopilotAction, AutopilotObserved, AutopilotPlan, AutopilotVoter } from "./observed.ts";
 
 type Plan = Omit<AutopilotPlan, "wanted">;
@@ -18,10 +20,22 @@ export function planAutopilot(given: AutopilotObserved, now: Instant): Autopilot
   return { ...planChange(observed, wanted, now), wanted };
 }
 
-/** How many voters a cluster wants: by its size, without those that are to serve no more. */
-export function wantedVoters({ nodes, policy }: Pick<AutopilotObserved, "nodes" | "policy">): number {
+/** How many voters a cluster wants: by its size, without those that are to serve no more, and no more than can serve. */
+export function wantedVoters({
+  nodes,
+  policy,
+  servers = [],
+}: Pick<AutopilotObserved, "nodes" | "policy"> & Partial<Pick<AutopilotObserved, "servers">>): number {
   const { maxVoters, thresholds } = policy;
-  return voterCount(nodes.filter(({ isRetiring }) => !isRetiring).length, maxVoters, thresholds);
+  const staying = nodes.filter(({ isRetiring }) => !isRetiring);
+  const wanted = voterCount(staying.length, maxVoters, thresholds);
+  // A server with too little memory keeps its place.
+  const eligible = staying.filter(({ nodeId, limits }) =>
+    servers.includes(nodeId) ? !isOptedOut(limits) : canServe(limits),
+  );
+  return eligible.length === staying.length
+    ? wanted
+    : Math.max(1, Math.min(wanted, largestOdd(eligible.length)));
 }
 
 /** So that the answer is the same for every order of what is observed. */
@@ -156,6 +170,26 @@ function planSize(observed: AutopilotObserved, { wanted, serving, found }: Size)
       ? act({ kind: "promote", nodeId: best }, `this cluster wants ${wanted} voters`)
       : nothing(`this cluster wants ${wanted} voters, but ${found.none}`, found.readyAt);
   }
+  return planPlacement(observed, ids, found);
+}
+
+/** The number of voters is right. A better node is promoted first, and a later pass demotes the least needed server. */
+function planPlacement(observed: AutopilotObserved, ids: readonly NodeId[], found: Candidates): Plan {
+  const [best] = found.ready;
+  const optedOut = observed.nodes.find(({ nodeId, limits }) => ids.includes(nodeId) && isOptedOut(limits));
+  if (optedOut) {
+    const who = name(optedOut.nodeId);
+    return best
+      ? act({ kind: "promote", nodeId: best }, `it replaces ${who}, which has controlPlane: never`)
+      : nothing(`${who} has controlPlane: never, but ${found.none}`, found.readyAt);
+  }
+  const handover = findHandover(observed, ids, found.ready);
+  if (handover) {
+    return act(
+      { kind: "promote", nodeId: handover.to },
+      `it replaces ${name(handover.from)}, which has little memory or a very slow disk`,
+    );
+  }
   const spread = crowdedZone(observed, ids, found.ready);
   if (spread) {
     return act(
@@ -163,7 +197,7 @@ function planSize(observed: AutopilotObserved, { wanted, serving, found }: Size)
       `a majority of the voters is in zone ${spread.zone}; it is in another`,
     );
   }
-  const isPair = observed.nodes.length === 2 && wanted === 1;
+  const isPair = observed.nodes.length === 2 && ids.length === 1;
   const reason = isPair
     ? "two machines keep one voter: its loss stops the API, as it would with two"
     : "the right machines serve";

@@ -91,7 +91,11 @@ export class Joiner {
     const secrets = this.#openSecrets(genesis, now);
     if (!secrets) return;
     const { ringKey, authoritySeed } = secrets;
-    store.change({ ringKeys: [ringKey], ...(authoritySeed && { authoritySeed }) });
+    store.change({
+      ringKeys: [ringKey],
+      replacesUnfitServers: true,
+      ...(authoritySeed && { authoritySeed }),
+    });
     const seeds = this.genesisBallot.candidates(now).map(({ address }) => address);
     this.#join(genesis, seeds, now);
   }

@@ -107,6 +107,7 @@ export class BeaconSender {
 
   #beacon(joinKey = this.#context.joinKeys.newest, more: Pick<Beacon, "isDirect"> = {}): Uint8Array {
     const { identity, wireguardKey, sealing, expect, zone, store } = this.#context;
+    const serverLimits = this.#ledger ? [] : [...(this.#context.serverLimits() ?? [])];
     this.#sequence += 1;
     const beacon = {
       ...(this.#ledger && {
@@ -118,6 +119,7 @@ export class BeaconSender {
       ...(expect !== undefined && { expect }),
       ...(zone !== undefined && { zone }),
       ...this.#networks(),
+      ...(serverLimits.length > 0 && { serverLimits }),
       instance: this.instance,
       bootCounter: store.state.bootCounter,
       sequence: this.#sequence,

@@ -44,6 +44,8 @@ export const Beacon = z.object({
   routedSubnets: z.array(z.string().max(18)).max(MAX_LAN_SUBNETS).optional(),
   /** The address plan in the sender's config file. Not sent by members. */
   addressPlan: AddressPlan.optional(),
+  /** What makes the sender a worse control-plane server than an ordinary PC. Not sent by members. */
+  serverLimits: z.array(z.string().max(64)).max(16).optional(),
   /** Random per start of the process: two of them alternating under one node ID are two machines. */
   instance: bytesOf(8),
   bootCounter: z.int().min(1),
@@ -107,6 +109,7 @@ function sharedBytes({
   joinsOnly: _joinsOnly,
   routedSubnets: _routedSubnets,
   addressPlan: _addressPlan,
+  serverLimits: _serverLimits,
   ...shared
 }: Omit<Beacon, "mac">): Uint8Array {
   return encodeCbor(shared);

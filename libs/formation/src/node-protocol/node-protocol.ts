@@ -60,7 +60,11 @@ export class NodeProtocol {
     this.#options = options;
     this.#now = options.now;
     this.#config = { ...DEFAULT_FORMATION_CONFIG, ...options.config };
-    this.#self = new SelfDescription({ ...options, ledger: () => this.#formation.ledger });
+    this.#self = new SelfDescription({
+      ...options,
+      ledger: () => this.#formation.ledger,
+      replacesUnfitServers: () => this.#store.state.replacesUnfitServers === true,
+    });
     this.#lanSubnets = options.lanSubnets;
     this.#routedSubnets = options.routedSubnets ?? [];
     this.#store = openNodeStore(options.state, options.wallTime);
@@ -78,6 +82,7 @@ export class NodeProtocol {
       joinKey: ownJoinKey(options.joinKey, this.#store.state),
       expect: options.expect,
       zone: options.description.zone,
+      serverLimits: () => this.#self.serverLimits,
       rng: options.rng,
       wallTime: options.wallTime,
       config: this.#config,

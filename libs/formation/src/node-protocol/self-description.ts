@@ -11,6 +11,7 @@ export interface SelfDescriptionOptions extends Pick<
 > {
   /** Undefined until this machine is a member. */
   readonly ledger: () => Ledger | undefined;
+  readonly replacesUnfitServers: () => boolean;
 }
 
 /** What this node says of itself: what the app told it to say, its keys, and where it is in its lifecycle. */
@@ -29,6 +30,10 @@ export class SelfDescription {
     if (!this.#options.ledger()) return "join";
     if (this.#told.kubernetes.state === READY_STATE) return "serve";
     return this.#wasServing ? "reconfigure" : "converge";
+  }
+
+  get serverLimits(): OwnDescription["serverLimits"] {
+    return this.#told.serverLimits;
   }
 
   /** The app has something else to say. */
@@ -50,7 +55,7 @@ export class SelfDescription {
   }
 
   get whole(): NodeDescription {
-    const { wireguardKey, sealing, ledger } = this.#options;
+    const { wireguardKey, sealing, ledger, replacesUnfitServers } = this.#options;
     const { nextWireguardKey, wireguardProof, nextWireguardProof, ...description } = this.#told;
     return {
       ...description,
@@ -61,6 +66,7 @@ export class SelfDescription {
       sealingKey: new Uint8Array(sealing.publicKey),
       ringKeyId: ledger()?.ring.ring.newestHeld ?? GENESIS_RING_KEY_ID,
       lifecycle: this.lifecycle,
+      ...(replacesUnfitServers() && { replacesUnfitServers: true }),
     };
   }
 }

@@ -11,7 +11,7 @@ import {
   type RecordType,
 } from "@cluster-os/identity";
 import { createGenesis, GENESIS_RING_KEY_ID, type Founder } from "@cluster-os/admission";
-import { electServers, voterCount } from "@cluster-os/election";
+import { canServe, electServers, isOptedOut, serverPenalty, voterCount } from "@cluster-os/election";
 import { describeAddressPlan, type AddressPlan } from "@cluster-os/mesh";
 import type { Address } from "@cluster-os/membership";
 import { compareText, describeError, type Instant } from "@cluster-os/std";
@@ -159,6 +159,13 @@ export class GenesisBallot {
     // Members answer whoever looks for them: after a few unanswered beacons there are none.
     if (isMemberNear.length > 0 || now < this.#listenUntil) return "none";
     const candidates = this.candidates(now);
+    if (!this.#hasEligibleServer(now)) {
+      const diagnostic = {
+        kind: "no-eligible-server",
+        isOptedOut: isOptedOut(this.#context.serverLimits()),
+      } as const;
+      diagnose(this.#context, diagnostic, now);
+    }
     if (!this.#isComplete(now)) {
       // What was accepted may be decided, and its proposer may be gone: a quorum is enough to carry it through.
       const isQuorum = candidates.length + 1 >= this.#context.rules.quorum(this.#electorate());
@@ -168,8 +175,16 @@ export class GenesisBallot {
     return candidates.every(({ beacon }) => identity.nodeId < beacon.nodeId) ? "first" : "later";
   }
 
+  #hasEligibleServer(now: Instant): boolean {
+    return (
+      canServe(this.#context.serverLimits()) ||
+      this.candidates(now).some(({ beacon }) => canServe(beacon.serverLimits))
+    );
+  }
+
   /** Whether all who are waited for are here. */
   #isComplete(now: Instant): boolean {
+    if (!this.#hasEligibleServer(now)) return false;
     const count = this.candidates(now).length + 1;
     const threshold = this.#threshold();
     if (threshold !== undefined)
@@ -246,22 +261,35 @@ export class GenesisBallot {
       }));
     const addressPlan = this.#chooseAddressPlan(candidates);
     if (!addressPlan) return undefined;
-    const { maxServers } = this.#context.config;
-    const zones = new Map(candidates.map(({ beacon }) => [beacon.nodeId, beacon.zone]));
-    const policy = {
-      voterCount: (size: number) => voterCount(size, maxServers),
-      zone: (nodeId: NodeId) => (nodeId === identity.nodeId ? this.#context.zone : zones.get(nodeId)),
-    };
-    const members = founders.map(({ nodeId }) => ({ nodeId, isAlive: true }));
+    const servers = this.#chooseServers(founders, candidates);
+    if (servers.length === 0) return undefined;
     return createGenesis({
       founders,
-      servers: electServers({ members, current: [], policy }).servers,
+      servers,
       addressPlan,
       authority: generateSigningKey(rng),
       ringKey: { id: GENESIS_RING_KEY_ID, key: rng.bytes(32) },
       createdAt: wallTime(),
       rng,
     }).bytes;
+  }
+
+  /** The best founder comes first, and initializes Kubernetes. */
+  #chooseServers(founders: readonly Founder[], candidates: readonly Neighbour[]): readonly NodeId[] {
+    const { identity, zone, serverLimits, config } = this.#context;
+    const self = { nodeId: identity.nodeId, zone, serverLimits: serverLimits() };
+    const nodes = new Map(
+      [self, ...candidates.map(({ beacon }) => beacon)].map((node) => [node.nodeId, node]),
+    );
+    const policy = {
+      voterCount: () => voterCount(founders.length, config.maxServers),
+      rank: (nodeId: NodeId) => serverPenalty(nodes.get(nodeId)?.serverLimits),
+      zone: (nodeId: NodeId) => nodes.get(nodeId)?.zone,
+    };
+    const members = founders
+      .filter(({ nodeId }) => canServe(nodes.get(nodeId)?.serverLimits))
+      .map(({ nodeId }) => ({ nodeId, isAlive: true }));
+    return electServers({ members, current: [], policy }).servers;
   }
 
   /** The networks of this node and of the candidates. */

@@ -21,6 +21,7 @@ export const JOIN_KEY = new Uint8Array(32).fill(5);
 export interface MachineOptions {
   readonly expect?: number;
   readonly zone?: string;
+  readonly serverLimits?: readonly string[];
   /** Undefined is the usual one; "none" is none at all. */
   readonly joinKey?: Uint8Array | "none";
   readonly lanSubnets?: readonly string[];
@@ -107,6 +108,7 @@ export class World {
       joinKey: new JoinKey(joinKey === "none" ? undefined : (joinKey ?? JOIN_KEY)),
       expect,
       zone,
+      serverLimits: () => machine.options.serverLimits,
       rng: seededRng(number * 1000 + machine.store.state.bootCounter),
       wallTime: () => 1_700_000_000_000 + this.now,
       config: this.config,

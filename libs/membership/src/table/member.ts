@@ -38,6 +38,10 @@ export const NodeDescription = z.object({
   label: Word.exactOptional(),
   /** What it fails together with, by its own file: a rack, a room. */
   zone: Word.exactOptional(),
+  /** What makes it a worse control-plane server than an ordinary PC. Older versions report nothing. */
+  serverLimits: z.array(Word).max(16).exactOptional(),
+  /** It founded the cluster with a version that replaces unfit servers. */
+  replacesUnfitServers: z.boolean().exactOptional(),
 });
 export type NodeDescription = z.infer<typeof NodeDescription>;
 

@@ -1,0 +1,49 @@
+import { SLOW_FLUSH_MS, type FlushHistory } from "@cluster-os/election";
+import type { Clock, Instant } from "@cluster-os/std";
+
+/** The first measurements follow each other quickly, so that a busy moment at boot is corrected before founding. */
+const QUICK_ROUNDS = 3;
+const QUICK_MS = 250;
+const USUAL_MS = 60_000;
+
+export interface FlushWatchOptions {
+  /** Times some flushes, and may stop at one that takes at most `enoughMs`. */
+  readonly measure: (enoughMs: number) => Promise<readonly number[]>;
+  /** Emulated and slow machines get this many times longer. */
+  readonly patience: number;
+  readonly clock: Pick<Clock, "now">;
+}
+
+/** Measures the disk's flush latency in the background, until one flush is fast. */
+export class FlushWatch {
+  readonly #options: FlushWatchOptions;
+  #history: FlushHistory | undefined;
+  #startedAt: Instant | undefined;
+  #rounds = 0;
+
+  constructor(options: FlushWatchOptions) {
+    this.#options = options;
+  }
+
+  get history(): FlushHistory | undefined {
+    return this.#history;
+  }
+
+  /** Returns the milliseconds until the next round. */
+  async round(): Promise<number> {
+    const { measure, patience, clock } = this.#options;
+    const { fastestMs = Infinity, count = 0 } = this.#history ?? {};
+    if (fastestMs <= SLOW_FLUSH_MS) return USUAL_MS;
+    this.#startedAt ??= clock.now();
+    const times = await measure(SLOW_FLUSH_MS * patience);
+    if (times.length > 0) {
+      this.#history = {
+        fastestMs: Math.min(fastestMs, Math.min(...times) / patience),
+        count: count + times.length,
+        spanMs: clock.now() - this.#startedAt,
+      };
+    }
+    this.#rounds += 1;
+    return this.#rounds < QUICK_ROUNDS ? QUICK_MS : USUAL_MS;
+  }
+}
