@@ -30,6 +30,9 @@ import { serveLocalApi, type LocalApiAnswers } from "./local-api/server.ts";
 import { Loops } from "./loops.ts";
 import { renderMetrics } from "./local-api/metrics.ts";
 import { MeshKeys } from "./mesh/keys.ts";
+import { MESH_INTERFACE } from "./mesh/interface.ts";
+import { PathSelector } from "./mesh/path-selector.ts";
+import { pathPeers } from "./mesh/view.ts";
 import { FlushWatch } from "./protocol/flush-watch.ts";
 import { openProtocol } from "./protocol/open.ts";
 import { ProtocolDriver, type OuterEffect, type ProtocolOutlets } from "./protocol/driver.ts";
@@ -186,7 +189,11 @@ export class Daemon implements AsyncDisposable {
   /** Starts the loops whose periods `timeoutScale` does not stretch. */
   #startWatches(): void {
     const { config, clock, rng, logger } = this.#options;
-    const start = (name: string, everyMs: number, round: () => Promise<number | void>): void =>
+    const start = (
+      name: string,
+      everyMs: number,
+      round: (signal: AbortSignal) => Promise<number | void>,
+    ): void =>
       void this.#resources.use(
         new Loop({ name, everyMs, round, clock, rng, logger: logger.child({ part: name }) }),
       );
@@ -202,12 +209,28 @@ export class Daemon implements AsyncDisposable {
       return nextMs;
     });
     start("links", 2_000, () => Promise.resolve(this.#tellHost({ links: readUnderlayLinks() })));
+    const paths = this.#pathSelector();
+    start("path-choice", 2_000, (signal) => paths.round(signal));
     start("open-ports", 1_000, () => this.#firewall.syncPorts());
     if ((config.patience ?? 1) === 1) return;
     start("repair", LONGEST_REPAIR_MS, () => {
       this.#loops?.mesh.poke();
       this.#loops?.firewall.poke();
       return Promise.resolve();
+    });
+  }
+
+  #pathSelector(): PathSelector {
+    const { mesh, keys, ping, nudge, clock, logger } = this.#options;
+    return new PathSelector({
+      device: mesh.device,
+      interfaceName: MESH_INTERFACE,
+      links: () => this.#host.links,
+      peers: () => (this.#meshMtu === undefined ? [] : pathPeers(this.#view, keys.identity.nodeId)),
+      ping,
+      nudge,
+      clock,
+      logger: logger.child({ part: "mesh" }),
     });
   }
 

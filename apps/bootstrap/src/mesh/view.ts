@@ -1,6 +1,7 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { AddressPlan, MeshMember } from "@cluster-os/mesh";
 import { isMeshKeyProven } from "./keys.ts";
+import type { PathPeer } from "./path-selector.ts";
 import type { View } from "../view.ts";
 
 /** The mesh as this machine is to have it. */
@@ -62,6 +63,16 @@ export function meshPeers(
       ({ member }) => member.nodeId !== self && (member.status === "alive" || member.status === "suspect"),
     )
     .map(({ member, meshAddress }) => ({ name: member.name, address: meshAddress }));
+}
+
+/** The peers whose paths are watched. Failed ones are included, since a pulled cable may be the cause. */
+export function pathPeers(view: Pick<View, "members">, self: NodeId): readonly PathPeer[] {
+  return view.members().flatMap(({ member: { nodeId, name, status, address, description }, meshAddress }) => {
+    if (nodeId === self || status === "left" || !description) return [];
+    const { wireguardKey, wireguardProof, wireguardPort: port, links } = description;
+    if (!isMeshKeyProven(wireguardKey, wireguardProof, nodeId)) return [];
+    return [{ name, wireguardKey, meshAddress, port, endpoint: endpointOf(address, port), links }];
+  });
 }
 
 /** The address of a member's WireGuard: the host its gossip comes from, at its WireGuard port. */

@@ -2,6 +2,7 @@ import { RETIRING_ROLES, type ClusterConfigFile, type KubernetesState, type Reti
 import { serverLimits, type FlushHistory } from "@cluster-os/election";
 import type { MachineCapabilities, UnderlayLink } from "../host/machine.ts";
 import type { DescribedKeys } from "../mesh/keys.ts";
+import { announceLinks } from "../mesh/path-choice.ts";
 
 export const DEFAULT_GOSSIP_PORT = 8686;
 export const DEFAULT_WIREGUARD_PORT = 51820;
@@ -66,5 +67,6 @@ export function describeHost(
     flushes,
     hasOnlyWifi: links.length > 0 && links.every(({ isWireless }) => isWireless),
   });
-  return { serverLimits: [...limits] };
+  const announced = announceLinks(links);
+  return { serverLimits: [...limits], ...(announced && { links: announced }) };
 }

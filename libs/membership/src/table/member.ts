@@ -40,6 +40,8 @@ export const NodeDescription = z.object({
   zone: Word.exactOptional(),
   /** What makes it a worse control-plane server than an ordinary PC. Older versions report nothing. */
   serverLimits: z.array(Word).max(16).exactOptional(),
+  /** Its addresses by the kind of link, without zones. Only a node that has WiFi announces them. */
+  links: z.object({ wired: z.array(Word).max(8), wireless: z.array(Word).max(8) }).exactOptional(),
   /** It founded the cluster with a version that replaces unfit servers. */
   replacesUnfitServers: z.boolean().exactOptional(),
 });
