@@ -90,10 +90,10 @@ export class Loops implements AsyncDisposable {
     this.snapshots = loop("snapshots", 60_000, (signal) => kubernetes.snapshots.round(signal));
     this.upgrade = loop("upgrade", 5_000, (signal) => kubernetes.upgrade.lead(signal));
     this.time = loop("time", 60_000, async (signal) => {
-      await time.round(signal);
       await kubernetes.clocks.look(signal);
+      await time.round(signal);
       // While the machine is on its way, a clock that is off is what holds it up.
-      if (kubernetes.state !== "ready") return 5_000;
+      if (kubernetes.state !== "ready" || time.isCatchingUp) return 5_000;
     });
   }
 
@@ -173,13 +173,17 @@ function pathWatch({ machine, view, meshMtu }: LoopsOptions, onLimit: () => void
   });
 }
 
-function timeController({ machine, view }: LoopsOptions): TimeController {
-  const { chrony, keys, config, logger } = machine;
+function timeController({ machine, view, kubernetes }: LoopsOptions): TimeController {
+  const { chrony, keys, config, clock, logger } = machine;
   return new TimeController({
     chrony,
     self: keys.identity.nodeId,
     view,
     given: config.timeSources,
+    clocks: {
+      offsetsMs: () => kubernetes.clocks.offsets.map(({ offsetMs }) => offsetMs),
+      now: () => clock.now(),
+    },
     logger: logger.child({ part: "time" }),
   });
 }
