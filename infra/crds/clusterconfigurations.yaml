@@ -194,29 +194,29 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 316
-                        description: What is observed, for example Ready.
+                        description: Type of the condition, for example Ready.
                       status:
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it is so.
+                        description: "Status of the condition: True, False or Unknown."
                       reason:
                         type: string
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
-                        description: "One word for programs: why the status is what it is."
+                        description: Machine-readable reason for the status.
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people; may be empty.
+                        description: Human-readable details. May be empty.
                       lastTransitionTime:
                         type: string
                         format: date-time
                         description: When the status last changed.
                       observedGeneration:
-                        description: The generation of the spec this was observed at.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         minimum: 0
                         format: int64
@@ -226,7 +226,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                    description: One observation, in the shape of Kubernetes' conditions.
+                    description: A standard Kubernetes condition.
                 observedGeneration:
                   description: The generation of the spec that the leader last observed.
                   type: integer

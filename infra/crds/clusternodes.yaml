@@ -25,11 +25,11 @@ spec:
         - name: Roles
           type: string
           jsonPath: .status.rolesText
-          description: What the node does.
+          description: Roles of the node.
         - name: CPU
           type: integer
           jsonPath: .status.capabilities.cpu
-          description: Logical processors.
+          description: Number of logical CPUs.
         - name: Memory
           type: string
           jsonPath: .status.capabilities.memory
@@ -37,15 +37,15 @@ spec:
         - name: GPU
           type: integer
           jsonPath: .status.capabilities.gpus
-          description: Graphics processors.
+          description: Number of GPUs.
         - name: Address
           type: string
           jsonPath: .status.addresses[?(@.type=="Mesh")].address
-          description: Address in the mesh.
+          description: Mesh address.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether the node takes work.
+          description: Whether node-agent, the mesh and the Kubernetes Node are healthy.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -68,22 +68,22 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: One machine of the cluster. Its name is the short form of its key.
+          description: A node of the cluster. Its name is derived from its public key.
           properties:
             spec:
               type: object
               properties:
                 admission:
-                  description: "A person's decision on the node. `Approved` lets in one that waits (condition Member is False, reason Pending). `Revoked` takes it out for ever: out of the mesh and of Kubernetes, whatever it says; this object goes with it."
+                  description: The administrator's decision on the node. `Approved` admits a pending node (condition Member is False, reason Pending). `Revoked` permanently removes the node from the mesh and from Kubernetes, even without its cooperation, and deletes this object.
                   type: string
                   enum:
                     - Approved
                     - Revoked
                 unschedulable:
-                  description: No new work is placed on this node; what runs there goes on, as with `kubectl cordon`.
+                  description: Stops new pods and jobs from being scheduled on the node, like `kubectl cordon`. Running work continues.
                   type: boolean
                 roles:
-                  description: "Roles wanted of this node, instead of those it would be given. Empty or absent: it is decided for it."
+                  description: Desired roles of the node. If empty or absent, roles are assigned automatically.
                   x-kubernetes-list-type: set
                   maxItems: 16
                   type: array
@@ -96,15 +96,15 @@ spec:
                     type: string
                     maxLength: 63
                     pattern: ^([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?)?$
-                  description: Labels of the Kubernetes Node, beside those that others give it.
+                  description: Labels to set on the Kubernetes Node. Labels from other sources are kept.
                   maxProperties: 64
                   x-kubernetes-validations:
                     - rule: self.all(name, name.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$'))
-                      message: a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none
+                      message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
                     - rule: "!self.exists(name, name.startsWith('kubernetes.io/') || name.startsWith('node-role.kubernetes.io/') || name.startsWith('cluster-os.dev/'))"
-                      message: labels of kubernetes.io, node-role.kubernetes.io and cluster-os.dev are written by the system; roles follow from what the node does
+                      message: labels under kubernetes.io, node-role.kubernetes.io and cluster-os.dev are written by the system; role labels follow the node's roles
                 taints:
-                  description: Taints of the Kubernetes Node, beside those that others give it.
+                  description: Taints to set on the Kubernetes Node. Taints from other sources are kept.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - key
@@ -119,9 +119,9 @@ spec:
                         minLength: 1
                         maxLength: 316
                         pattern: ^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$
-                        description: Name of the taint.
+                        description: Taint key.
                       value:
-                        description: Its value; absent is empty.
+                        description: Taint value. Defaults to empty.
                         type: string
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9])?)?$
@@ -131,39 +131,39 @@ spec:
                           - NoSchedule
                           - PreferNoSchedule
                           - NoExecute
-                        description: What happens to pods that do not tolerate it.
+                        description: Effect on pods that do not tolerate the taint.
                     required:
                       - key
                       - effect
                     x-kubernetes-validations:
                       - rule: "!self.key.startsWith('node.kubernetes.io/')"
-                        message: taints of node.kubernetes.io are written by Kubernetes; use unschedulable to take a node out of service
-              description: What is wanted of the node.
+                        message: taints under node.kubernetes.io are managed by Kubernetes; use unschedulable to take a node out of service
+              description: Desired state of the node.
               x-kubernetes-validations:
                 - rule: "!has(oldSelf.admission) || oldSelf.admission != 'Revoked' || (has(self.admission) && self.admission == 'Revoked')"
-                  message: "a revocation is never taken back: a machine that is to come back gets a new identity"
+                  message: "a revocation is never taken back: to rejoin, the node needs a new identity"
             status:
               type: object
               properties:
                 nodeID:
-                  description: The node's public key, which is its identity. Never changes once it is set.
+                  description: The node's public key, which is its identity. Immutable once set.
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "nodeID never changes: another key is another node"
+                      message: "nodeID never changes: a different key is a different node"
                   type: string
                   pattern: ^ed25519:[0-9a-f]{64}$
                 index:
-                  description: The number from which its addresses follow.
+                  description: Node index, from which the mesh address and pod network are derived.
                   type: integer
                   minimum: 1
                   maximum: 4096
                   format: int64
                 label:
-                  description: The site's own name for the machine.
+                  description: Name that the administrator gave the node.
                   type: string
                   maxLength: 63
                 roles:
-                  description: What the node does at present.
+                  description: Current roles of the node.
                   x-kubernetes-list-type: set
                   maxItems: 16
                   type: array
@@ -171,29 +171,29 @@ spec:
                     type: string
                     pattern: ^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$
                 rolesText:
-                  description: The roles on one line, for the column of `kubectl get`, which cannot show a list.
+                  description: The roles as one string, for `kubectl get`.
                   type: string
                   maxLength: 1024
                 capabilities:
-                  description: What the machine has.
+                  description: Hardware of the node.
                   type: object
                   properties:
                     cpu:
                       type: integer
                       minimum: 0
-                      description: Logical processors.
+                      description: Number of logical CPUs.
                       format: int64
                     memory:
                       type: string
                       pattern: ^[0-9]+(Ki|Mi|Gi|Ti)?$
-                      description: Memory the kernel has, for example 64319Mi.
+                      description: Total memory, for example 64319Mi.
                     gpus:
                       type: integer
                       minimum: 0
-                      description: Graphics processors that compute.
+                      description: Number of compute-capable GPUs.
                       format: int64
                     gpuDevices:
-                      description: The graphics processors.
+                      description: GPUs of the node.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - address
@@ -211,15 +211,15 @@ spec:
                               - NVIDIA
                               - AMD
                               - Intel
-                            description: Who made it.
+                            description: GPU vendor.
                           device:
                             type: string
                             description: PCI device ID, for example 0x2330.
                           driver:
-                            description: Kernel driver that is bound to it; absent when none is.
+                            description: Kernel driver bound to the GPU. Absent if there is none.
                             type: string
                           file:
-                            description: Device by which programs compute on it, for example /dev/nvidia0; absent while there is none, and SLURM does not offer it then.
+                            description: Compute device file, for example /dev/nvidia0. If absent, SLURM does not offer the GPU.
                             type: string
                             pattern: ^\/dev\/(nvidia|dri\/renderD)[0-9]{1,4}$
                         required:
@@ -227,7 +227,7 @@ spec:
                           - vendor
                           - device
                     disks:
-                      description: Whole disks; no partitions, RAM disks or loop devices.
+                      description: Disks, excluding partitions, RAM disks and loop devices.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -246,16 +246,16 @@ spec:
                             format: int64
                           rotational:
                             type: boolean
-                            description: Whether it has spinning platters.
+                            description: Whether the disk is rotational.
                           model:
-                            description: The maker's name for it.
+                            description: Model name.
                             type: string
                         required:
                           - name
                           - sizeBytes
                           - rotational
                     links:
-                      description: Network interfaces of the machine itself; none of containers or the mesh.
+                      description: Network interfaces, excluding those of containers and the mesh.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -268,15 +268,15 @@ spec:
                             type: string
                             description: Interface name, for example eth0.
                           mac:
-                            description: Hardware address.
+                            description: MAC address.
                             type: string
                           mtu:
                             type: integer
                             minimum: 0
-                            description: Largest packet in bytes.
+                            description: MTU in bytes.
                             format: int64
                           speedMbps:
-                            description: Link speed in Mbit/s; absent where the driver does not tell.
+                            description: Link speed in Mbit/s. Absent if the driver does not report it.
                             type: integer
                             minimum: 0
                             format: int64
@@ -288,7 +288,7 @@ spec:
                     - memory
                     - gpus
                 addresses:
-                  description: Where the node is reached.
+                  description: Network addresses of the node.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -303,34 +303,34 @@ spec:
                         enum:
                           - Mesh
                           - Underlay
-                        description: "Mesh: stable and encrypted. Underlay: of the local network."
+                        description: "Mesh: the stable address in the encrypted mesh. Underlay: an address on the LAN."
                       address:
                         type: string
                         maxLength: 64
-                        description: IP address, with its interface if it is of one link only.
+                        description: IP address. A link-local address includes its interface.
                     required:
                       - type
                       - address
                 mesh:
-                  description: The encrypted mesh, as this node sees it.
+                  description: State of the encrypted mesh, as seen from this node.
                   type: object
                   properties:
                     interface:
                       type: string
                       description: Name of the WireGuard interface.
                     implementation:
-                      description: "What carries it: the kernel, or a program where the kernel has no WireGuard."
+                      description: "WireGuard implementation: kernel, or userspace if the kernel has no WireGuard."
                       type: string
                       enum:
                         - kernel
                         - userspace
                     peerCount:
-                      description: How many other nodes are in the mesh, listed below or not.
+                      description: Total number of peers, including those not listed in `peers`.
                       type: integer
                       minimum: 0
                       format: int64
                     peers:
-                      description: "Other nodes of the mesh: at most 64, those that are not connected before the others."
+                      description: Up to 64 mesh peers, disconnected peers first.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - node
@@ -341,15 +341,15 @@ spec:
                         properties:
                           node:
                             type: string
-                            description: Name of the other ClusterNode.
+                            description: Name of the peer's ClusterNode.
                           address:
                             type: string
-                            description: Its mesh address.
+                            description: Mesh address of the peer.
                           connected:
                             type: boolean
                             description: Whether there was a WireGuard handshake within the last three minutes.
                           lastHandshakeTime:
-                            description: When it was last heard; given for a peer that is not connected.
+                            description: Time of the last handshake. Set only for a peer that is not connected.
                             format: date-time
                             type: string
                         required:
@@ -359,7 +359,7 @@ spec:
                   required:
                     - interface
                 versions:
-                  description: What runs on the node.
+                  description: Software versions on the node.
                   type: object
                   properties:
                     clusterOs:
@@ -372,25 +372,25 @@ spec:
                       description: Operating system, for example Debian GNU/Linux 13 (trixie).
                       type: string
                 slurm:
-                  description: SLURM on this node; absent where the machine takes no part.
+                  description: State of SLURM on the node. Absent if the node does not run SLURM.
                   type: object
                   properties:
                     keyGenerations:
-                      description: Which keys are here.
+                      description: Key generations on this node.
                       type: object
                       properties:
                         current:
-                          description: Generation that signs SLURM's messages here.
+                          description: Generation of the key that signs SLURM messages on this node.
                           type: integer
                           minimum: 1
                           format: int64
                         next:
-                          description: Generation that lies ready here.
+                          description: Generation of the key that is staged on this node.
                           type: integer
                           minimum: 2
                           format: int64
                     slurmd:
-                      description: slurmd, which runs jobs.
+                      description: State of slurmd, which runs jobs.
                       type: object
                       properties:
                         state:
@@ -402,13 +402,13 @@ spec:
                             - Failed
                           description: State of the unit that runs slurmd.
                         message:
-                          description: What went wrong, in SLURM's own words.
+                          description: Error message from SLURM.
                           type: string
                           maxLength: 1024
                       required:
                         - state
                     view:
-                      description: This node, as SLURM sees it.
+                      description: State of this node in SLURM.
                       type: object
                       properties:
                         states:
@@ -417,113 +417,113 @@ spec:
                           items:
                             type: string
                             maxLength: 32
-                          description: "SLURM's words for the state of this node, for example IDLE and DRAIN. None: it has not answered for a minute."
+                          description: SLURM states of the node, for example IDLE and DRAIN. Empty if slurmctld has not responded for a minute.
                         reason:
-                          description: Why it is drained or down, in the words of who did it.
+                          description: Reason that SLURM has recorded for the node being drained or down.
                           type: string
                           maxLength: 256
                       required:
                         - states
                     configHash:
-                      description: "Told by the controller: of the configuration that slurmctld runs with."
+                      description: Hash of the configuration that slurmctld is using. Reported by the controller.
                       type: string
                       maxLength: 64
                     configRefused:
-                      description: "Told by the controller: the configuration that slurmctld would not take; the one before it stays."
+                      description: The configuration that slurmctld rejected. The previous one stays in use. Reported by the controller.
                       type: object
                       properties:
                         hash:
                           type: string
                           maxLength: 64
-                          description: Of the configuration that was refused.
+                          description: Hash of the rejected configuration.
                         message:
                           type: string
                           maxLength: 4096
-                          description: Why, in slurmctld's own words.
+                          description: Error message from slurmctld.
                       required:
                         - hash
                         - message
                     controller:
-                      description: slurmctld, or the copy of its state.
+                      description: State of slurmctld, or of the replica of its state, on this node.
                       type: object
                       properties:
                         epoch:
                           type: integer
                           minimum: 0
-                          description: "The highest epoch that this node knows: it takes nothing from controllers of earlier ones, and if it runs slurmctld, it is in this epoch."
+                          description: Highest controller epoch known to this node. The node rejects controllers of earlier epochs. If it runs slurmctld, this is its epoch.
                           format: int64
                         running:
                           type: boolean
-                          description: Whether slurmctld runs here.
+                          description: Whether slurmctld is running on this node.
                         replica:
-                          description: How new the copy of the controller's state here is; absent where there is none that is whole.
+                          description: Position of this node's replica of the controller's state. Absent if it has no complete replica.
                           type: object
                           properties:
                             epoch:
                               type: integer
                               minimum: 0
-                              description: Epoch of the controller that saved it.
+                              description: Controller epoch in which the state was saved.
                               format: int64
                             sequence:
                               type: integer
                               minimum: 0
-                              description: Number of the save within that epoch.
+                              description: Sequence number of the save within that epoch.
                               format: int64
                           required:
                             - epoch
                             - sequence
                         members:
-                          description: Nodes that keep the state, as the replicas last agreed.
+                          description: Nodes that store the state, as last agreed by the replicas.
                           maxItems: 9
                           type: array
                           items:
                             type: string
                             maxLength: 63
                         replicatedSequence:
-                          description: "Told by the controller: the last save of its epoch that a majority of the members has."
+                          description: Last save of the current epoch that a majority of the replicas has stored. Reported by the controller.
                           type: integer
                           minimum: 0
                           format: int64
                         tokenKeyGeneration:
-                          description: "Told by the controller: generation of the keys by which slurmctld believes the REST API's tokens."
+                          description: Key generation that slurmctld uses to verify REST API tokens. Reported by the controller.
                           type: integer
                           minimum: 1
                           format: int64
                         jobs:
-                          description: "Told by the controller: jobs."
+                          description: Job counts. Reported by the controller.
                           type: object
                           properties:
                             running:
                               type: integer
                               minimum: 0
-                              description: Jobs that run.
+                              description: Running jobs.
                               format: int64
                             pending:
                               type: integer
                               minimum: 0
-                              description: Jobs that wait.
+                              description: Pending jobs.
                               format: int64
                           required:
                             - running
                             - pending
                         nodes:
-                          description: "Told by the controller: nodes."
+                          description: Node counts. Reported by the controller.
                           type: object
                           properties:
                             total:
                               type: integer
                               minimum: 0
-                              description: Nodes that SLURM knows.
+                              description: Nodes registered with SLURM.
                               format: int64
                             available:
                               type: integer
                               minimum: 0
-                              description: Nodes that take jobs.
+                              description: Nodes that accept jobs.
                               format: int64
                             down:
                               type: integer
                               minimum: 0
-                              description: Nodes that do not answer, or failed.
+                              description: Nodes that are not responding or have failed.
                               format: int64
                             drained:
                               type: integer
@@ -536,7 +536,7 @@ spec:
                             - down
                             - drained
                         drains:
-                          description: "Told by the controller: nodes that SLURM drains, whoever wished it."
+                          description: Nodes that are draining or drained in SLURM, for any reason. Reported by the controller.
                           maxItems: 4096
                           type: array
                           items:
@@ -545,14 +545,14 @@ spec:
                               node:
                                 type: string
                                 maxLength: 63
-                                description: ClusterNode that SLURM drains.
+                                description: Name of the ClusterNode that is draining or drained.
                               drained:
                                 type: boolean
-                                description: Whether no job is left there; false while some still run.
+                                description: Whether all jobs on the node have finished.
                               reason:
                                 type: string
                                 maxLength: 256
-                                description: The reason that SLURM has.
+                                description: Drain reason recorded in SLURM.
                             required:
                               - node
                               - drained
@@ -561,7 +561,7 @@ spec:
                         - epoch
                         - running
                 conditions:
-                  description: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered; each has one writer.
+                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized and SlurmRegistered."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -574,29 +574,29 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 316
-                        description: What is observed, for example Ready.
+                        description: Type of the condition, for example Ready.
                       status:
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it is so.
+                        description: "Status of the condition: True, False or Unknown."
                       reason:
                         type: string
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
-                        description: "One word for programs: why the status is what it is."
+                        description: Machine-readable reason for the status.
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people; may be empty.
+                        description: Human-readable details. May be empty.
                       lastTransitionTime:
                         type: string
                         format: date-time
                         description: When the status last changed.
                       observedGeneration:
-                        description: The generation of the spec this was observed at.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         minimum: 0
                         format: int64
@@ -606,13 +606,13 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                    description: One observation, in the shape of Kubernetes' conditions.
+                    description: A standard Kubernetes condition.
                 observedGeneration:
-                  description: The generation of the spec that the node has seen.
+                  description: Generation of the spec that node-agent last observed.
                   type: integer
                   minimum: 0
                   format: int64
-              description: What is observed of the node.
+              description: Observed state of the node.
               x-kubernetes-validations:
                 - rule: "!has(oldSelf.nodeID) || has(self.nodeID)"
                   message: nodeID stays once it is set

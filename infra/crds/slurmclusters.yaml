@@ -30,27 +30,27 @@ spec:
         - name: Epoch
           type: integer
           jsonPath: .status.activeController.epoch
-          description: How often a controller was chosen.
+          description: Number of controller elections.
         - name: Nodes
           type: string
           jsonPath: .status.nodesText
-          description: Available nodes of all.
+          description: Available nodes out of all nodes.
         - name: Running
           type: integer
           jsonPath: .status.jobs.running
-          description: Jobs that run.
+          description: Running jobs.
         - name: Pending
           type: integer
           jsonPath: .status.jobs.pending
-          description: Jobs that wait.
+          description: Pending jobs.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether jobs are taken and run.
+          description: Whether the cluster accepts and runs jobs.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since it was made.
+          description: Time since creation.
         - name: Failover
           type: string
           jsonPath: .status.conditions[?(@.type=="FailoverReady")].status
@@ -69,22 +69,22 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "SLURM on the machines of the cluster: no head node, a controller that moves when its machine is lost."
+          description: "The SLURM cluster. It has no head node: the controller fails over to another node automatically."
           properties:
             spec:
               type: object
               properties:
                 clusterName:
                   default: cluster
-                  description: "SLURM's own name of the cluster. It never changes: the saved state belongs to it."
+                  description: ClusterName in slurm.conf. Immutable, because the saved state belongs to it.
                   type: string
                   minLength: 1
                   maxLength: 40
                   x-kubernetes-validations:
                     - rule: self.matches(r"^[a-z][a-z0-9]{0,39}$")
-                      message: a cluster's name begins with a small letter and has up to 40 small letters and digits
+                      message: a cluster name must start with a lowercase letter and have up to 40 lowercase letters and digits
                 nodeLabels:
-                  description: "Nodes that take part, by labels in the spec of their ClusterNodes. Absent: every node."
+                  description: Selects the nodes that run SLURM by the labels in their ClusterNode spec. Defaults to all nodes.
                   type: object
                   additionalProperties:
                     type: string
@@ -92,7 +92,7 @@ spec:
                   maxProperties: 16
                   x-kubernetes-validations:
                     - rule: self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))
-                      message: a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none
+                      message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
                 partitions:
                   default:
                     - name: all
@@ -103,10 +103,10 @@ spec:
                       state: Up
                   x-kubernetes-validations:
                     - rule: self.filter(partition, partition.default).size() <= 1
-                      message: one partition at most is the default
+                      message: at most one partition can be the default
                     - rule: self.all(one, self.exists_one(other, other.name.lowerAscii() == one.name.lowerAscii()))
-                      message: no two partitions have one name, in capitals or not
-                  description: In the order in which slurm.conf lists them.
+                      message: partition names must be unique, ignoring case
+                  description: Partitions, in the order in which slurm.conf lists them.
                   minItems: 1
                   maxItems: 32
                   type: array
@@ -119,16 +119,16 @@ spec:
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[A-Za-z][A-Za-z0-9_-]{0,31}$")
-                            message: a partition's name begins with a letter and has up to 32 letters, digits, _ and -
+                            message: a partition name must start with a letter and have up to 32 letters, digits, _ and -
                           - rule: self.lowerAscii() != 'default'
-                            message: DEFAULT is a word of slurm.conf and no name of a partition
-                        description: What users write after `--partition`.
+                            message: DEFAULT is reserved in slurm.conf and cannot be a partition name
+                        description: Name of the partition, as used with `--partition`.
                       default:
                         default: false
-                        description: Where jobs go that name no partition. Where none is marked, it is the first.
+                        description: Whether jobs that specify no partition use this one. If no partition sets it, the first is the default.
                         type: boolean
                       nodes:
-                        description: Its nodes, by name.
+                        description: Nodes of the partition, by name.
                         x-kubernetes-list-type: set
                         minItems: 1
                         maxItems: 1024
@@ -139,9 +139,9 @@ spec:
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches(r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")
-                              message: a node is named as in `kubectl get clusternodes`, for example n-mfzwizltoq
+                              message: a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq
                       nodeLabels:
-                        description: "Its nodes, by labels in the spec of their ClusterNodes: those that have all of these. Neither this nor `nodes`: every node."
+                        description: Selects the nodes by the labels in their ClusterNode spec. A node must have all of these labels. Without this field and `nodes`, the partition has all nodes.
                         type: object
                         additionalProperties:
                           type: string
@@ -149,33 +149,33 @@ spec:
                         maxProperties: 16
                         x-kubernetes-validations:
                           - rule: self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))
-                            message: a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none
+                            message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
                       maxTime:
                         default: UNLIMITED
-                        description: Longest time that a job may ask for.
+                        description: Maximum time limit that a job may request.
                         type: string
                         minLength: 1
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches(r"^(UNLIMITED|[0-9]{1,7}|[0-9]{1,5}:[0-5][0-9](:[0-5][0-9])?|[0-9]{1,4}-[0-9]{1,2}(:[0-5][0-9]){0,2})$")
-                            message: a time is UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)
+                            message: a time must be UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)
                       defaultTime:
-                        description: "Time of a job that asks for none. Absent: `maxTime`."
+                        description: Time limit of a job that requests none. Defaults to `maxTime`.
                         type: string
                         minLength: 1
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches(r"^(UNLIMITED|[0-9]{1,7}|[0-9]{1,5}:[0-5][0-9](:[0-5][0-9])?|[0-9]{1,4}-[0-9]{1,2}(:[0-5][0-9]){0,2})$")
-                            message: a time is UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)
+                            message: a time must be UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)
                       maxNodes:
-                        description: Most nodes that one job may have.
+                        description: Maximum number of nodes per job.
                         type: integer
                         minimum: 1
                         maximum: 65533
                         format: int64
                       priorityTier:
                         default: 1
-                        description: Jobs of a partition with a higher number are looked at first.
+                        description: Jobs in partitions with a higher tier are scheduled first.
                         type: integer
                         minimum: 1
                         maximum: 65533
@@ -186,7 +186,7 @@ spec:
                         type: boolean
                       state:
                         default: Up
-                        description: "Up: jobs are taken and begun. Down: taken, not begun. Drain: not taken, those that wait begin. Inactive: neither."
+                        description: "Up: jobs are accepted and started. Down: jobs are accepted but not started. Drain: new jobs are rejected, and pending jobs start. Inactive: jobs are neither accepted nor started."
                         type: string
                         enum:
                           - Up
@@ -197,10 +197,10 @@ spec:
                       - name
                     x-kubernetes-validations:
                       - rule: "!(has(self.nodes) && has(self.nodeLabels))"
-                        message: a partition has nodes or nodeLabels, not both
+                        message: set nodes or nodeLabels, not both
                 auth:
                   default: munge
-                  description: "How SLURM's messages are signed. munge: one key, replaced everywhere at one instant. slurm: SLURM's own auth/slurm, with several keys at a time, replaced without an instant at which both sides must agree; munge is not needed. It never changes: jobs that run would no longer be understood. To choose another one, let the jobs end, delete the SlurmCluster and apply it anew."
+                  description: "How SLURM messages are authenticated. munge: one key, which all nodes switch at the same time. slurm: auth/slurm, which accepts several keys during a rotation and does not need munge. Immutable, because running jobs would fail to authenticate. To change it, let all jobs finish, then delete and recreate the SlurmCluster."
                   type: string
                   enum:
                     - munge
@@ -213,15 +213,15 @@ spec:
                   properties:
                     rotationInterval:
                       default: 720h
-                      description: The key is replaced after so long; and at once after a node was revoked, and when annotation `cluster-os.dev/rotate-keys` gets another value.
+                      description: Key rotation interval. The key is also rotated when a node is revoked, and when the annotation `cluster-os.dev/rotate-keys` changes.
                       type: string
                       minLength: 2
                       maxLength: 24
                       x-kubernetes-validations:
                         - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("600s")
-                          message: an interval is hours, minutes and seconds, for example 720h or 1h30m, and ten minutes at least
+                          message: an interval must be at least ten minutes, in hours, minutes and seconds, for example 720h or 1h30m
                 controller:
-                  description: Which machine runs slurmctld, and when another one takes over.
+                  description: Which node runs slurmctld, and when it fails over.
                   default:
                     preference: []
                     replicas: 3
@@ -229,7 +229,7 @@ spec:
                   type: object
                   properties:
                     candidates:
-                      description: "Nodes that may run the controller and keep copies of its state. Absent: every node."
+                      description: Nodes that may run the controller and store replicas of its state. Defaults to all nodes.
                       x-kubernetes-list-type: set
                       minItems: 1
                       maxItems: 64
@@ -240,9 +240,9 @@ spec:
                         maxLength: 63
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")
-                            message: a node is named as in `kubectl get clusternodes`, for example n-mfzwizltoq
+                            message: a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq
                     candidateLabels:
-                      description: "The same by labels in the spec of their ClusterNodes: nodes that have all of these."
+                      description: Selects the candidates by the labels in their ClusterNode spec. A node must have all of these labels.
                       type: object
                       additionalProperties:
                         type: string
@@ -250,10 +250,10 @@ spec:
                       maxProperties: 16
                       x-kubernetes-validations:
                         - rule: self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))
-                          message: a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none
+                          message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
                     preference:
                       default: []
-                      description: "Candidates that come first, the best first. The controller moves to the first of them that is ready, once all is saved there. Empty: it stays where it is."
+                      description: Preferred candidates, best first. The controller moves to the first one that is ready and has an up-to-date replica. If empty, the controller stays where it is.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       type: array
@@ -263,28 +263,28 @@ spec:
                         maxLength: 63
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")
-                            message: a node is named as in `kubectl get clusternodes`, for example n-mfzwizltoq
+                            message: a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq
                     replicas:
                       default: 3
-                      description: "How many nodes keep the controller's state, the controller among them: 1, 3, 5 or 7. With fewer candidates, fewer; failover needs a majority of them."
+                      description: "Number of nodes that store the controller's state, including the controller: 1, 3, 5 or 7. Limited by the number of candidates. Failover needs a majority of the replicas."
                       type: integer
                       minimum: 1
                       maximum: 7
                       format: int64
                     leaseSeconds:
                       default: 6
-                      description: A controller whose lease was not renewed for so long is replaced a second later, and has stopped by then. In seconds. 6 outlast the loss of an API server. While none answers at all, nobody is replaced and the controller goes on.
+                      description: Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. While no API server is reachable, the controller keeps running and is not replaced.
                       type: integer
                       minimum: 5
                       maximum: 60
                       format: int64
                   x-kubernetes-validations:
                     - rule: "!(has(self.candidates) && has(self.candidateLabels))"
-                      message: a controller policy has candidates or candidateLabels, not both
+                      message: set candidates or candidateLabels, not both
                     - rule: "!has(self.candidates) || self.preference.all(node, node in self.candidates)"
-                      message: every node of preference is one of candidates
+                      message: every node in preference must be in candidates
                     - rule: self.replicas % 2 == 1
-                      message: "replicas is 1, 3, 5 or 7: an even number survives no more losses than the odd one below it"
+                      message: "replicas must be 1, 3, 5 or 7: an even number tolerates no more failures than the odd number below it"
                 users:
                   default: []
                   x-kubernetes-list-type: map
@@ -292,8 +292,8 @@ spec:
                     - name
                   x-kubernetes-validations:
                     - rule: self.all(one, self.exists_one(other, other.uid == one.uid))
-                      message: no two users have one uid
-                  description: People who have an account on every node.
+                      message: each user must have a different uid
+                  description: Users who get an account on every node.
                   maxItems: 256
                   type: array
                   items:
@@ -305,24 +305,24 @@ spec:
                         maxLength: 31
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                            message: a user's name begins with a small letter and has up to 31 small letters, digits, _ and -
+                            message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
                           - rule: "!(self in [\"root\",\"daemon\",\"bin\",\"sys\",\"sync\",\"games\",\"man\",\"lp\",\"mail\",\"news\",\"uucp\",\"proxy\",\"www-data\",\"backup\",\"list\",\"irc\",\"nobody\",\"adm\",\"audio\",\"cdrom\",\"dialout\",\"dip\",\"disk\",\"fax\",\"floppy\",\"kmem\",\"nogroup\",\"operator\",\"plugdev\",\"sasl\",\"shadow\",\"src\",\"staff\",\"sudo\",\"tape\",\"tty\",\"users\",\"utmp\",\"video\",\"voice\",\"messagebus\",\"sshd\",\"slurm\",\"munge\",\"etcd\",\"haproxy\",\"chrony\",\"rdma\",\"cluster-os\",\"cluster-os-users\"]) && !self.startsWith('systemd-')"
-                            message: this is a user of the system itself; choose another name
+                            message: this name is reserved for a system user; choose another name
                         description: Login name.
                       uid:
                         type: integer
                         minimum: 1000
                         maximum: 59999
-                        description: Number of the user, and of a group of the same name, on every node. It stays the user's.
+                        description: UID of the user on every node, and GID of the group of the same name. It stays assigned to this user.
                         format: int64
                       fullName:
-                        description: The person's name.
+                        description: Full name of the user.
                         type: string
                         minLength: 1
                         maxLength: 128
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[^:,\p{Cc}]*$")
-                            message: a full name is on one line, without colons and commas
+                            message: a full name must be one line without colons or commas
                       sshKeys:
                         description: Public keys with which the user may log in on any node.
                         x-kubernetes-list-type: set
@@ -336,7 +336,7 @@ spec:
                       - name
                       - uid
                 resources:
-                  description: What of each machine jobs may use; pods get the rest.
+                  description: Share of each node that jobs may use. Pods get the rest.
                   default:
                     cpuPercent: 75
                     memoryPercent: 75
@@ -345,27 +345,27 @@ spec:
                   properties:
                     cpuPercent:
                       default: 75
-                      description: Share of a node's logical processors that jobs may use, in percent; one at least, and one is left to pods where there are two.
+                      description: Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one.
                       type: integer
                       minimum: 1
                       maximum: 100
                       format: int64
                     memoryPercent:
                       default: 75
-                      description: "Share of a node's memory that jobs may use, in percent. The rest is for pods and the system: at least 2 GiB, or three quarters of a small machine."
+                      description: "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node."
                       type: integer
                       minimum: 1
                       maximum: 95
                       format: int64
                     gpuPercent:
                       default: 100
-                      description: "Share of a node's GPUs that jobs may use, in percent, rounded up to whole ones: the first by their PCI addresses. Whoever gives GPUs to pods gives them the others."
+                      description: Percentage of a node's GPUs that jobs may use, rounded up. Jobs get the GPUs with the lowest PCI addresses; assign only the others to pods.
                       type: integer
                       minimum: 0
                       maximum: 100
                       format: int64
                 topology:
-                  description: "How the nodes are wired. Absent: all alike."
+                  description: Network topology of the nodes. If absent, the network is treated as flat.
                   type: object
                   properties:
                     label:
@@ -374,28 +374,28 @@ spec:
                       maxLength: 316
                       x-kubernetes-validations:
                         - rule: self.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$")
-                          message: a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none
-                      description: Label in the spec of ClusterNodes that names the switch a node is at, for example topology.kubernetes.io/rack. A job's nodes are chosen at as few switches as possible.
+                          message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
+                      description: Label in the ClusterNode spec that names the node's switch, for example topology.kubernetes.io/rack. SLURM places each job on as few switches as possible.
                   required:
                     - label
                 gpuDetection:
                   default: Reported
-                  description: "Where SLURM's knowledge of GPUs is from. Reported: what ClusterNodes report. NVML: NVIDIA's library, which knows links and cores too, and must be on the nodes."
+                  description: "How SLURM discovers GPUs. Reported: from the ClusterNode status. NVML: through NVIDIA's library, which also detects links and CPU affinity and must be installed on the nodes."
                   type: string
                   enum:
                     - Reported
                     - NVML
                 rest:
-                  description: SLURM's REST API, on the mesh only.
+                  description: The SLURM REST API, reachable on the mesh only.
                   default: {}
                   type: object
                   properties:
                     enabled:
                       default: false
-                      description: Whether slurmrestd runs beside the controller. SlurmTokens give access to it.
+                      description: Whether slurmrestd runs on the controller's node. Create a SlurmToken to access it.
                       type: boolean
                 database:
-                  description: "Accounting in a database, for sacct, sreport and fair shares: slurmdbd runs beside the controller. It logs in there with `username` and `password` of Secret `slurm-default-database` in namespace `cluster-os`. Absent: only a file of the last jobs."
+                  description: Accounting database for sacct, sreport and fair-share scheduling. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`. If absent, only a log of recently completed jobs is kept.
                   type: object
                   properties:
                     host:
@@ -404,24 +404,24 @@ spec:
                       maxLength: 253
                       x-kubernetes-validations:
                         - rule: self.matches(r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$")
-                          message: a host is a name or an IPv4 address
-                      description: "The MariaDB or MySQL server, which the site runs: a name that every node can resolve, or an address."
+                          message: host must be a host name or an IPv4 address
+                      description: "Your MariaDB or MySQL server: an address, or a name that every node can resolve."
                     port:
                       default: 3306
-                      description: Its port.
+                      description: Port of the database server.
                       type: integer
                       minimum: 1
                       maximum: 65535
                       format: int64
                     name:
                       default: slurm_acct_db
-                      description: The database there. It has to exist; slurmdbd makes the tables.
+                      description: Name of the database. It must exist; slurmdbd creates the tables.
                       type: string
                       minLength: 1
                       maxLength: 64
                       x-kubernetes-validations:
                         - rule: self.matches(r"^[A-Za-z][A-Za-z0-9_]{0,63}$")
-                          message: a database's name begins with a letter and has up to 64 letters, digits and _
+                          message: a database name must start with a letter and have up to 64 letters, digits and _
                   required:
                     - host
                 extraConfiguration:
@@ -431,8 +431,8 @@ spec:
                     - name
                   x-kubernetes-validations:
                     - rule: self.all(one, self.exists_one(other, other.name.lowerAscii() == one.name.lowerAscii()))
-                      message: a parameter is given once; SLURM does not tell capitals
-                  description: Further parameters of slurm.conf.
+                      message: each parameter may appear only once; names are case-insensitive
+                  description: Additional slurm.conf parameters.
                   maxItems: 64
                   type: array
                   items:
@@ -444,9 +444,9 @@ spec:
                         maxLength: 64
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[A-Za-z][A-Za-z0-9]{0,63}$")
-                            message: a parameter is one word of slurm.conf, letters and digits only, for example SchedulerParameters
+                            message: a parameter name must contain only letters and digits, for example SchedulerParameters
                           - rule: '!(self.lowerAscii() in ["accountingstoragehost","accountingstorageport","accountingstoragetype","authaltparameters","authalttypes","authinfo","authtype","backupaddr","backupcontroller","clustername","controladdr","controlmachine","credtype","downnodes","frontendname","grestypes","include","jobcomploc","jobcomptype","launchparameters","maxnodecount","nodename","nodeset","partitionname","plugindir","plugstackconfig","resvprolog","slurmctldaddr","slurmctldhost","slurmctldlogfile","slurmctldparameters","slurmctldpidfile","slurmctldport","slurmctldprimaryoffprog","slurmctldprimaryonprog","slurmdlogfile","slurmdparameters","slurmdpidfile","slurmdport","slurmdspooldir","slurmduser","slurmuser","statesavelocation","switchname","topologyplugin","treewidth"])'
-                            message: Cluster-OS writes this parameter itself; a second one would break the cluster
+                            message: Cluster-OS writes this parameter itself, and it cannot be overridden
                         description: Parameter of slurm.conf, for example SchedulerParameters.
                       value:
                         type: string
@@ -454,16 +454,16 @@ spec:
                         maxLength: 1024
                         x-kubernetes-validations:
                           - rule: self.matches(r"^[A-Za-z0-9_.,:;/+%@=()\[\]*-]+$")
-                            message: "a value is one word: letters, digits and _.,:;/+%@=()[]*- without spaces, quotes, # or new lines"
-                        description: Its value, for example bf_interval=10,sched_min_interval=0.
+                            message: "a value must be one word of letters, digits and _.,:;/+%@=()[]*- without spaces, quotes, # or line breaks"
+                        description: Value of the parameter, for example bf_interval=10,sched_min_interval=0.
                     required:
                       - name
                       - value
               x-kubernetes-validations:
                 - rule: self.auth == oldSelf.auth
-                  message: "auth never changes: jobs that run would no longer be understood; let them end, delete the SlurmCluster and apply it anew with the other one"
+                  message: "auth never changes: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and apply it anew"
                 - rule: self.clusterName == oldSelf.clusterName
-                  message: "clusterName never changes: the state that SLURM saved belongs to it"
+                  message: clusterName never changes, because SLURM's saved state belongs to it
               default:
                 clusterName: cluster
                 partitions:
@@ -493,30 +493,30 @@ spec:
               type: object
               properties:
                 activeController:
-                  description: Who runs slurmctld. The Lease `slurm-NAME-controller` decides; this shows it.
+                  description: The active controller, as recorded in the Lease `slurm-NAME-controller`.
                   type: object
                   properties:
                     node:
-                      description: ClusterNode that runs slurmctld in this epoch; absent while one is being chosen.
+                      description: ClusterNode that runs slurmctld in this epoch. Absent during an election.
                       type: string
                       maxLength: 63
                     address:
-                      description: "Its mesh address: what `slurmctl` means on every node."
+                      description: Mesh address of the controller. The name `slurmctl` resolves to it on every node.
                       type: string
                       maxLength: 64
                     epoch:
                       type: integer
                       minimum: 1
-                      description: Grows with every choice. Of two that say they are controller, the higher one is.
+                      description: Controller epoch, which increases with each election. A higher epoch supersedes a lower one.
                       format: int64
                     since:
                       type: string
                       format: date-time
-                      description: When this epoch began.
+                      description: When this epoch started.
                   required:
                     - epoch
                 replicas:
-                  description: Nodes that are to keep the controller's state.
+                  description: Nodes that should store the controller's state.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - node
@@ -528,29 +528,29 @@ spec:
                       node:
                         type: string
                         maxLength: 63
-                        description: ClusterNode that keeps a copy of the controller's state.
+                        description: ClusterNode that stores a replica of the controller's state.
                       address:
-                        description: Its mesh address.
+                        description: Mesh address of the node.
                         type: string
                         maxLength: 64
                       promised:
-                        description: It takes nothing from controllers of earlier epochs than this.
+                        description: The replica rejects controllers of earlier epochs than this.
                         type: integer
                         minimum: 0
                         format: int64
                       position:
-                        description: How new its copy is; absent where it has none.
+                        description: Position of the replica. Absent if the node has none yet.
                         type: object
                         properties:
                           epoch:
                             type: integer
                             minimum: 0
-                            description: Epoch of the controller that saved it.
+                            description: Controller epoch in which the state was saved.
                             format: int64
                           sequence:
                             type: integer
                             minimum: 0
-                            description: Number of the save within that epoch.
+                            description: Sequence number of the save within that epoch.
                             format: int64
                         required:
                           - epoch
@@ -558,18 +558,18 @@ spec:
                     required:
                       - node
                 nodes:
-                  description: The nodes, as SLURM sees them.
+                  description: Node counts, as reported by SLURM.
                   type: object
                   properties:
                     total:
                       type: integer
                       minimum: 0
-                      description: Nodes that take part.
+                      description: Nodes in the SLURM cluster.
                       format: int64
                     available:
                       type: integer
                       minimum: 0
-                      description: Nodes that take jobs, as SLURM sees it.
+                      description: Nodes that accept jobs.
                       format: int64
                     down:
                       type: integer
@@ -579,7 +579,7 @@ spec:
                     drained:
                       type: integer
                       minimum: 0
-                      description: Nodes on which no new job begins.
+                      description: Nodes on which no new jobs start.
                       format: int64
                   required:
                     - total
@@ -587,28 +587,28 @@ spec:
                     - down
                     - drained
                 nodesText:
-                  description: Available nodes of all, for the column of `kubectl get`, which cannot do sums.
+                  description: Available nodes out of all nodes as one string, for `kubectl get`.
                   type: string
                   maxLength: 32
                 jobs:
-                  description: Jobs, as the controller last told.
+                  description: Job counts from the controller's last report.
                   type: object
                   properties:
                     running:
                       type: integer
                       minimum: 0
-                      description: Jobs that run.
+                      description: Running jobs.
                       format: int64
                     pending:
                       type: integer
                       minimum: 0
-                      description: Jobs that wait.
+                      description: Pending jobs.
                       format: int64
                   required:
                     - running
                     - pending
                 keys:
-                  description: The keys that sign SLURM's messages; never the keys themselves.
+                  description: State of the keys that sign SLURM messages. Contains no key material.
                   type: object
                   properties:
                     current:
@@ -617,20 +617,20 @@ spec:
                       description: Generation of the key in use.
                       format: int64
                     next:
-                      description: Generation that is being handed out.
+                      description: Generation of the key that is being distributed.
                       type: integer
                       minimum: 2
                       format: int64
                     switchAt:
                       type: string
                       format: date-time
-                      description: The instant at which every node changes to the next one; absent until all have it.
+                      description: When all nodes switch to the next key. Absent until all nodes have it.
                     madeAt:
                       type: string
                       format: date-time
-                      description: When the key in use was made.
+                      description: When the current key was created.
                     nodes:
-                      description: Which node has which.
+                      description: Key generations on each node.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - node
@@ -644,12 +644,12 @@ spec:
                             maxLength: 63
                             description: ClusterNode.
                           current:
-                            description: Generation that signs there; absent where there is none yet.
+                            description: Generation of the key that signs on the node. Absent if it has none yet.
                             type: integer
                             minimum: 0
                             format: int64
                           next:
-                            description: Generation that lies ready there.
+                            description: Generation of the key that is staged on the node.
                             type: integer
                             minimum: 0
                             format: int64
@@ -658,21 +658,21 @@ spec:
                   required:
                     - current
                 config:
-                  description: The configuration.
+                  description: State of the SLURM configuration.
                   type: object
                   properties:
                     hash:
                       type: string
                       maxLength: 64
-                      description: Of the rendered configuration.
+                      description: Hash of the rendered configuration.
                     appliedHash:
-                      description: Of the configuration that slurmctld runs with.
+                      description: Hash of the configuration that slurmctld is using.
                       type: string
                       maxLength: 64
                   required:
                     - hash
                 drains:
-                  description: Nodes that are to be drained, and why; the controller's node-agent does it.
+                  description: Nodes that should be drained, with reasons. node-agent on the controller's node applies them.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - node
@@ -684,16 +684,16 @@ spec:
                       node:
                         type: string
                         maxLength: 63
-                        description: ClusterNode on which no new job is to begin.
+                        description: ClusterNode on which no new jobs should start.
                       reason:
                         type: string
                         maxLength: 256
-                        description: What `sinfo -R` is to show; it begins with its owner, `cluster-os:`, by which it is undone again.
+                        description: Reason shown by `sinfo -R`. The prefix `cluster-os:` marks drains that Cluster-OS undoes automatically.
                     required:
                       - node
                       - reason
                 conditions:
-                  description: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied, KeysSynced; all by the operator.
+                  description: "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied and KeysSynced."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -706,29 +706,29 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 316
-                        description: What is observed, for example Ready.
+                        description: Type of the condition, for example Ready.
                       status:
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it is so.
+                        description: "Status of the condition: True, False or Unknown."
                       reason:
                         type: string
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
-                        description: "One word for programs: why the status is what it is."
+                        description: Machine-readable reason for the status.
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people; may be empty.
+                        description: Human-readable details. May be empty.
                       lastTransitionTime:
                         type: string
                         format: date-time
                         description: When the status last changed.
                       observedGeneration:
-                        description: The generation of the spec this was observed at.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         minimum: 0
                         format: int64
@@ -738,13 +738,13 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                    description: One observation, in the shape of Kubernetes' conditions.
+                    description: A standard Kubernetes condition.
                 observedGeneration:
-                  description: The generation of the spec that the operator has seen.
+                  description: Generation of the spec that the operator last observed.
                   type: integer
                   minimum: 0
                   format: int64
-              description: What is observed of the SLURM cluster.
+              description: Observed state of the SLURM cluster.
           x-kubernetes-validations:
             - rule: self.metadata.name == 'default'
-              message: "there is one SlurmCluster, and its name is default: a machine takes part in one SLURM cluster"
+              message: "there is one SlurmCluster, and its name is default: a node can belong to only one SLURM cluster"

@@ -25,27 +25,27 @@ spec:
         - name: User
           type: string
           jsonPath: .spec.user
-          description: Whose token it is.
+          description: User of the token.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether the Secret has a token under the present key.
+          description: Whether the Secret has a token signed with the current key.
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why it is so, in a word.
+          description: Reason of the Ready condition.
         - name: Expires
           type: string
           jsonPath: .status.expiresAt
-          description: Until when the present token is good; a new one comes before.
+          description: When the current token expires. It is renewed before then.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since it was made.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: The wish for a token of SLURM's REST API for one user, kept fresh in a Secret of the same name.
+          description: Requests a SLURM REST API token for one user. The token is stored in a Secret of the same name and renewed automatically.
           properties:
             spec:
               type: object
@@ -56,41 +56,41 @@ spec:
                   maxLength: 31
                   x-kubernetes-validations:
                     - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                      message: "a user is one of spec.users of the SlurmCluster: a small letter, then small letters, digits, _ and -"
-                  description: "Whose jobs it may submit, see and cancel: a user of the SlurmCluster."
+                      message: "user must be a name from spec.users of the SlurmCluster: a lowercase letter, then lowercase letters, digits, _ and -"
+                  description: User of the SlurmCluster whose jobs the token may submit, view and cancel.
                 lifetime:
                   default: 1h
-                  description: How long each token is good. It is replaced by a new one when two thirds of that have passed.
+                  description: How long each token is valid. It is replaced after two thirds of this time.
                   type: string
                   minLength: 2
                   maxLength: 24
                   x-kubernetes-validations:
                     - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("600s") && duration(self) <= duration("86400s")
-                      message: a lifetime is hours, minutes and seconds, for example 1h or 2h30m, ten minutes at least and a day at most
+                      message: lifetime must be between ten minutes and one day, in hours, minutes and seconds, for example 1h or 2h30m
               required:
                 - user
             status:
               type: object
               properties:
                 user:
-                  description: Whom the token in the Secret is for; absent while there is none.
+                  description: User of the token in the Secret. Absent while there is no token.
                   type: string
                   maxLength: 31
                 issuedAt:
                   type: string
                   format: date-time
-                  description: When the present token was made.
+                  description: When the current token was issued.
                 expiresAt:
                   type: string
                   format: date-time
-                  description: Until when it is good.
+                  description: When the current token expires.
                 keyGeneration:
-                  description: Generation of the SlurmCluster's keys that it was signed with.
+                  description: Generation of the SlurmCluster key that signed the token.
                   type: integer
                   minimum: 1
                   format: int64
                 conditions:
-                  description: "Ready: the Secret of the same name has a token under the present key. Where not, the message says why."
+                  description: Condition Ready is True if the Secret of the same name has a token signed with the current key. Otherwise its message gives the cause.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -103,29 +103,29 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 316
-                        description: What is observed, for example Ready.
+                        description: Type of the condition, for example Ready.
                       status:
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it is so.
+                        description: "Status of the condition: True, False or Unknown."
                       reason:
                         type: string
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
-                        description: "One word for programs: why the status is what it is."
+                        description: Machine-readable reason for the status.
                       message:
                         type: string
                         maxLength: 32768
-                        description: A sentence for people; may be empty.
+                        description: Human-readable details. May be empty.
                       lastTransitionTime:
                         type: string
                         format: date-time
                         description: When the status last changed.
                       observedGeneration:
-                        description: The generation of the spec this was observed at.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         minimum: 0
                         format: int64
@@ -135,9 +135,9 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                    description: One observation, in the shape of Kubernetes' conditions.
+                    description: A standard Kubernetes condition.
                 observedGeneration:
-                  description: The generation of the spec that the operator has seen.
+                  description: Generation of the spec that the operator last observed.
                   type: integer
                   minimum: 0
                   format: int64

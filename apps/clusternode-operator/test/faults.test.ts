@@ -63,7 +63,13 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
       const name = nodeName(id);
       put(nodeIndexObject(index + 1, id));
       put({ ...clusterNodeObject(name), status: { nodeID: id, roles: ["worker"], conditions } });
-      put({ apiVersion: "v1", kind: "Node", metadata: { name }, spec: {} });
+      put({
+        apiVersion: "v1",
+        kind: "Node",
+        metadata: { name },
+        spec: {},
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+      });
       put(nodeLeaseObject(name));
       for (const object of agentAccessObjects(name)) put(object);
     }

@@ -15,7 +15,7 @@ export const READY: Condition = {
   type: "Ready",
   status: "True",
   reason: "NodeReady",
-  message: "heartbeat, mesh and Kubernetes are in order",
+  message: "heartbeat, mesh and Kubernetes are healthy",
   lastTransitionTime: EARLIER,
   observedGeneration: 1,
 };
@@ -23,7 +23,7 @@ export const SPEC_APPLIED: Condition = {
   type: "SpecApplied",
   status: "True",
   reason: "Applied",
-  message: "labels, taints and cordon are on the Kubernetes Node",
+  message: "labels, taints and cordon are applied to the Kubernetes Node",
   lastTransitionTime: EARLIER,
   observedGeneration: 1,
 };

@@ -68,7 +68,7 @@ export class Access implements Disposable {
   /** Runs `act` with the API. */
   async use(act: (kube: AgentKube) => Promise<void>): Promise<void> {
     const kube = this.#kube;
-    invariant(kube, "nothing uses the API before it is opened");
+    invariant(kube, "the API client was used before it was opened");
     try {
       await act(kube);
     } catch (error) {
@@ -95,7 +95,7 @@ export class Access implements Disposable {
     const renewInMs = renewalDelayMs(validity, rng);
     // On the monotonic clock: a wall clock that is set must not keep an old certificate.
     this.#renewAt = clock.now() + renewInMs;
-    logger.info("has a client certificate", {
+    logger.info("obtained a client certificate", {
       node: name,
       server: answer.server,
       renewInSeconds: Math.round(renewInMs / 1000),
@@ -111,7 +111,7 @@ export function checkCertificate(certificatePem: string, nodeName: string, keyPe
   const certificate = new X509Certificate(certificatePem);
   const user = /^CN=(.*)$/m.exec(certificate.subject)?.[1];
   if (user !== agentUser(nodeName))
-    throw new Error(`the certificate is for ${user ?? "nobody"}, not for ${agentUser(nodeName)}`);
+    throw new Error(`the certificate is for ${user ?? "an unnamed user"}, not for ${agentUser(nodeName)}`);
   if (!certificate.checkPrivateKey(createPrivateKey(keyPem)))
-    throw new Error("the certificate is for another key than was asked for");
+    throw new Error("the certificate is for another key than the requested one");
 }

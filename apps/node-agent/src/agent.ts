@@ -154,6 +154,8 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   if (!role || !access.credentials) return;
   const bridge = access.use((kube) => role.bridge(kube.slurm(), AbortSignal.timeout(BRIDGE_MS)));
   await bridge.catch((error: unknown) => {
-    logger.warn("slurmctld may end before node-agent is back", { error: describeError(error) });
+    logger.warn("cannot extend slurmctld's lease; slurmctld may stop before node-agent has restarted", {
+      error: describeError(error),
+    });
   });
 }

@@ -14,10 +14,10 @@ const logger = createLogger({ level: process.env["CLUSTER_OS_LOG_LEVEL"] ?? "inf
 
 const stopping = new AbortController();
 const { signal } = stopping;
-onShutdown((name) => stopping.abort(new Error(`${name}: the process is asked to end`)));
+onShutdown((name) => stopping.abort(new Error(`received ${name}: shutting down`)));
 const shared = { clock: systemClock, rng: systemRng, logger };
 
-logger.info("node-agent starts", { pid: process.pid });
+logger.info("node-agent started", { pid: process.pid });
 const patience = await askPatience(shared, signal);
 // The kubelet reports the content of the same file as the Node's bootID.
 const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();
@@ -37,4 +37,4 @@ await runAgent(
   },
   signal,
 );
-logger.info("node-agent ends");
+logger.info("node-agent stopped");

@@ -181,7 +181,7 @@ describe("node-agent on a real API server", function () {
     expect((await readNode()).metadata.resourceVersion).to.equal(metadata.resourceVersion);
     await agent.stop();
     agent = startAgent(bootstrap.path);
-    await agent.logged("has a client certificate");
+    await agent.logged("obtained a client certificate");
     await delay(1500);
     expect((await readNode()).metadata.resourceVersion).to.equal(metadata.resourceVersion);
   });
@@ -261,7 +261,7 @@ describe("node-agent on a real API server", function () {
     }
     await agent.logged("works again");
     await bootstrap[Symbol.asyncDispose]();
-    await agent.logged("bootstrap is silent");
+    await agent.logged("bootstrap is not responding");
     const before = await renewTime();
     await waitFor(async () => (await renewTime()) !== before, { what: "a renewal", timeoutMs: 10_000 });
     bootstrap = await listen();
@@ -275,7 +275,7 @@ describe("node-agent on a real API server", function () {
     await agent.logged("round failed");
     expect(agent.warnings()[0]).to.contain("bootstrap is not running");
     bootstrap = await listen(path);
-    await agent.logged("has a client certificate");
+    await agent.logged("obtained a client certificate");
     await waitFor(() => agent?.warnings().some((line) => line.includes("not found")), {
       what: "404",
       timeoutMs: 10_000,

@@ -180,22 +180,22 @@ describe("SlurmRegistered", () => {
     {
       name: "at work, with something to be said",
       slurm: { slurmd: { ...slurmd, message: "user ada: no" }, view: { states: ["MIXED"] } },
-      expected: "True Registered: slurmctld gives it jobs, or would",
+      expected: "True Registered: the node is registered with slurmctld and accepts jobs",
     },
     {
       name: "given up",
       slurm: { slurmd, view: { states: ["DOWN", "DRAIN"], reason: "Not responding" } },
-      expected: "False SlurmNodeDown: SLURM says DOWN+DRAIN: Not responding",
+      expected: "False SlurmNodeDown: SLURM reports the node as DOWN+DRAIN: Not responding",
     },
     {
       name: "no controller for long",
-      slurm: { slurmd, view: { states: [], reason: "slurmctld has not answered for a minute" } },
-      expected: "Unknown NoAnswer: slurmctld has not answered for a minute",
+      slurm: { slurmd, view: { states: [], reason: "slurmctld has not responded for a minute" } },
+      expected: "Unknown NoAnswer: slurmctld has not responded for a minute",
     },
     {
       name: "drained",
       slurm: { slurmd, view: { states: ["IDLE", "DRAIN"], reason: "bad disk" } },
-      expected: "True Drained: SLURM gives it no new jobs: bad disk",
+      expected: "True Drained: the node is drained in SLURM: bad disk",
     },
   ];
   for (const { name, slurm, expected } of cases) {

@@ -26,19 +26,19 @@ export function keysAfter(
   });
   if (action.kind === "create") {
     const made = { current: make(1), jwt: rng.bytes(JWT_BYTES), askedBy: asked, revocations };
-    return { keys: made, reason: "KeyMade", note: "the first key is made" };
+    return { keys: made, reason: "KeyMade", note: "created the first key" };
   }
   if (keys === undefined) throw new RangeError(`there are no keys to ${action.kind}`);
   const { current, next, jwt } = keys;
   switch (action.kind) {
     case "stage": {
       const staged = { current, next: make(action.generation), jwt, askedBy: asked, revocations };
-      const note = `generation ${action.generation} is handed out: ${action.reason}`;
+      const note = `distributing key generation ${action.generation}: ${action.reason}`;
       return { keys: staged, reason: "KeyRotationStarted", note };
     }
     case "switch": {
       if (next === undefined) throw new RangeError("there is no next key to switch to");
-      const note = `generation ${next.generation} signs from ${action.at} on`;
+      const note = `key generation ${next.generation} becomes active at ${action.at}`;
       return { keys: { ...keys, switchAt: action.at }, reason: "KeySwitch", note };
     }
     case "promote": {
@@ -46,7 +46,7 @@ export function keysAfter(
       const { askedBy, revocations: covered } = keys;
       // Who had the old key may have made tokens with this one, which every machine can read.
       const promoted = { current: next, jwt: rng.bytes(JWT_BYTES), askedBy, revocations: covered };
-      const note = `generation ${next.generation} is the only one`;
+      const note = `key rotation is complete: only generation ${next.generation} is in use`;
       return { keys: promoted, reason: "KeyRotationCompleted", note };
     }
   }

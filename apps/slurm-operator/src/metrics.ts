@@ -22,31 +22,39 @@ export function slurmMetrics(status: () => SlurmClusterStatus | undefined): read
   });
   return [
     gauge("condition", "1 where a condition of the SlurmCluster is True.", ["condition"], conditions),
-    gauge("controller_epoch", "How often a controller was chosen.", [], ({ activeController }) =>
-      one(activeController?.epoch),
+    gauge(
+      "controller_epoch",
+      "Number of controller elections (the controller epoch).",
+      [],
+      ({ activeController }) => one(activeController?.epoch),
     ),
     gauge("controller_info", "The node that runs slurmctld.", ["node"], ({ activeController }) =>
       activeController?.node === undefined ? [] : [{ labels: { node: activeController.node }, value: 1 }],
     ),
     gauge(
       "controller_since_seconds",
-      "When this epoch of the controller began, in seconds since 1970.",
+      "Start of the current controller epoch, as Unix time in seconds.",
       [],
       ({ activeController }) => one(secondsOf(activeController?.since)),
     ),
-    gauge("nodes_known", "Nodes that take part; none while no controller tells.", [], ({ nodes }) =>
+    gauge("nodes_known", "Nodes in the SLURM cluster; absent while no controller reports.", [], ({ nodes }) =>
       one(nodes?.total),
     ),
-    gauge("nodes", "Nodes as SLURM sees them; none while no controller tells.", ["state"], ({ nodes }) => {
+    gauge("nodes", "Nodes by SLURM state; absent while no controller reports.", ["state"], ({ nodes }) => {
       const { total: _, ...states } = nodes ?? { total: 0 };
       return byState(states);
     }),
-    gauge("jobs", "Jobs, as the controller last told.", ["state"], ({ jobs }) => byState(jobs)),
-    gauge("drains", "Nodes that are to be drained.", [], ({ drains }) => one(drains?.length)),
-    gauge("replica_epoch", "Epoch of each copy of slurmctld's state.", ["node"], positions("epoch")),
+    gauge("jobs", "Jobs in the controller's last report.", ["state"], ({ jobs }) => byState(jobs)),
+    gauge("drains", "Nodes that should be drained.", [], ({ drains }) => one(drains?.length)),
+    gauge(
+      "replica_epoch",
+      "Controller epoch of each replica of slurmctld's state.",
+      ["node"],
+      positions("epoch"),
+    ),
     gauge(
       "replica_sequence",
-      "Number of the last save in each copy, within its epoch.",
+      "Sequence number of the last save in each replica, within its controller epoch.",
       ["node"],
       positions("sequence"),
     ),

@@ -137,7 +137,7 @@ export class SlurmReconciler {
     // Somebody was faster, or the cache has not seen our own yet: either will be seen.
     const isThere = ({ reason }: KubeError): boolean => reason === "AlreadyExists";
     await client.create(SLURM_CLUSTER, object, { signal }).catch(when(isThere, undefined));
-    logger.info("made the default SlurmCluster", {});
+    logger.info("created the default SlurmCluster", {});
     return DONE;
   }
 
@@ -187,7 +187,7 @@ export class SlurmReconciler {
     };
     const kept = await keepKeys(client, { ...rules, machines, nowMs, patience }, rng, signal);
     if (kept.done) {
-      logger.info("acted on the keys", { action: kept.done.reason });
+      logger.info("updated the keys", { action: kept.done.reason });
       this.#record(cluster, kept.done.reason, kept.done.note);
     }
     return kept;
@@ -234,7 +234,7 @@ export class SlurmReconciler {
         nowMs,
       });
     }
-    this.#options.logger.warn("the controller's Lease cannot be read: nobody is named", {});
+    this.#options.logger.warn("cannot parse the controller's Lease, so no controller is chosen", {});
     return undefined;
   }
 
@@ -255,7 +255,7 @@ export class SlurmReconciler {
       isConflict || why === "AlreadyExists";
     if ((await written.catch(when(isTaken, undefined))) === undefined) return false;
     const { holder, epoch } = wished;
-    logger.info("wrote the controller's lease", { holder, epoch, reason });
+    logger.info("updated the controller's Lease", { holder, epoch, reason });
     const event = isNew
       ? { reason: "ControllerNominated", note: `${holder} is controller in epoch ${epoch}: ${reason}` }
       : { reason: "ControllerTold", note: `${holder}: ${reason}` };

@@ -130,6 +130,11 @@ export class TokenReconciler {
     const options = { fieldManager: FIELD_MANAGER, force: true, subresource: "status", signal };
     await client.apply(SLURM_TOKEN, object, options);
     const [ready] = status.conditions ?? [];
-    logger.info("kept a token", { namespace, name, user: status.user ?? "", reason: ready?.reason ?? "" });
+    logger.info("reconciled a token", {
+      namespace,
+      name,
+      user: status.user ?? "",
+      reason: ready?.reason ?? "",
+    });
   }
 }

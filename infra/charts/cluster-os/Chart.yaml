@@ -1,6 +1,6 @@
 apiVersion: v2
 name: cluster-os
-description: What Cluster-OS runs in its cluster - the operators of nodes and of SLURM, and the policies on who writes what.
+description: The in-cluster components of Cluster-OS - clusternode-operator, slurm-operator and their admission policies.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -97,7 +97,7 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
 /** Reads what squeue says to {@link QUEUE_QUESTION}. Throws a {@link SlurmAnswerError} unless it is a whole answer. */
 export function parseJobs(text: string): Queue {
   const [header, ...lines] = text.trimEnd().split("\n");
-  if (header !== QUEUE_HEADER) throw new SlurmAnswerError("squeue answered in a way that is not understood");
+  if (header !== QUEUE_HEADER) throw new SlurmAnswerError("cannot parse the output of squeue");
   const jobs = lines.map(parseJob);
   const count = (...states: readonly string[]): number =>
     jobs.filter(({ state }) => states.includes(state)).length;
@@ -120,7 +120,7 @@ interface QueuedJob {
 function parseJob(line: string): QueuedJob {
   const [, id, state, start, reason] = /^(\d+)\|([A-Z_]+)\|(\d+|N\/A)\|(.*)$/.exec(line) ?? [];
   if (id === undefined || state === undefined || reason === undefined) {
-    throw new SlurmAnswerError("squeue told of a job in a way that is not understood");
+    throw new SlurmAnswerError("cannot parse a job in the output of squeue");
   }
   return { id: Number(id), state, startedAt: start === "N/A" ? undefined : Number(start), reason };
 }
@@ -152,7 +152,7 @@ function read<Shape extends z.ZodType<{ errors: readonly z.output<typeof Problem
   what: string,
 ): z.output<Shape> {
   const { data, error } = shape.safeParse(jsonOf(text, what));
-  if (!data) throw new SlurmAnswerError(`${what} answered in a way that is not understood`, { cause: error });
+  if (!data) throw new SlurmAnswerError(`cannot parse the output of ${what}`, { cause: error });
   const [problem] = data.errors;
   if (problem) throw new SlurmAnswerError(`${what}: ${problem.error ?? problem.description ?? "failed"}`);
   return data;
@@ -162,6 +162,6 @@ function jsonOf(text: string, what: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new SlurmAnswerError(`${what} did not answer in JSON`, { cause });
+    throw new SlurmAnswerError(`the output of ${what} is not JSON`, { cause });
   }
 }

@@ -15,7 +15,7 @@ export function renderDatabaseConfig(
   for (const [what, value] of Object.entries({ user, password }))
     if (!VALUE.test(value))
       throw new ConfigurationError(
-        `the ${what} of the database's login is to have 1 to 128 letters, digits and %$&!{}=,;.:/+@()[]*_~^|<>?- and has others, which slurmdbd.conf cannot hold`,
+        `the database ${what} contains characters that slurmdbd.conf cannot hold, or has the wrong length: use 1 to 128 letters, digits and %$&!{}=,;.:/+@()[]*_~^|<>?-`,
       );
   return fill(SLURMDBD_CONF, { auth: AUTH[auth], database, login });
 }

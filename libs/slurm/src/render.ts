@@ -44,7 +44,7 @@ export function renderConfig(
 ): SlurmConfig {
   const spec = checked(written);
   const nodes = selectNodes(known, spec.nodeLabels, controller);
-  for (const { name } of nodes) checkWord(name, "the name of a node");
+  for (const { name } of nodes) checkWord(name, "a node name");
   const files = filesOf(cluster, spec, nodes);
   return {
     hash: hashOfFiles(files),
@@ -98,7 +98,7 @@ function checked(written: unknown): SlurmClusterSpec {
 function checkWord(text: string, what: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(text))
     throw new ConfigurationError(
-      `${what} is one word of letters, digits, dots and -, and ${JSON.stringify(text)} is not`,
+      `${what} must contain only letters, digits, dots and -, but is ${JSON.stringify(text)}`,
     );
 }
 

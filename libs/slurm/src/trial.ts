@@ -16,5 +16,5 @@ export function refusalOf(log: string): string {
   const lines = log.trim().split("\n");
   const errors = lines.map((line) => /^slurmctld: ((?:error|fatal): .*)$/.exec(line)?.[1]);
   const words = errors.slice(errors.lastIndexOf(undefined) + 1).join("; ");
-  return (words === "" ? `slurmctld ended: ${lines.at(-1) ?? ""}` : words).slice(-LONGEST);
+  return (words === "" ? `slurmctld exited: ${lines.at(-1) ?? ""}` : words).slice(-LONGEST);
 }

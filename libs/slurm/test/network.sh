@@ -95,7 +95,8 @@ cp "$root/root/.ssh/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
 printf 'StrictHostKeyChecking no\nLogLevel ERROR\n' >"$root/root/.ssh/config"
 on_b chroot "$root" /usr/sbin/sshd -o UsePAM=no
 patiently inside ssh n-b true
-check ssh "ssh n-b printenv GLOO_SOCKET_IFNAME; bash -lc 'mpirun --host n-a,n-b --bind-to none $sum'"
+# PRRTE can lose a harmless race with ssh, and then warns about setpgid.
+check ssh "set -o pipefail; ssh n-b printenv GLOO_SOCKET_IFNAME; bash -lc 'mpirun --host slurmctl,n-b --bind-to none $sum' 2>&1 | grep -v setpgid"
 mkdir "$root/root/.openmpi" && echo "btl_tcp_if_exclude = lo,eth0,eth1" >"$root/root/.openmpi/mca-params.conf"
 check own-file "srun -N2 $sum"
 printf '#!/bin/sh\necho "export IDS=$(id -ru):$(id -u)"\n' >"$root/usr/lib/cluster-os/libexec/network-defaults"

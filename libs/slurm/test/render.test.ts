@@ -83,7 +83,7 @@ describe("renderConfig", () => {
   it("a node whose name is no word is refused", () => {
     expect(() => renderConfig("default", {}, [node("n-a State=DOWN")])).to.throw(
       ConfigurationError,
-      "name of a node",
+      "a node name must",
     );
   });
 

@@ -17,9 +17,9 @@ slurmctld: fatal: Failed to initialize the various schedulers
     {
       name: "an end without an error",
       log: "slurmctld: debug\nSegmentation fault\n",
-      expected: "slurmctld ended: Segmentation fault",
+      expected: "slurmctld exited: Segmentation fault",
     },
-    { name: "an end without a word", log: "", expected: "slurmctld ended: " },
+    { name: "an end without a word", log: "", expected: "slurmctld exited: " },
   ]) {
     it(`why it is refused: ${name}`, () => expect(refusalOf(log)).to.equal(expected));
   }

@@ -44,8 +44,12 @@ function planPresent(observed: NodeObserved, nowIso: string): readonly NodeActio
   const patch = node && planNodePatch(wish, node);
   const actions: NodeAction[] = patch ? [{ kind: "patch-node", patch, events: eventsOf(patch) }] : [];
   const applied: Verdict = node
-    ? { status: "True", reason: "Applied", message: "labels, taints and cordon are on the Kubernetes Node" }
-    : { status: "False", reason: "NodeMissing", message: "there is no Kubernetes Node of this name" };
+    ? {
+        status: "True",
+        reason: "Applied",
+        message: "labels, taints and cordon are applied to the Kubernetes Node",
+      }
+    : { status: "False", reason: "NodeMissing", message: "the Kubernetes Node does not exist" };
   return [...actions, ...planConditions(observed, applied, nowIso)];
 }
 
@@ -60,7 +64,7 @@ function mayGo({ clusterNode, heartbeat }: NodeObserved): boolean {
 }
 
 function planStay(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
-  const message = "it serves the control plane and is alive: shut the machine down to remove it";
+  const message = "cannot remove a running control-plane node: shut the machine down to remove it";
   return planConditions(observed, { status: "False", reason: "StillServes", message }, nowIso);
 }
 
@@ -69,13 +73,19 @@ function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[]
   const { name } = clusterNode.metadata;
   const normal = (reason: string, note: string): readonly EventText[] => [{ type: "Normal", reason, note }];
   return [
-    { kind: "revoke-access", events: normal("AccessRevoked", "node-agent's rights and lease are gone") },
+    {
+      kind: "revoke-access",
+      events: normal("AccessRevoked", "removed node-agent's RBAC permissions and Lease"),
+    },
     // Also when none was seen: a cache may lag, and nobody would look again.
     {
       kind: "delete-node",
-      events: node ? normal("NodeDeleted", `Kubernetes Node ${name} is deleted`) : [],
+      events: node ? normal("NodeDeleted", `deleted Kubernetes Node ${name}`) : [],
     },
-    { kind: "rest-index", events: normal("IndexResting", "its addresses rest before they are given again") },
+    {
+      kind: "rest-index",
+      events: normal("IndexResting", "the node's addresses are quarantined before they are reused"),
+    },
     { kind: "remove-finalizer", events: [] },
   ];
 }
@@ -111,13 +121,13 @@ function transitions(before: readonly Condition[], after: readonly Condition[]):
 function eventsOf({ metadata, spec }: NodePatch): readonly EventText[] {
   const events: EventText[] = [];
   const tell = (reason: string, note: string): void => void events.push({ type: "Normal", reason, note });
-  if (spec?.unschedulable === true)
-    tell("Cordoned", "no new work is placed here, as spec.unschedulable says");
+  if (spec?.unschedulable === true) tell("Cordoned", "cordoned the node because spec.unschedulable is set");
   if (spec?.unschedulable === null)
-    tell("Uncordoned", "work is placed here again, as spec.unschedulable says");
+    tell("Uncordoned", "uncordoned the node because spec.unschedulable is not set");
   const labels = Object.keys(metadata.labels ?? {});
-  if (labels.length > 0) tell("LabelsChanged", `labels ${labels.sort().join(", ")} of the Kubernetes Node`);
+  if (labels.length > 0)
+    tell("LabelsChanged", `updated labels ${labels.sort().join(", ")} of the Kubernetes Node`);
   if (spec?.taints !== undefined)
-    tell("TaintsChanged", "taints of the Kubernetes Node are as spec.taints says");
+    tell("TaintsChanged", "updated the taints of the Kubernetes Node to match spec.taints");
   return events;
 }

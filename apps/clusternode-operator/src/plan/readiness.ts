@@ -29,14 +29,14 @@ const REQUIRED = ["MeshConnected", "KubernetesReady"];
 export function planReadiness(observed: ReadinessObserved): Verdict {
   const member = observed.conditions.find(({ type }) => type === "Member");
   if (member?.status === "False") {
-    const message = member.message ?? "this machine takes no part in the cluster";
+    const message = member.message ?? "the node is not a member of the cluster";
     return { status: "False", reason: member.reason ?? "NoMember", message };
   }
   if (observed.heartbeat === "never") {
     return {
       status: "Unknown",
       reason: "NeverReported",
-      message: "node-agent on this machine has not reported yet",
+      message: "node-agent has not reported yet",
     };
   }
   if (observed.heartbeat === "expired") {
@@ -55,5 +55,5 @@ export function planReadiness(observed: ReadinessObserved): Verdict {
   // Checked last: slurm-operator takes these reasons to mean that everything above is healthy.
   const problem = kubernetesNodeProblem(observed.node, observed.bootId);
   if (problem) return problem;
-  return { status: "True", reason: "NodeReady", message: "heartbeat, mesh and Kubernetes are in order" };
+  return { status: "True", reason: "NodeReady", message: "heartbeat, mesh and Kubernetes are healthy" };
 }

@@ -15,10 +15,9 @@ export function judgeMesh(reach: MeshReach | undefined): Judgement {
   if (!reach)
     return { type, status: "Unknown", reason: "MeshUnknown", message: "bootstrap reports no mesh interface" };
   const { expected, silent } = reach;
-  if (expected === 0)
-    return { type, status: "True", reason: "NoPeers", message: "this is the only living node" };
+  if (expected === 0) return { type, status: "True", reason: "NoPeers", message: "no other node is alive" };
   if (silent.length === 0) {
-    return { type, status: "True", reason: "AllPeersConnected", message: "every living peer is connected" };
+    return { type, status: "True", reason: "AllPeersConnected", message: "all live peers are connected" };
   }
   const message = `no WireGuard handshake for three minutes with ${listOf(silent)}`;
   // One silent peer is that peer's trouble; most of them silent is this machine's.
@@ -44,21 +43,21 @@ export function judgeKubernetes(
 ): Judgement | undefined {
   const type = "KubernetesReady";
   if (kubelet.isHealthy)
-    return { type, status: "True", reason: "KubeletHealthy", message: "the kubelet answers" };
+    return { type, status: "True", reason: "KubeletHealthy", message: "the kubelet is healthy" };
   if (kubelet.unhealthyForMs < RESTART_GRACE_MS) return undefined;
   if (state !== undefined && state !== "ready") {
     return {
       type,
       status: "False",
       reason: "KubernetesStarting",
-      message: `Kubernetes on this machine is ${state}`,
+      message: `Kubernetes on this node is ${state}`,
     };
   }
   return {
     type,
     status: "False",
     reason: "KubeletNotHealthy",
-    message: "the kubelet does not answer its health check",
+    message: "the kubelet fails its health check; see journalctl --unit=kubelet (with k3s: --unit='k3s*')",
   };
 }
 
@@ -74,7 +73,12 @@ export function judgeSlurm(slurm: SlurmNodeStatus | undefined): Judgement | unde
   const states = slurm.view?.states;
   if (!states) return undefined;
   if (states.length === 0)
-    return { type, status: "Unknown", reason: "NoAnswer", message: slurm.view?.reason ?? "nobody says" };
+    return {
+      type,
+      status: "Unknown",
+      reason: "NoAnswer",
+      message: slurm.view?.reason ?? "slurmctld has not reported the node's state",
+    };
   const wrong = NOT_REGISTERED.find((state) => states.includes(state));
   const because = slurm.view?.reason === undefined ? "" : `: ${slurm.view.reason}`;
   if (wrong !== undefined)
@@ -82,11 +86,16 @@ export function judgeSlurm(slurm: SlurmNodeStatus | undefined): Judgement | unde
       type,
       status: "False",
       reason: "SlurmNodeDown",
-      message: `SLURM says ${states.join("+")}${because}`,
+      message: `SLURM reports the node as ${states.join("+")}${because}`,
     };
   if (states.includes("DRAIN"))
-    return { type, status: "True", reason: "Drained", message: `SLURM gives it no new jobs${because}` };
-  return { type, status: "True", reason: "Registered", message: "slurmctld gives it jobs, or would" };
+    return { type, status: "True", reason: "Drained", message: `the node is drained in SLURM${because}` };
+  return {
+    type,
+    status: "True",
+    reason: "Registered",
+    message: "the node is registered with slurmctld and accepts jobs",
+  };
 }
 
 /** At most five names: a message is read by people. */

@@ -119,7 +119,7 @@ export class Reporter {
       this.#bootstrap = { status, at: clock.now() };
     } catch (error) {
       if (!this.#bootstrap || signal.aborted) throw error;
-      logger.warn("bootstrap is silent", { error: describeError(error) });
+      logger.warn("bootstrap is not responding", { error: describeError(error) });
     }
     return this.#bootstrap;
   }

@@ -66,20 +66,20 @@ describe("slurm: accounts", () => {
       groups: [{ name: "operator", gid: 37 }],
       users: [operator, { ...ada, uid: 2001 }],
       actions: ["add-account", "make-home", "set-ssh-keys"],
-      problem: "there is a group operator on this machine already (gid 37); choose another name",
+      problem: "group operator already exists on this node (gid 37); choose another name",
     },
     {
       name: "so has an account of the system",
       accounts: [system],
       users: [operator],
-      problem: "operator is an account of this machine already; choose another name",
+      problem: "operator already exists as a local account on this node; choose another name",
     },
     {
       name: "a group has the number",
       accounts: [],
       groups: [{ name: "lab", gid: 2000 }],
       users: [ada],
-      problem: "gid 2000 is the group lab's",
+      problem: "gid 2000 belongs to group lab",
     },
     { name: "nothing where it is there", accounts: [account], users: [ada], actions: [] },
     {
@@ -118,21 +118,21 @@ describe("slurm: accounts", () => {
       accounts: [{ ...account, isOurs: false }],
       users: [ada],
       actions: [],
-      problem: "an account of this machine already",
+      problem: "already exists as a local account",
     },
     {
       name: "a uid is one person's",
       accounts: [{ ...account, name: "bob", isOurs: false }],
       users: [ada],
       actions: [],
-      problem: "uid 2000 is bob's",
+      problem: "uid 2000 belongs to bob",
     },
     {
       name: "a uid does not change",
       accounts: [{ ...account, uid: 2001 }],
       users: [ada],
       actions: [],
-      problem: "has uid 2001 on this machine, and 2000",
+      problem: "has uid 2001 on this node, but 2000",
     },
   ];
   for (const { name, accounts, groups = [], users, actions = [], problem } of cases) {

@@ -39,7 +39,7 @@ describe("slurm: the wish for a database", () => {
     it(`refuses ${JSON.stringify(password)} as a password, and does not show it`, () => {
       expect(databaseWishOf(SPEC, secret("slurm", password)))
         .to.have.property("trouble")
-        .that.includes("the password of the database's login")
+        .that.includes("the database password")
         .and.does.not.include(password);
     });
 });

@@ -446,7 +446,7 @@ describe("slurm: the role", () => {
     expect(await viewAfter(45_000)).to.equal(undefined);
     expect(await viewAfter(45_000)).to.deep.equal({
       states: [],
-      reason: "slurmctld has not answered for a minute",
+      reason: "slurmctld has not responded for a minute",
     });
     world.view = async () => ({ states: ["IDLE"] });
     expect(await viewAfter(6000)).to.deep.equal({ states: ["IDLE"] });
@@ -492,7 +492,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.slurmd?.message).to.equal(undefined);
     world.now += 3000;
     await world.round();
-    expect(world.role.report()?.slurmd?.message).to.include("waits for a majority");
+    expect(world.role.report()?.slurmd?.message).to.include("waiting for a majority");
     expect(world.acts).not.to.include("start-controller");
     world.copy = copy("leads");
     world.now += 500;

@@ -81,10 +81,10 @@ describe("slurm: this machine's copy of the state", () => {
 
   it("says what it waits for where it is to lead, and what went wrong anywhere", () => {
     expect(stateProblems(copy("takes-over"), lease())).to.deep.equal([
-      "the controller's saved state: waits for a majority",
+      "the controller's saved state: waiting for a majority",
     ]);
     expect(stateProblems(copy("takes-over"), undefined)).to.deep.equal([]);
-    expect(stateProblems(copy("outvoted"), lease()).join()).to.include("leads epoch 4");
+    expect(stateProblems(copy("outvoted"), lease()).join()).to.include("leads controller epoch 4");
     expect(stateProblems(copy("outvoted"), undefined)).to.deep.equal([]);
     expect(stateProblems({ ...KEPT, trouble: "a disk" }, undefined)).to.deep.equal([
       "the controller's saved state: a disk",

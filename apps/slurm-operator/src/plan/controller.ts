@@ -37,7 +37,7 @@ export interface ControllerObserved {
 export function planController(observed: ControllerObserved): ControllerAction | undefined {
   const { lease, isSilent } = observed;
   if (lease === undefined) return found(observed);
-  if (lease.holder === undefined) return elect(observed, lease, "the last controller gave its lease back");
+  if (lease.holder === undefined) return elect(observed, lease, "the previous controller released its lease");
   if (isSilent) return elect(observed, lease, `${lease.holder} did not renew its lease`);
   return keep(observed, lease);
 }
@@ -72,7 +72,7 @@ function recover(observed: ControllerObserved): ControllerAction | undefined {
   const holder = ranked(observed)[0]?.name;
   if (holder === undefined) return undefined;
   const terms = { holder, replicas: [holder], mayFound: false, isRecovery: true } as const;
-  return nominate(observed, terms, "a person gave up the copies that do not answer");
+  return nominate(observed, terms, "an administrator forced recovery without the unreachable replicas");
 }
 
 /** Above every epoch that a machine knows: the Lease may have come from an older snapshot of etcd. */
@@ -98,7 +98,9 @@ function keep(observed: ControllerObserved, present: SlurmLease): ControllerActi
   const next = { ...lease, replicas, mayFound, isReleaseWanted };
   if (isDeepStrictEqual(next, { ...present })) return undefined;
   const reason =
-    isReleaseWanted && !lease.isReleaseWanted ? "the controller is to move" : "the replicas change";
+    isReleaseWanted && !lease.isReleaseWanted
+      ? "moving the controller to another node"
+      : "changing the replica set";
   return { kind: "write-lease", lease: next, reason };
 }
 

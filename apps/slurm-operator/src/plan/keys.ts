@@ -61,9 +61,9 @@ function whyRotate(
   keys: SlurmKeys,
 ): string | undefined {
   if (keys.revocations !== revocations) return "a node was revoked";
-  if (asked !== "" && asked !== keys.askedBy) return "somebody asked for it";
+  if (asked !== "" && asked !== keys.askedBy) return "an administrator requested a rotation";
   const ageMs = nowMs - Date.parse(keys.current.madeAt);
-  return ageMs >= rotationSeconds * 1000 ? "it has been in use for its time" : undefined;
+  return ageMs >= rotationSeconds * 1000 ? "the rotation interval has elapsed" : undefined;
 }
 
 type Generations = NonNullable<NonNullable<Machine["slurm"]>["keyGenerations"]>;

@@ -131,8 +131,8 @@ function conditionsOf(
       : holder?.slurm?.configHash === undefined
         ? applied
         : nodes > 0
-          ? verdict("True", "TakesJobs", "a controller runs, and nodes take jobs")
-          : verdict("False", "NoNodes", "no node takes jobs");
+          ? verdict("True", "TakesJobs", "the controller is running and nodes accept jobs")
+          : verdict("False", "NoNodes", "no node accepts jobs");
   return [
     ["Ready", ready],
     ["ControllerAvailable", available],
@@ -151,23 +151,23 @@ function judgeController(
     return verdict(
       "False",
       "NotInstalled",
-      "no machine has cluster-os-slurm; install it where jobs are to run",
+      "no node has cluster-os-slurm; install it on the nodes that should run jobs",
     );
-  if (lease === undefined)
-    return verdict("False", "NoCandidate", "no machine that may run the controller is ready");
-  if (isCurrent) return verdict("True", "Running", `slurmctld runs on ${lease.holder}, epoch ${lease.epoch}`);
+  if (lease === undefined) return verdict("False", "NoCandidate", "no controller candidate is ready");
+  if (isCurrent)
+    return verdict("True", "Running", `slurmctld is running on ${lease.holder}, epoch ${lease.epoch}`);
   const isLost = lease.holder === undefined || isSilent;
   const silent = isSilentLong ? undefined : lease.holder;
   const replicas = agreedReplicas(machines, lease.replicas);
   if (isLost && !lease.mayFound && !hasMajority(machines, replicas, silent))
     return verdict("False", "NoMajority", waysOut(replicas, lease));
-  if (isLost) return verdict("False", "Electing", "another machine takes over");
-  return verdict("False", "Starting", `slurmctld does not run on ${lease.holder} yet`);
+  if (isLost) return verdict("False", "Electing", "the controller is failing over to another node");
+  return verdict("False", "Starting", `slurmctld has not started on ${lease.holder} yet`);
 }
 
 function waysOut(replicas: readonly string[], { epoch }: SlurmLease): string {
   return (
-    `more than half of ${replicas.join(", ")} must answer, or saved jobs could be lost; bring one of them back, or, if they are lost for good: ` +
+    `more than half of ${replicas.join(", ")} must be reachable, or saved jobs could be lost; bring one of them back or, if they have failed permanently, run: ` +
     `kubectl annotate --overwrite slurmcluster ${SLURM_CLUSTER_NAME} ${RECOVER_EPOCH_ANNOTATION}=${epoch}`
   );
 }
@@ -185,7 +185,7 @@ function copies({ machines, lease }: StatusObserved): Record<"all" | "have", rea
 function judgeReplicas(observed: StatusObserved): Verdict {
   const { machines, lease } = observed;
   const { all, have } = copies(observed);
-  const text = `${have.length} of ${all.length} replicas have the state of this epoch`;
+  const text = `${have.length} of ${all.length} replicas have the state of this controller epoch`;
   if (have.length * 2 > all.length) return verdict("True", "Majority", text);
   const isStuck = lease && !lease.isRecovery && !hasMajority(machines, all, undefined);
   return verdict("False", "NoMajority", isStuck ? `${text}; ${waysOut(all, lease)}` : text);
@@ -198,7 +198,7 @@ function judgeFailover(observed: StatusObserved): Verdict {
     return verdict(
       "False",
       "TooFewReplicas",
-      "three machines are needed: two cannot tell which of them is lost",
+      "failover needs three nodes: with two, the remaining node has no majority",
     );
   }
   return others.length * 2 > all.length
@@ -214,18 +214,23 @@ function judgeConfig({ config, configError }: StatusObserved, holder: Machine | 
   if (configError !== undefined) return verdict("False", "Invalid", configError);
   const refused = holder?.slurm?.configRefused;
   if (config === undefined) return verdict("Unknown", "NotRendered", "there is no configuration yet");
-  if (holder?.slurm?.configHash === config.hash) return verdict("True", "Applied", "slurmctld runs with it");
+  if (holder?.slurm?.configHash === config.hash)
+    return verdict("True", "Applied", "slurmctld is using the current configuration");
   if (refused?.hash === config.hash)
-    return verdict("False", "Refused", `slurmctld refused it, and the one before stays: ${refused.message}`);
-  return verdict("False", "Pending", "slurmctld does not run with it yet");
+    return verdict(
+      "False",
+      "Refused",
+      `slurmctld rejected the configuration and keeps the previous one: ${refused.message}`,
+    );
+  return verdict("False", "Pending", "slurmctld has not loaded the current configuration yet");
 }
 
 function judgeKeys({ keys, machines, lease, behind }: StatusObserved): Verdict {
-  if (keys === undefined) return verdict("False", "NoKeys", "there are no keys, or they cannot be read");
+  if (keys === undefined) return verdict("False", "NoKeys", "the keys are missing or unreadable");
   const { current, next, switchAt } = keys;
   if (behind.length > 0) {
     const generation = (next ?? current).generation;
-    const message = `without generation ${generation}, and without jobs until it is there: ${behind.join(", ")}; status.slurm of the ClusterNode says why`;
+    const message = `these nodes get no jobs until they have key generation ${generation}: ${behind.join(", ")}; see status.slurm of their ClusterNodes`;
     return verdict("False", "LeftBehind", message);
   }
   const signing = [current.generation, ...(next && switchAt !== undefined ? [next.generation] : [])];
@@ -235,8 +240,8 @@ function judgeKeys({ keys, machines, lease, behind }: StatusObserved): Verdict {
   );
   if (missing.length > 0) return verdict("False", "Missing", `${missing.join(", ")} do not have the key`);
   if (next === undefined)
-    return verdict("True", "Synced", `every node that answers has generation ${current.generation}`);
+    return verdict("True", "Synced", `every reachable node has key generation ${current.generation}`);
   return switchAt === undefined
-    ? verdict("True", "Rotating", `generation ${next.generation} is handed out`)
-    : verdict("True", "Rotating", `generation ${next.generation} signs from ${switchAt} on`);
+    ? verdict("True", "Rotating", `distributing key generation ${next.generation}`)
+    : verdict("True", "Rotating", `key generation ${next.generation} becomes active at ${switchAt}`);
 }

@@ -53,7 +53,7 @@ export function planToken(observed: TokenObserved): TokenPlan {
   const { generation, keyGeneration, nowMs, problem } = observed;
   // Before all else: whatever the Secret was to become, it is not.
   if (problem !== undefined) {
-    const message = `the Secret of the same name cannot be written: ${problem}. If it is somebody else's, delete it or rename the SlurmToken`;
+    const message = `cannot write the Secret of the same name: ${problem}. If that Secret is not managed by this SlurmToken, delete it or rename the SlurmToken`;
     return refused(observed, { reason: "SecretRefused", message, isUnknown: true });
   }
   const spec = SlurmTokenSpecSchema.safeParse(observed.spec ?? {});
@@ -94,17 +94,17 @@ function isBelieved({ before, keyGeneration, believedGeneration }: TokenObserved
 }
 
 function issued(user: string): Refusal {
-  return { reason: "Issued", message: `Secret of the same name has a token for ${user}` };
+  return { reason: "Issued", message: `the Secret of the same name has a token for ${user}` };
 }
 
 function pending(user: string, generation: number | undefined): Refusal {
-  const message = `Secret of the same name has a token for ${user}, and SLURM's controller is yet to take the keys of generation ${generation}`;
+  const message = `the Secret of the same name has a token for ${user}, but slurmctld has not loaded key generation ${generation} yet`;
   return { reason: "KeyPending", message };
 }
 
 function whyNot({ cluster, keyGeneration }: TokenObserved, { user }: SlurmTokenSpec): Refusal | undefined {
   if (!cluster) {
-    const message = "there is no SlurmCluster that can be read";
+    const message = "the SlurmCluster is missing or invalid";
     return { reason: "NoSlurmCluster", message, isUnknown: true };
   }
   if (!cluster.rest.enabled) {
@@ -114,11 +114,11 @@ function whyNot({ cluster, keyGeneration }: TokenObserved, { user }: SlurmTokenS
   const declared = cluster.users.find(({ name }) => name === user);
   if (!declared) return { reason: "UserUnknown", message: unknownUser(user, cluster.users) };
   if (declared.uid < FIRST_UID) {
-    const message = `${user} has number ${declared.uid}: users of the system get no token`;
+    const message = `${user} has uid ${declared.uid}: system users cannot have a token`;
     return { reason: "UserOfSystem", message };
   }
   if (keyGeneration === undefined) {
-    const message = "the SlurmCluster has no keys that can be read";
+    const message = "the SlurmCluster's keys are missing or unreadable";
     return { reason: "NoKeys", message, isUnknown: true };
   }
   return undefined;
@@ -175,7 +175,7 @@ function refused(observed: TokenObserved, why: Refusal): TokenPlan {
 
 /** The status before the first token is written, so that whoever is cut off after that knows that there is one. */
 export function beginning(observed: TokenObserved, { user }: TokenClaims): SlurmTokenStatus {
-  const why = { reason: "Issuing", message: `a token for ${user} is being made` };
+  const why = { reason: "Issuing", message: `creating a token for ${user}` };
   return {
     user,
     conditions: conditions(observed, "False", why),

@@ -13,16 +13,18 @@ function roles(description: string) {
 }
 
 const NodeAddress = z.object({
-  type: z.enum(["Mesh", "Underlay"]).describe("Mesh: stable and encrypted. Underlay: of the local network."),
-  address: z.string().max(64).describe("IP address, with its interface if it is of one link only."),
+  type: z
+    .enum(["Mesh", "Underlay"])
+    .describe("Mesh: the stable address in the encrypted mesh. Underlay: an address on the LAN."),
+  address: z.string().max(64).describe("IP address. A link-local address includes its interface."),
 });
 
 const MeshPeer = z.object({
-  node: z.string().describe("Name of the other ClusterNode."),
-  address: z.string().describe("Its mesh address."),
+  node: z.string().describe("Name of the peer's ClusterNode."),
+  address: z.string().describe("Mesh address of the peer."),
   connected: z.boolean().describe("Whether there was a WireGuard handshake within the last three minutes."),
   lastHandshakeTime: z.iso.datetime().optional().meta({
-    description: "When it was last heard; given for a peer that is not connected.",
+    description: "Time of the last handshake. Set only for a peer that is not connected.",
     format: "date-time",
   }),
 });
@@ -32,14 +34,13 @@ const Mesh = z.object({
   implementation: z
     .enum(["kernel", "userspace"])
     .optional()
-    .describe("What carries it: the kernel, or a program where the kernel has no WireGuard."),
-  peerCount: z.int().min(0).optional().describe("How many other nodes are in the mesh, listed below or not."),
-  peers: listMap(
-    MeshPeer,
-    ["node"],
-    4096,
-    "Other nodes of the mesh: at most 64, those that are not connected before the others.",
-  ),
+    .describe("WireGuard implementation: kernel, or userspace if the kernel has no WireGuard."),
+  peerCount: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("Total number of peers, including those not listed in `peers`."),
+  peers: listMap(MeshPeer, ["node"], 4096, "Up to 64 mesh peers, disconnected peers first."),
 });
 
 /** A label's value: empty, or up to 63 letters, digits, and `-_.` between them. */
@@ -49,18 +50,17 @@ const QUALIFIED_NAME =
   "([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?";
 
 const NodeLabels = z.record(z.string(), z.string().max(63).regex(LABEL_VALUE)).meta({
-  description: "Labels of the Kubernetes Node, beside those that others give it.",
+  description: "Labels to set on the Kubernetes Node. Labels from other sources are kept.",
   maxProperties: 64,
   "x-kubernetes-validations": [
     {
       rule: `self.all(name, name.matches('^${QUALIFIED_NAME}$'))`,
-      message:
-        "a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none",
+      message: "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
     },
     {
       rule: "!self.exists(name, name.startsWith('kubernetes.io/') || name.startsWith('node-role.kubernetes.io/') || name.startsWith('cluster-os.dev/'))",
       message:
-        "labels of kubernetes.io, node-role.kubernetes.io and cluster-os.dev are written by the system; roles follow from what the node does",
+        "labels under kubernetes.io, node-role.kubernetes.io and cluster-os.dev are written by the system; role labels follow the node's roles",
     },
   ],
 });
@@ -72,18 +72,18 @@ const NodeTaint = z
       .min(1)
       .max(316)
       .regex(new RegExp(`^${QUALIFIED_NAME}$`))
-      .describe("Name of the taint."),
-    value: z.string().max(63).regex(LABEL_VALUE).optional().describe("Its value; absent is empty."),
+      .describe("Taint key."),
+    value: z.string().max(63).regex(LABEL_VALUE).optional().describe("Taint value. Defaults to empty."),
     effect: z
       .enum(["NoSchedule", "PreferNoSchedule", "NoExecute"])
-      .describe("What happens to pods that do not tolerate it."),
+      .describe("Effect on pods that do not tolerate the taint."),
   })
   .meta({
     "x-kubernetes-validations": [
       {
         rule: "!self.key.startsWith('node.kubernetes.io/')",
         message:
-          "taints of node.kubernetes.io are written by Kubernetes; use unschedulable to take a node out of service",
+          "taints under node.kubernetes.io are managed by Kubernetes; use unschedulable to take a node out of service",
       },
     ],
   });
@@ -92,7 +92,7 @@ const NodeTaints = listMap(
   NodeTaint,
   ["key", "effect"],
   16,
-  "Taints of the Kubernetes Node, beside those that others give it.",
+  "Taints to set on the Kubernetes Node. Taints from other sources are kept.",
 );
 
 const Versions = z.object({
@@ -107,25 +107,25 @@ const Spec = z
       .enum(["Approved", "Revoked"])
       .optional()
       .describe(
-        "A person's decision on the node. `Approved` lets in one that waits (condition Member is False, reason Pending). " +
-          "`Revoked` takes it out for ever: out of the mesh and of Kubernetes, whatever it says; this object goes with it.",
+        "The administrator's decision on the node. `Approved` admits a pending node (condition Member is False, reason Pending). " +
+          "`Revoked` permanently removes the node from the mesh and from Kubernetes, even without its cooperation, and deletes this object.",
       ),
     unschedulable: z
       .boolean()
       .optional()
-      .describe("No new work is placed on this node; what runs there goes on, as with `kubectl cordon`."),
-    roles: roles(
-      "Roles wanted of this node, instead of those it would be given. Empty or absent: it is decided for it.",
-    ),
+      .describe(
+        "Stops new pods and jobs from being scheduled on the node, like `kubectl cordon`. Running work continues.",
+      ),
+    roles: roles("Desired roles of the node. If empty or absent, roles are assigned automatically."),
     labels: NodeLabels.optional(),
     taints: NodeTaints,
   })
   .meta({
-    description: "What is wanted of the node.",
+    description: "Desired state of the node.",
     "x-kubernetes-validations": [
       {
         rule: "!has(oldSelf.admission) || oldSelf.admission != 'Revoked' || (has(self.admission) && self.admission == 'Revoked')",
-        message: "a revocation is never taken back: a machine that is to come back gets a new identity",
+        message: "a revocation is never taken back: to rejoin, the node needs a new identity",
       },
     ],
   });
@@ -137,38 +137,41 @@ const Status = z
       .regex(/^ed25519:[0-9a-f]{64}$/)
       .optional()
       .meta({
-        description: "The node's public key, which is its identity. Never changes once it is set.",
+        description: "The node's public key, which is its identity. Immutable once set.",
         "x-kubernetes-validations": [
-          { rule: "self == oldSelf", message: "nodeID never changes: another key is another node" },
+          { rule: "self == oldSelf", message: "nodeID never changes: a different key is a different node" },
         ],
       }),
-    index: z.int().min(1).max(4096).optional().describe("The number from which its addresses follow."),
-    label: z.string().max(63).optional().describe("The site's own name for the machine."),
-    roles: roles("What the node does at present."),
-    rolesText: z
-      .string()
-      .max(1024)
+    index: z
+      .int()
+      .min(1)
+      .max(4096)
       .optional()
-      .describe("The roles on one line, for the column of `kubectl get`, which cannot show a list."),
-    capabilities: NodeCapabilities.optional().describe("What the machine has."),
-    addresses: listMap(NodeAddress, ["type", "address"], 64, "Where the node is reached."),
-    mesh: Mesh.optional().describe("The encrypted mesh, as this node sees it."),
-    versions: Versions.optional().describe("What runs on the node."),
-    slurm: SlurmNodeStatus.optional().describe("SLURM on this node; absent where the machine takes no part."),
+      .describe("Node index, from which the mesh address and pod network are derived."),
+    label: z.string().max(63).optional().describe("Name that the administrator gave the node."),
+    roles: roles("Current roles of the node."),
+    rolesText: z.string().max(1024).optional().describe("The roles as one string, for `kubectl get`."),
+    capabilities: NodeCapabilities.optional().describe("Hardware of the node."),
+    addresses: listMap(NodeAddress, ["type", "address"], 64, "Network addresses of the node."),
+    mesh: Mesh.optional().describe("State of the encrypted mesh, as seen from this node."),
+    versions: Versions.optional().describe("Software versions on the node."),
+    slurm: SlurmNodeStatus.optional().describe(
+      "State of SLURM on the node. Absent if the node does not run SLURM.",
+    ),
     conditions: listMap(
       Condition,
       ["type"],
       32,
-      "Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered; each has one writer.",
+      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized and SlurmRegistered.",
     ),
     observedGeneration: z
       .int()
       .min(0)
       .optional()
-      .describe("The generation of the spec that the node has seen."),
+      .describe("Generation of the spec that node-agent last observed."),
   })
   .meta({
-    description: "What is observed of the node.",
+    description: "Observed state of the node.",
     "x-kubernetes-validations": [
       { rule: "!has(oldSelf.nodeID) || has(self.nodeID)", message: "nodeID stays once it is set" },
     ],
@@ -215,35 +218,35 @@ export const ClusterNode = {
   shortNames: ["cn"],
   categories: ["cluster-os"],
   scope: "Cluster",
-  description: "One machine of the cluster. Its name is the short form of its key.",
+  description: "A node of the cluster. Its name is derived from its public key.",
   spec: Spec,
   status: Status,
   columns: [
-    { name: "Roles", type: "string", jsonPath: ".status.rolesText", description: "What the node does." },
+    { name: "Roles", type: "string", jsonPath: ".status.rolesText", description: "Roles of the node." },
     {
       name: "CPU",
       type: "integer",
       jsonPath: ".status.capabilities.cpu",
-      description: "Logical processors.",
+      description: "Number of logical CPUs.",
     },
     { name: "Memory", type: "string", jsonPath: ".status.capabilities.memory", description: "Memory." },
     {
       name: "GPU",
       type: "integer",
       jsonPath: ".status.capabilities.gpus",
-      description: "Graphics processors.",
+      description: "Number of GPUs.",
     },
     {
       name: "Address",
       type: "string",
       jsonPath: '.status.addresses[?(@.type=="Mesh")].address',
-      description: "Address in the mesh.",
+      description: "Mesh address.",
     },
     {
       name: "Ready",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-      description: "Whether the node takes work.",
+      description: "Whether node-agent, the mesh and the Kubernetes Node are healthy.",
     },
     {
       name: "Age",

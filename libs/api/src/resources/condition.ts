@@ -5,14 +5,14 @@ export const ConditionStatus = z.enum(["True", "False", "Unknown"]);
 /** One observation of a resource, in the shape of Kubernetes' own metav1.Condition. */
 export const Condition = z
   .object({
-    type: z.string().min(1).max(316).describe("What is observed, for example Ready."),
-    status: ConditionStatus.describe("Whether it is so."),
+    type: z.string().min(1).max(316).describe("Type of the condition, for example Ready."),
+    status: ConditionStatus.describe("Status of the condition: True, False or Unknown."),
     reason: z
       .string()
       .regex(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/)
       .max(1024)
-      .describe("One word for programs: why the status is what it is."),
-    message: z.string().max(32_768).describe("A sentence for people; may be empty."),
+      .describe("Machine-readable reason for the status."),
+    message: z.string().max(32_768).describe("Human-readable details. May be empty."),
     lastTransitionTime: z.iso
       .datetime()
       .meta({ description: "When the status last changed.", format: "date-time" }),
@@ -20,9 +20,9 @@ export const Condition = z
       .int()
       .min(0)
       .optional()
-      .describe("The generation of the spec this was observed at."),
+      .describe("Generation of the spec that the condition is based on."),
   })
-  .describe("One observation, in the shape of Kubernetes' conditions.");
+  .describe("A standard Kubernetes condition.");
 export type Condition = z.infer<typeof Condition>;
 
 /** What is observed now; when it began is worked out. */

@@ -11,48 +11,41 @@ export const GPU_FILE = /^\/dev\/(nvidia|dri\/renderD)[0-9]{1,4}$/;
 
 const Gpu = z.object({
   address: z.string().describe("PCI address, for example 0000:65:00.0."),
-  vendor: z.enum(["NVIDIA", "AMD", "Intel"]).describe("Who made it."),
+  vendor: z.enum(["NVIDIA", "AMD", "Intel"]).describe("GPU vendor."),
   device: z.string().describe("PCI device ID, for example 0x2330."),
-  driver: z.string().optional().describe("Kernel driver that is bound to it; absent when none is."),
+  driver: z.string().optional().describe("Kernel driver bound to the GPU. Absent if there is none."),
   file: z
     .string()
     .regex(GPU_FILE)
     .optional()
-    .describe(
-      "Device by which programs compute on it, for example /dev/nvidia0; absent while there is none, and SLURM does not offer it then.",
-    ),
+    .describe("Compute device file, for example /dev/nvidia0. If absent, SLURM does not offer the GPU."),
 });
 
 const Disk = z.object({
   name: z.string().describe("Kernel name, for example nvme0n1."),
   sizeBytes: z.int().min(0).describe("Size in bytes."),
-  rotational: z.boolean().describe("Whether it has spinning platters."),
-  model: z.string().optional().describe("The maker's name for it."),
+  rotational: z.boolean().describe("Whether the disk is rotational."),
+  model: z.string().optional().describe("Model name."),
 });
 
 const Link = z.object({
   name: z.string().describe("Interface name, for example eth0."),
-  mac: z.string().optional().describe("Hardware address."),
-  mtu: z.int().min(0).describe("Largest packet in bytes."),
+  mac: z.string().optional().describe("MAC address."),
+  mtu: z.int().min(0).describe("MTU in bytes."),
   speedMbps: z
     .int()
     .min(0)
     .optional()
-    .describe("Link speed in Mbit/s; absent where the driver does not tell."),
+    .describe("Link speed in Mbit/s. Absent if the driver does not report it."),
 });
 
 /** What a machine has. Sizes of hardware: none of it changes while the machine runs, but for links. */
 export const NodeCapabilities = z.object({
-  cpu: z.int().min(0).describe("Logical processors."),
-  memory: Quantity.describe("Memory the kernel has, for example 64319Mi."),
-  gpus: z.int().min(0).describe("Graphics processors that compute."),
-  gpuDevices: listMap(Gpu, ["address"], 64, "The graphics processors."),
-  disks: listMap(Disk, ["name"], 256, "Whole disks; no partitions, RAM disks or loop devices."),
-  links: listMap(
-    Link,
-    ["name"],
-    64,
-    "Network interfaces of the machine itself; none of containers or the mesh.",
-  ),
+  cpu: z.int().min(0).describe("Number of logical CPUs."),
+  memory: Quantity.describe("Total memory, for example 64319Mi."),
+  gpus: z.int().min(0).describe("Number of compute-capable GPUs."),
+  gpuDevices: listMap(Gpu, ["address"], 64, "GPUs of the node."),
+  disks: listMap(Disk, ["name"], 256, "Disks, excluding partitions, RAM disks and loop devices."),
+  links: listMap(Link, ["name"], 64, "Network interfaces, excluding those of containers and the mesh."),
 });
 export type NodeCapabilities = z.infer<typeof NodeCapabilities>;

@@ -27,14 +27,14 @@ export const SlurmCluster = {
   categories: ["cluster-os"],
   scope: "Cluster",
   description:
-    "SLURM on the machines of the cluster: no head node, a controller that moves when its machine is lost.",
+    "The SLURM cluster. It has no head node: the controller fails over to another node automatically.",
   spec: SlurmClusterSpecSchema,
   specDefault: SLURM_CLUSTER_DEFAULTS,
   status: SlurmClusterStatusSchema,
   rules: [
     {
       rule: `self.metadata.name == '${SLURM_CLUSTER_NAME}'`,
-      message: `there is one SlurmCluster, and its name is ${SLURM_CLUSTER_NAME}: a machine takes part in one SLURM cluster`,
+      message: `there is one SlurmCluster, and its name is ${SLURM_CLUSTER_NAME}: a node can belong to only one SLURM cluster`,
     },
   ],
   columns: [
@@ -48,22 +48,27 @@ export const SlurmCluster = {
       name: "Epoch",
       type: "integer",
       jsonPath: ".status.activeController.epoch",
-      description: "How often a controller was chosen.",
+      description: "Number of controller elections.",
     },
-    { name: "Nodes", type: "string", jsonPath: ".status.nodesText", description: "Available nodes of all." },
-    { name: "Running", type: "integer", jsonPath: ".status.jobs.running", description: "Jobs that run." },
-    { name: "Pending", type: "integer", jsonPath: ".status.jobs.pending", description: "Jobs that wait." },
+    {
+      name: "Nodes",
+      type: "string",
+      jsonPath: ".status.nodesText",
+      description: "Available nodes out of all nodes.",
+    },
+    { name: "Running", type: "integer", jsonPath: ".status.jobs.running", description: "Running jobs." },
+    { name: "Pending", type: "integer", jsonPath: ".status.jobs.pending", description: "Pending jobs." },
     {
       name: "Ready",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-      description: "Whether jobs are taken and run.",
+      description: "Whether the cluster accepts and runs jobs.",
     },
     {
       name: "Age",
       type: "date",
       jsonPath: ".metadata.creationTimestamp",
-      description: "Time since it was made.",
+      description: "Time since creation.",
     },
     {
       name: "Failover",

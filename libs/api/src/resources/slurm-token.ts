@@ -11,17 +11,17 @@ const LONGEST_S = 86_400;
 
 const Lifetime = boundedDuration(
   { leastS: SHORTEST_S, mostS: LONGEST_S },
-  "a lifetime is hours, minutes and seconds, for example 1h or 2h30m, ten minutes at least and a day at most",
+  "lifetime must be between ten minutes and one day, in hours, minutes and seconds, for example 1h or 2h30m",
 );
 
 export const SlurmTokenSpecSchema = z.object({
   user: shaped(
     /^[a-z][a-z0-9_-]{0,30}$/,
     31,
-    "a user is one of spec.users of the SlurmCluster: a small letter, then small letters, digits, _ and -",
-  ).describe("Whose jobs it may submit, see and cancel: a user of the SlurmCluster."),
+    "user must be a name from spec.users of the SlurmCluster: a lowercase letter, then lowercase letters, digits, _ and -",
+  ).describe("User of the SlurmCluster whose jobs the token may submit, view and cancel."),
   lifetime: Lifetime.default("1h").describe(
-    "How long each token is good. It is replaced by a new one when two thirds of that have passed.",
+    "How long each token is valid. It is replaced after two thirds of this time.",
   ),
 });
 export type SlurmTokenSpec = z.output<typeof SlurmTokenSpecSchema>;
@@ -34,25 +34,25 @@ export const SlurmTokenStatusSchema = z
       .string()
       .max(31)
       .optional()
-      .describe("Whom the token in the Secret is for; absent while there is none."),
-    issuedAt: time("When the present token was made.").optional(),
-    expiresAt: time("Until when it is good.").optional(),
+      .describe("User of the token in the Secret. Absent while there is no token."),
+    issuedAt: time("When the current token was issued.").optional(),
+    expiresAt: time("When the current token expires.").optional(),
     keyGeneration: z
       .int()
       .min(1)
       .optional()
-      .describe("Generation of the SlurmCluster's keys that it was signed with."),
+      .describe("Generation of the SlurmCluster key that signed the token."),
     conditions: listMap(
       Condition,
       ["type"],
       4,
-      "Ready: the Secret of the same name has a token under the present key. Where not, the message says why.",
+      "Condition Ready is True if the Secret of the same name has a token signed with the current key. Otherwise its message gives the cause.",
     ),
     observedGeneration: z
       .int()
       .min(0)
       .optional()
-      .describe("The generation of the spec that the operator has seen."),
+      .describe("Generation of the spec that the operator last observed."),
   })
   .describe("What is observed of the token; never the token itself.");
 export type SlurmTokenStatus = z.infer<typeof SlurmTokenStatusSchema>;
@@ -67,34 +67,34 @@ export const SlurmToken = {
   categories: ["cluster-os"],
   scope: "Namespaced",
   description:
-    "The wish for a token of SLURM's REST API for one user, kept fresh in a Secret of the same name.",
+    "Requests a SLURM REST API token for one user. The token is stored in a Secret of the same name and renewed automatically.",
   spec: SlurmTokenSpecSchema,
   status: SlurmTokenStatusSchema,
   columns: [
-    { name: "User", type: "string", jsonPath: ".spec.user", description: "Whose token it is." },
+    { name: "User", type: "string", jsonPath: ".spec.user", description: "User of the token." },
     {
       name: "Ready",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-      description: "Whether the Secret has a token under the present key.",
+      description: "Whether the Secret has a token signed with the current key.",
     },
     {
       name: "Reason",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Ready")].reason',
-      description: "Why it is so, in a word.",
+      description: "Reason of the Ready condition.",
     },
     {
       name: "Expires",
       type: "string",
       jsonPath: ".status.expiresAt",
-      description: "Until when the present token is good; a new one comes before.",
+      description: "When the current token expires. It is renewed before then.",
     },
     {
       name: "Age",
       type: "date",
       jsonPath: ".metadata.creationTimestamp",
-      description: "Time since it was made.",
+      description: "Time since creation.",
     },
   ],
 } as const satisfies ResourceDefinition;

@@ -90,15 +90,15 @@ function problemOf({ name, uid }: SlurmUser, { accounts, groups }: AccountsObser
   const other = accounts.find((account) => account.uid === uid && account.name !== name);
   const group = groups.find((one) => one.name === name);
   const otherGroup = groups.find((one) => one.gid === uid && one.name !== name);
-  if (other) return `user ${name}: uid ${uid} is ${other.name}'s on this machine; choose another uid`;
+  if (other) return `user ${name}: uid ${uid} belongs to ${other.name} on this node; choose another uid`;
   if (same && same.isOurs === false)
-    return `user ${name} is an account of this machine already; choose another name, or remove that account`;
+    return `user ${name} already exists as a local account on this node; choose another name, or remove that account`;
   if (same && same.uid !== uid)
-    return `user ${name} has uid ${same.uid} on this machine, and ${uid} in the spec; give the user that uid`;
+    return `user ${name} has uid ${same.uid} on this node, but ${uid} in the spec; use the same uid for both`;
   if (group && group.gid !== uid)
-    return `user ${name}: there is a group ${name} on this machine already (gid ${group.gid}); choose another name`;
+    return `user ${name}: group ${name} already exists on this node (gid ${group.gid}); choose another name`;
   if (otherGroup)
-    return `user ${name}: gid ${uid} is the group ${otherGroup.name}'s on this machine; choose another uid`;
+    return `user ${name}: gid ${uid} belongs to group ${otherGroup.name} on this node; choose another uid`;
   return undefined;
 }
 

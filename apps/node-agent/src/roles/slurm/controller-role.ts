@@ -126,7 +126,7 @@ export class ControllerRole {
         if (self.address !== undefined) await state.open({ name: self.name, address: self.address });
         return;
       case "wish-replicas":
-        logger.info("the controller's state is to be kept by others", { replicas: action.replicas });
+        logger.info("changing the replica set of the controller's state", { replicas: action.replicas });
         return state.wishReplicas(action.replicas);
       default:
         action satisfies never;
@@ -141,7 +141,7 @@ export class ControllerRole {
     const problems = [...stateProblems(observed.state, lease), ...databaseProblems(wish?.controller)];
     for (const action of planController(observed, wish?.controller)) {
       const why = "why" in action ? { why: action.why } : {};
-      logger.info("acts for SLURM's controller", {
+      logger.info("applying a change to the SLURM controller", {
         [CHANGE_FIELD]: "slurm",
         action: action.kind,
         epoch: lease?.epoch ?? 0,
@@ -151,7 +151,7 @@ export class ControllerRole {
         await this.#act(action, kube, state, signal);
       } catch (error) {
         signal.throwIfAborted();
-        logger.warn("could not act for SLURM's controller", { error: describeError(error) });
+        logger.warn("cannot apply a change to the SLURM controller", { error: describeError(error) });
         return [...problems, `controller: ${describeError(error)}`];
       }
     }
@@ -196,14 +196,14 @@ export class ControllerRole {
     const leaseSeconds = Math.max(RETURN_SECONDS, wish.leaseSeconds);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds }, signal);
     await this.#grant(wish.lease.epoch, askedAtMs, leaseSeconds, signal);
-    logger.info("slurmctld goes on until node-agent is back", { seconds: leaseSeconds });
+    logger.info("extended slurmctld's lease to cover the restart of node-agent", { seconds: leaseSeconds });
   }
 
   async #grant(epoch: number, askedAtMs: number, leaseSeconds: number, signal: AbortSignal): Promise<void> {
     const { machine, logger } = this.#options;
     this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, askedAtMs + leaseSeconds * 1000);
     const { refused } = await machine.extend(epoch, deadlineMs(askedAtMs, leaseSeconds), signal);
-    if (refused !== undefined) logger.warn("the fencer refused", { epoch, refused });
+    if (refused !== undefined) logger.warn("the fencer rejected the lease extension", { epoch, refused });
   }
 
   /**
@@ -243,7 +243,7 @@ export class ControllerRole {
         return;
       default: {
         const refused = await machine.actController(action, signal);
-        if (refused !== undefined) logger.warn("slurmctld would not take a configuration", { refused });
+        if (refused !== undefined) logger.warn("slurmctld rejected the configuration", { refused });
       }
     }
   }

@@ -38,7 +38,7 @@ export function databaseWishOf(
   const login = readDatabaseLogin(secret);
   if (!login)
     return {
-      trouble: `no login: Secret ${slurmDatabaseLoginName(SLURM_CLUSTER_NAME)} in namespace ${NAMESPACE} has no username and password`,
+      trouble: `no login: Secret ${slurmDatabaseLoginName(SLURM_CLUSTER_NAME)} in namespace ${NAMESPACE} must contain username and password`,
     };
   try {
     return { conf: renderDatabaseConfig(auth, database, login), signer: auth };

@@ -48,7 +48,7 @@ const MANAGE_MS = 4000;
 const SETTLE_MS = 20_000;
 const UNKNOWN_VIEW = { states: ["UNKNOWN"], reason: "slurmctld does not know this node" };
 /** Nobody says what state it is in. */
-const SILENT_VIEW = { states: [], reason: "slurmctld has not answered for a minute" };
+const SILENT_VIEW = { states: [], reason: "slurmctld has not responded for a minute" };
 /** A controller that moves answers again within this time; until then its silence is no news. */
 const SILENCE_MS = 60_000;
 /** The machine is looked at this often though nothing changed in the API. */
@@ -199,7 +199,9 @@ export class SlurmRole {
         quiet.use(await machine.pauseMessages(meshNetwork));
         quiet.defer(() => delay(QUIET_MS.after));
       } catch (error) {
-        logger.warn("what SLURM says while its key changes may be lost", { error: describeError(error) });
+        logger.warn("cannot pause SLURM traffic for the key switch; messages may be lost", {
+          error: describeError(error),
+        });
       }
     }
     await delay(restMs(), signal);
@@ -226,7 +228,7 @@ export class SlurmRole {
       this.#controllerView = await machine.manage(wish, signal);
     } catch (error) {
       signal.throwIfAborted();
-      logger.warn("slurmctld does not answer", { error: describeError(error) });
+      logger.warn("slurmctld is not responding", { error: describeError(error) });
     }
   }
 
@@ -240,7 +242,7 @@ export class SlurmRole {
     const failed: SlurmAction[] = [];
     for (const action of actions) {
       if (failed.some((one) => standsOn(one, action))) continue;
-      logger.info("acts for SLURM", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
+      logger.info("applying a SLURM change", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
       try {
         await machine.act(action, signal);
       } catch (error) {
@@ -249,7 +251,7 @@ export class SlurmRole {
         failures.push(
           "name" in action ? `user ${action.name}: ${describeError(error)}` : describeError(error),
         );
-        logger.warn("could not act for SLURM", { error: describeError(error) });
+        logger.warn("cannot apply a SLURM change", { error: describeError(error) });
       }
     }
     return [...problems, ...failures];

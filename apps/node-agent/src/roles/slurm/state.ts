@@ -95,7 +95,7 @@ function problemOf(state: StateObserved, lease: SlurmLease | undefined): string 
   if (state.kind === "closed") return state.trouble;
   const { role, report, trouble } = state.status;
   if (lease !== undefined && report.promised > lease.epoch)
-    return `another machine leads epoch ${report.promised}, and this one was named for epoch ${lease.epoch}`;
-  if (lease !== undefined && role.kind === "candidate") return `waits for ${role.waitingFor}`;
+    return `another node leads controller epoch ${report.promised}, but this node was chosen for epoch ${lease.epoch}`;
+  if (lease !== undefined && role.kind === "candidate") return `waiting for ${role.waitingFor}`;
   return trouble;
 }

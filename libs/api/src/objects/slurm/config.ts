@@ -5,9 +5,9 @@ import { slurmConfigName } from "./names.ts";
 
 /** How one node registers with slurmctld: `slurmd -Z --conf`. */
 export const SlurmNodeSettings = z.object({
-  cpus: z.int().min(1).describe("Logical processors that jobs may use."),
+  cpus: z.int().min(1).describe("Logical CPUs that jobs may use."),
   memoryMib: z.int().min(1).describe("Memory that jobs may use, in MiB."),
-  features: z.array(z.string()).describe("By which partitions know their nodes; sorted."),
+  features: z.array(z.string()).describe("SLURM features that assign the node to partitions, sorted."),
   gres: z.string().optional().describe("Generic resources, for example gpu:2."),
 });
 export type SlurmNodeSettings = z.infer<typeof SlurmNodeSettings>;

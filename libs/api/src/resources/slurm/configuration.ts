@@ -30,12 +30,12 @@ export const RESERVED_PARAMETERS: readonly string[] = [
 const ParameterName = ruled(z.string().min(1).max(64), [
   matching(
     /^[A-Za-z][A-Za-z0-9]{0,63}$/,
-    "a parameter is one word of slurm.conf, letters and digits only, for example SchedulerParameters",
+    "a parameter name must contain only letters and digits, for example SchedulerParameters",
   ),
   {
     cel: `!(self.lowerAscii() in ${JSON.stringify(RESERVED_PARAMETERS)})`,
     holds: (name) => !RESERVED_PARAMETERS.includes(name.toLowerCase()),
-    message: "Cluster-OS writes this parameter itself; a second one would break the cluster",
+    message: "Cluster-OS writes this parameter itself, and it cannot be overridden",
   },
 ]);
 
@@ -45,7 +45,7 @@ export const PARAMETER_VALUE = /^[A-Za-z0-9_.,:;/+%@=()\[\]*-]+$/;
 const ParameterValue = ruled(z.string().min(1).max(1024), [
   matching(
     PARAMETER_VALUE,
-    "a value is one word: letters, digits and _.,:;/+%@=()[]*- without spaces, quotes, # or new lines",
+    "a value must be one word of letters, digits and _.,:;/+%@=()[]*- without spaces, quotes, # or line breaks",
   ),
 ]);
 
@@ -55,7 +55,9 @@ export const ExtraConfiguration = ruled(
     .array(
       z.object({
         name: ParameterName.describe("Parameter of slurm.conf, for example SchedulerParameters."),
-        value: ParameterValue.describe("Its value, for example bf_interval=10,sched_min_interval=0."),
+        value: ParameterValue.describe(
+          "Value of the parameter, for example bf_interval=10,sched_min_interval=0.",
+        ),
       }),
     )
     .max(64)
@@ -65,7 +67,7 @@ export const ExtraConfiguration = ruled(
     {
       cel: "self.all(one, self.exists_one(other, other.name.lowerAscii() == one.name.lowerAscii()))",
       holds: (all) => new Set(all.map(({ name }) => name.toLowerCase())).size === all.length,
-      message: "a parameter is given once; SLURM does not tell capitals",
+      message: "each parameter may appear only once; names are case-insensitive",
     },
   ],
 );

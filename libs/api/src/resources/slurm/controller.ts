@@ -9,15 +9,16 @@ export const LEASE_SECONDS_MAX = 60;
 export const ControllerPolicy = ruled(
   z.object({
     candidates: z.array(NodeNameText).min(1).max(64).optional().meta({
-      description: "Nodes that may run the controller and keep copies of its state. Absent: every node.",
+      description:
+        "Nodes that may run the controller and store replicas of its state. Defaults to all nodes.",
       "x-kubernetes-list-type": "set",
     }),
     candidateLabels: NodeLabelSelector.optional().describe(
-      "The same by labels in the spec of their ClusterNodes: nodes that have all of these.",
+      "Selects the candidates by the labels in their ClusterNode spec. A node must have all of these labels.",
     ),
     preference: z.array(NodeNameText).max(64).default([]).meta({
       description:
-        "Candidates that come first, the best first. The controller moves to the first of them that is ready, once all is saved there. Empty: it stays where it is.",
+        "Preferred candidates, best first. The controller moves to the first one that is ready and has an up-to-date replica. If empty, the controller stays where it is.",
       "x-kubernetes-list-type": "atomic",
     }),
     replicas: z
@@ -26,7 +27,7 @@ export const ControllerPolicy = ruled(
       .max(7)
       .default(3)
       .describe(
-        "How many nodes keep the controller's state, the controller among them: 1, 3, 5 or 7. With fewer candidates, fewer; failover needs a majority of them.",
+        "Number of nodes that store the controller's state, including the controller: 1, 3, 5 or 7. Limited by the number of candidates. Failover needs a majority of the replicas.",
       ),
     leaseSeconds: z
       .int()
@@ -35,25 +36,26 @@ export const ControllerPolicy = ruled(
       // Two renewals in a row may be lost with an API server, at 2 s each, and the third one still comes in time.
       .default(6)
       .describe(
-        "A controller whose lease was not renewed for so long is replaced a second later, and has stopped by then. In seconds. 6 outlast the loss of an API server. While none answers at all, nobody is replaced and the controller goes on.",
+        "Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. While no API server is reachable, the controller keeps running and is not replaced.",
       ),
   }),
   [
     {
       cel: "!(has(self.candidates) && has(self.candidateLabels))",
       holds: ({ candidates, candidateLabels }) => candidates === undefined || candidateLabels === undefined,
-      message: "a controller policy has candidates or candidateLabels, not both",
+      message: "set candidates or candidateLabels, not both",
     },
     {
       cel: "!has(self.candidates) || self.preference.all(node, node in self.candidates)",
       holds: ({ candidates, preference }) =>
         candidates === undefined || preference.every((node) => candidates.includes(node)),
-      message: "every node of preference is one of candidates",
+      message: "every node in preference must be in candidates",
     },
     {
       cel: "self.replicas % 2 == 1",
       holds: ({ replicas }) => replicas % 2 === 1,
-      message: "replicas is 1, 3, 5 or 7: an even number survives no more losses than the odd one below it",
+      message:
+        "replicas must be 1, 3, 5 or 7: an even number tolerates no more failures than the odd number below it",
     },
   ],
 );

@@ -4,13 +4,17 @@ import { ReplicaPosition } from "./status.ts";
 const count = (description: string) => z.int().min(0).describe(description);
 
 const KeyGenerations = z.object({
-  current: z.int().min(1).optional().describe("Generation that signs SLURM's messages here."),
-  next: z.int().min(2).optional().describe("Generation that lies ready here."),
+  current: z
+    .int()
+    .min(1)
+    .optional()
+    .describe("Generation of the key that signs SLURM messages on this node."),
+  next: z.int().min(2).optional().describe("Generation of the key that is staged on this node."),
 });
 
 const Slurmd = z.object({
   state: z.enum(["Stopped", "Starting", "Running", "Failed"]).describe("State of the unit that runs slurmd."),
-  message: z.string().max(1024).optional().describe("What went wrong, in SLURM's own words."),
+  message: z.string().max(1024).optional().describe("Error message from SLURM."),
 });
 
 const SlurmView = z.object({
@@ -18,15 +22,19 @@ const SlurmView = z.object({
     .array(z.string().max(32))
     .max(16)
     .describe(
-      "SLURM's words for the state of this node, for example IDLE and DRAIN. None: it has not answered for a minute.",
+      "SLURM states of the node, for example IDLE and DRAIN. Empty if slurmctld has not responded for a minute.",
     ),
-  reason: z.string().max(256).optional().describe("Why it is drained or down, in the words of who did it."),
+  reason: z
+    .string()
+    .max(256)
+    .optional()
+    .describe("Reason that SLURM has recorded for the node being drained or down."),
 });
 
 const Drained = z.object({
-  node: z.string().max(63).describe("ClusterNode that SLURM drains."),
-  drained: z.boolean().describe("Whether no job is left there; false while some still run."),
-  reason: z.string().max(256).describe("The reason that SLURM has."),
+  node: z.string().max(63).describe("Name of the ClusterNode that is draining or drained."),
+  drained: z.boolean().describe("Whether all jobs on the node have finished."),
+  reason: z.string().max(256).describe("Drain reason recorded in SLURM."),
 });
 
 const ControllerReport = z.object({
@@ -34,68 +42,70 @@ const ControllerReport = z.object({
     .int()
     .min(0)
     .describe(
-      "The highest epoch that this node knows: it takes nothing from controllers of earlier ones, and if it runs slurmctld, it is in this epoch.",
+      "Highest controller epoch known to this node. The node rejects controllers of earlier epochs. If it runs slurmctld, this is its epoch.",
     ),
-  running: z.boolean().describe("Whether slurmctld runs here."),
+  running: z.boolean().describe("Whether slurmctld is running on this node."),
   replica: ReplicaPosition.optional().describe(
-    "How new the copy of the controller's state here is; absent where there is none that is whole.",
+    "Position of this node's replica of the controller's state. Absent if it has no complete replica.",
   ),
   members: z
     .array(z.string().max(63))
     .max(9)
     .optional()
-    .describe("Nodes that keep the state, as the replicas last agreed."),
+    .describe("Nodes that store the state, as last agreed by the replicas."),
   replicatedSequence: z
     .int()
     .min(0)
     .optional()
-    .describe("Told by the controller: the last save of its epoch that a majority of the members has."),
+    .describe(
+      "Last save of the current epoch that a majority of the replicas has stored. Reported by the controller.",
+    ),
   tokenKeyGeneration: z
     .int()
     .min(1)
     .optional()
-    .describe(
-      "Told by the controller: generation of the keys by which slurmctld believes the REST API's tokens.",
-    ),
+    .describe("Key generation that slurmctld uses to verify REST API tokens. Reported by the controller."),
   jobs: z
-    .object({ running: count("Jobs that run."), pending: count("Jobs that wait.") })
+    .object({ running: count("Running jobs."), pending: count("Pending jobs.") })
     .optional()
-    .describe("Told by the controller: jobs."),
+    .describe("Job counts. Reported by the controller."),
   nodes: z
     .object({
-      total: count("Nodes that SLURM knows."),
-      available: count("Nodes that take jobs."),
-      down: count("Nodes that do not answer, or failed."),
+      total: count("Nodes registered with SLURM."),
+      available: count("Nodes that accept jobs."),
+      down: count("Nodes that are not responding or have failed."),
       drained: count("Nodes that are drained or being drained."),
     })
     .optional()
-    .describe("Told by the controller: nodes."),
+    .describe("Node counts. Reported by the controller."),
   drains: z
     .array(Drained)
     .max(4096)
     .optional()
-    .describe("Told by the controller: nodes that SLURM drains, whoever wished it."),
+    .describe("Nodes that are draining or drained in SLURM, for any reason. Reported by the controller."),
 });
 
 /** What node-agent reports of SLURM on its machine, in `status.slurm` of its ClusterNode. */
 export const SlurmNodeStatus = z.object({
-  keyGenerations: KeyGenerations.optional().describe("Which keys are here."),
-  slurmd: Slurmd.optional().describe("slurmd, which runs jobs."),
-  view: SlurmView.optional().describe("This node, as SLURM sees it."),
+  keyGenerations: KeyGenerations.optional().describe("Key generations on this node."),
+  slurmd: Slurmd.optional().describe("State of slurmd, which runs jobs."),
+  view: SlurmView.optional().describe("State of this node in SLURM."),
   configHash: z
     .string()
     .max(64)
     .optional()
-    .describe("Told by the controller: of the configuration that slurmctld runs with."),
+    .describe("Hash of the configuration that slurmctld is using. Reported by the controller."),
   configRefused: z
     .object({
-      hash: z.string().max(64).describe("Of the configuration that was refused."),
-      message: z.string().max(4096).describe("Why, in slurmctld's own words."),
+      hash: z.string().max(64).describe("Hash of the rejected configuration."),
+      message: z.string().max(4096).describe("Error message from slurmctld."),
     })
     .optional()
     .describe(
-      "Told by the controller: the configuration that slurmctld would not take; the one before it stays.",
+      "The configuration that slurmctld rejected. The previous one stays in use. Reported by the controller.",
     ),
-  controller: ControllerReport.optional().describe("slurmctld, or the copy of its state."),
+  controller: ControllerReport.optional().describe(
+    "State of slurmctld, or of the replica of its state, on this node.",
+  ),
 });
 export type SlurmNodeStatus = z.infer<typeof SlurmNodeStatus>;

@@ -5,13 +5,13 @@ import { matching, ruled, shaped } from "../rules.ts";
 const SLURM_TIME =
   /^(UNLIMITED|[0-9]{1,7}|[0-9]{1,5}:[0-5][0-9](:[0-5][0-9])?|[0-9]{1,4}-[0-9]{1,2}(:[0-5][0-9]){0,2})$/;
 const TIME_MESSAGE =
-  "a time is UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)";
+  "a time must be UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)";
 
 /** Name of a ClusterNode. */
 export const NodeNameText = shaped(
   /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
   63,
-  "a node is named as in `kubectl get clusternodes`, for example n-mfzwizltoq",
+  "a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq",
 );
 
 /** Label of ClusterNodes by which nodes are chosen. */
@@ -22,8 +22,7 @@ export const NodeLabelSelector = ruled(z.record(z.string(), z.string().max(63)).
       Object.keys(labels).every((name) =>
         /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/.test(name),
       ),
-    message:
-      "a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none",
+    message: "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
   },
 ]);
 
@@ -32,57 +31,59 @@ const PARTITION_NAME = /^[A-Za-z][A-Za-z0-9_-]{0,31}$/;
 const PartitionName = ruled(z.string().min(1).max(32), [
   matching(
     PARTITION_NAME,
-    "a partition's name begins with a letter and has up to 32 letters, digits, _ and -",
+    "a partition name must start with a letter and have up to 32 letters, digits, _ and -",
   ),
   {
     cel: "self.lowerAscii() != 'default'",
     holds: (name) => name.toLowerCase() !== "default",
-    message: "DEFAULT is a word of slurm.conf and no name of a partition",
+    message: "DEFAULT is reserved in slurm.conf and cannot be a partition name",
   },
 ]);
 
 export const Partition = ruled(
   z.object({
-    name: PartitionName.describe("What users write after `--partition`."),
+    name: PartitionName.describe("Name of the partition, as used with `--partition`."),
     default: z
       .boolean()
       .default(false)
-      .describe("Where jobs go that name no partition. Where none is marked, it is the first."),
+      .describe(
+        "Whether jobs that specify no partition use this one. If no partition sets it, the first is the default.",
+      ),
     nodes: z
       .array(NodeNameText)
       .min(1)
       .max(1024)
       .optional()
-      .meta({ description: "Its nodes, by name.", "x-kubernetes-list-type": "set" }),
+      .meta({ description: "Nodes of the partition, by name.", "x-kubernetes-list-type": "set" }),
     nodeLabels: NodeLabelSelector.optional().describe(
-      "Its nodes, by labels in the spec of their ClusterNodes: those that have all of these. Neither this nor `nodes`: every node.",
+      "Selects the nodes by the labels in their ClusterNode spec. A node must have all of these labels. Without this field and `nodes`, the partition has all nodes.",
     ),
     maxTime: shaped(SLURM_TIME, 16, TIME_MESSAGE)
       .default("UNLIMITED")
-      .describe("Longest time that a job may ask for."),
+      .describe("Maximum time limit that a job may request."),
     defaultTime: shaped(SLURM_TIME, 16, TIME_MESSAGE)
       .optional()
-      .describe("Time of a job that asks for none. Absent: `maxTime`."),
-    maxNodes: z.int().min(1).max(65_533).optional().describe("Most nodes that one job may have."),
+      .describe("Time limit of a job that requests none. Defaults to `maxTime`."),
+    maxNodes: z.int().min(1).max(65_533).optional().describe("Maximum number of nodes per job."),
     priorityTier: z
       .int()
       .min(1)
       .max(65_533)
       .default(1)
-      .describe("Jobs of a partition with a higher number are looked at first."),
+      .describe("Jobs in partitions with a higher tier are scheduled first."),
     exclusive: z.boolean().default(false).describe("Whether a job has its nodes for itself."),
     state: z
       .enum(["Up", "Down", "Drain", "Inactive"])
       .default("Up")
       .describe(
-        "Up: jobs are taken and begun. Down: taken, not begun. Drain: not taken, those that wait begin. Inactive: neither.",
+        "Up: jobs are accepted and started. Down: jobs are accepted but not started. Drain: new jobs are rejected, and pending jobs start. Inactive: jobs are neither accepted nor started.",
       ),
   }),
   [
     {
       cel: "!(has(self.nodes) && has(self.nodeLabels))",
       holds: ({ nodes, nodeLabels }) => nodes === undefined || nodeLabels === undefined,
-      message: "a partition has nodes or nodeLabels, not both",
+      message: "set nodes or nodeLabels, not both",
     },
   ],
 );
@@ -100,13 +101,13 @@ export const Partitions = ruled(
     {
       cel: "self.filter(partition, partition.default).size() <= 1",
       holds: (partitions) => partitions.filter((partition) => partition.default).length <= 1,
-      message: "one partition at most is the default",
+      message: "at most one partition can be the default",
     },
     {
       cel: "self.all(one, self.exists_one(other, other.name.lowerAscii() == one.name.lowerAscii()))",
       holds: (partitions) =>
         new Set(partitions.map(({ name }) => name.toLowerCase())).size === partitions.length,
-      message: "no two partitions have one name, in capitals or not",
+      message: "partition names must be unique, ignoring case",
     },
   ],
 );

@@ -14,7 +14,7 @@ const Resources = z.object({
     .max(100)
     .default(75)
     .describe(
-      "Share of a node's logical processors that jobs may use, in percent; one at least, and one is left to pods where there are two.",
+      "Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one.",
     ),
   memoryPercent: z
     .int()
@@ -22,7 +22,7 @@ const Resources = z.object({
     .max(95)
     .default(75)
     .describe(
-      "Share of a node's memory that jobs may use, in percent. The rest is for pods and the system: at least 2 GiB, or three quarters of a small machine.",
+      "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node.",
     ),
   gpuPercent: z
     .int()
@@ -30,7 +30,7 @@ const Resources = z.object({
     .max(100)
     .default(100)
     .describe(
-      "Share of a node's GPUs that jobs may use, in percent, rounded up to whole ones: the first by their PCI addresses. Whoever gives GPUs to pods gives them the others.",
+      "Percentage of a node's GPUs that jobs may use, rounded up. Jobs get the GPUs with the lowest PCI addresses; assign only the others to pods.",
     ),
 });
 
@@ -38,12 +38,12 @@ const SHORTEST_S = 600;
 
 const RotationInterval = boundedDuration(
   { leastS: SHORTEST_S },
-  "an interval is hours, minutes and seconds, for example 720h or 1h30m, and ten minutes at least",
+  "an interval must be at least ten minutes, in hours, minutes and seconds, for example 720h or 1h30m",
 );
 
 const Keys = z.object({
   rotationInterval: RotationInterval.default("720h").describe(
-    "The key is replaced after so long; and at once after a node was revoked, and when annotation `cluster-os.dev/rotate-keys` gets another value.",
+    "Key rotation interval. The key is also rotated when a node is revoked, and when the annotation `cluster-os.dev/rotate-keys` changes.",
   ),
 });
 
@@ -51,27 +51,25 @@ const Database = z.object({
   host: shaped(
     /^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/,
     253,
-    "a host is a name or an IPv4 address",
-  ).describe(
-    "The MariaDB or MySQL server, which the site runs: a name that every node can resolve, or an address.",
-  ),
-  port: z.int().min(1).max(65_535).default(3306).describe("Its port."),
+    "host must be a host name or an IPv4 address",
+  ).describe("Your MariaDB or MySQL server: an address, or a name that every node can resolve."),
+  port: z.int().min(1).max(65_535).default(3306).describe("Port of the database server."),
   name: shaped(
     /^[A-Za-z][A-Za-z0-9_]{0,63}$/,
     64,
-    "a database's name begins with a letter and has up to 64 letters, digits and _",
+    "a database name must start with a letter and have up to 64 letters, digits and _",
   )
     .default("slurm_acct_db")
-    .describe("The database there. It has to exist; slurmdbd makes the tables."),
+    .describe("Name of the database. It must exist; slurmdbd creates the tables."),
 });
 
 const Topology = z.object({
   label: shaped(
     /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/,
     316,
-    "a label's name has up to 63 letters, digits and -_. with a domain and a slash before them, or none",
+    "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
   ).describe(
-    "Label in the spec of ClusterNodes that names the switch a node is at, for example topology.kubernetes.io/rack. A job's nodes are chosen at as few switches as possible.",
+    "Label in the ClusterNode spec that names the node's switch, for example topology.kubernetes.io/rack. SLURM places each job on as few switches as possible.",
   ),
 });
 
@@ -80,58 +78,60 @@ export const SlurmClusterSpecSchema = ruled(
     clusterName: shaped(
       /^[a-z][a-z0-9]{0,39}$/,
       40,
-      "a cluster's name begins with a small letter and has up to 40 small letters and digits",
+      "a cluster name must start with a lowercase letter and have up to 40 lowercase letters and digits",
     )
       .default("cluster")
-      .describe("SLURM's own name of the cluster. It never changes: the saved state belongs to it."),
+      .describe("ClusterName in slurm.conf. Immutable, because the saved state belongs to it."),
     nodeLabels: NodeLabelSelector.optional().describe(
-      "Nodes that take part, by labels in the spec of their ClusterNodes. Absent: every node.",
+      "Selects the nodes that run SLURM by the labels in their ClusterNode spec. Defaults to all nodes.",
     ),
-    partitions: Partitions.describe("In the order in which slurm.conf lists them."),
+    partitions: Partitions.describe("Partitions, in the order in which slurm.conf lists them."),
     auth: z
       .enum(["munge", "slurm"])
       .default("munge")
       .describe(
-        "How SLURM's messages are signed. munge: one key, replaced everywhere at one instant. slurm: SLURM's own auth/slurm, with several keys at a time, replaced without an instant at which both sides must agree; munge is not needed. It never changes: jobs that run would no longer be understood. To choose another one, let the jobs end, delete the SlurmCluster and apply it anew.",
+        "How SLURM messages are authenticated. munge: one key, which all nodes switch at the same time. slurm: auth/slurm, which accepts several keys during a rotation and does not need munge. Immutable, because running jobs would fail to authenticate. To change it, let all jobs finish, then delete and recreate the SlurmCluster.",
       ),
     keys: Keys.prefault(Keys.parse({})).describe("The keys that sign SLURM's messages."),
     controller: ControllerPolicy.prefault(ControllerPolicy.parse({})).describe(
-      "Which machine runs slurmctld, and when another one takes over.",
+      "Which node runs slurmctld, and when it fails over.",
     ),
-    users: Users.describe("People who have an account on every node."),
+    users: Users.describe("Users who get an account on every node."),
     resources: Resources.prefault(Resources.parse({})).describe(
-      "What of each machine jobs may use; pods get the rest.",
+      "Share of each node that jobs may use. Pods get the rest.",
     ),
-    topology: Topology.optional().describe("How the nodes are wired. Absent: all alike."),
+    topology: Topology.optional().describe(
+      "Network topology of the nodes. If absent, the network is treated as flat.",
+    ),
     gpuDetection: z
       .enum(["Reported", "NVML"])
       .default("Reported")
       .describe(
-        "Where SLURM's knowledge of GPUs is from. Reported: what ClusterNodes report. NVML: NVIDIA's library, which knows links and cores too, and must be on the nodes.",
+        "How SLURM discovers GPUs. Reported: from the ClusterNode status. NVML: through NVIDIA's library, which also detects links and CPU affinity and must be installed on the nodes.",
       ),
     rest: z
       .object({
         enabled: z
           .boolean()
           .default(false)
-          .describe("Whether slurmrestd runs beside the controller. SlurmTokens give access to it."),
+          .describe("Whether slurmrestd runs on the controller's node. Create a SlurmToken to access it."),
       })
       .prefault({})
-      .describe("SLURM's REST API, on the mesh only."),
+      .describe("The SLURM REST API, reachable on the mesh only."),
     database: Database.optional().describe(
-      "Accounting in a database, for sacct, sreport and fair shares: slurmdbd runs beside the controller. It logs in there with `username` and `password` of Secret `slurm-default-database` in namespace `cluster-os`. Absent: only a file of the last jobs.",
+      "Accounting database for sacct, sreport and fair-share scheduling. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`. If absent, only a log of recently completed jobs is kept.",
     ),
-    extraConfiguration: ExtraConfiguration.describe("Further parameters of slurm.conf."),
+    extraConfiguration: ExtraConfiguration.describe("Additional slurm.conf parameters."),
   }),
   [
     {
       cel: "self.auth == oldSelf.auth",
       message:
-        "auth never changes: jobs that run would no longer be understood; let them end, delete the SlurmCluster and apply it anew with the other one",
+        "auth never changes: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and apply it anew",
     },
     {
       cel: "self.clusterName == oldSelf.clusterName",
-      message: "clusterName never changes: the state that SLURM saved belongs to it",
+      message: "clusterName never changes, because SLURM's saved state belongs to it",
     },
   ],
 );

@@ -6,8 +6,8 @@ const time = (description: string) => z.iso.datetime().meta({ description, forma
 
 /** A point in the history of slurmctld's saved state: later epochs are newer, and higher numbers within one. */
 export const ReplicaPosition = z.object({
-  epoch: z.int().min(0).describe("Epoch of the controller that saved it."),
-  sequence: z.int().min(0).describe("Number of the save within that epoch."),
+  epoch: z.int().min(0).describe("Controller epoch in which the state was saved."),
+  sequence: z.int().min(0).describe("Sequence number of the save within that epoch."),
 });
 export type ReplicaPosition = z.infer<typeof ReplicaPosition>;
 
@@ -16,40 +16,48 @@ const ActiveController = z.object({
     .string()
     .max(63)
     .optional()
-    .describe("ClusterNode that runs slurmctld in this epoch; absent while one is being chosen."),
-  address: z.string().max(64).optional().describe("Its mesh address: what `slurmctl` means on every node."),
+    .describe("ClusterNode that runs slurmctld in this epoch. Absent during an election."),
+  address: z
+    .string()
+    .max(64)
+    .optional()
+    .describe("Mesh address of the controller. The name `slurmctl` resolves to it on every node."),
   epoch: z
     .int()
     .min(1)
-    .describe("Grows with every choice. Of two that say they are controller, the higher one is."),
-  since: time("When this epoch began.").optional(),
+    .describe("Controller epoch, which increases with each election. A higher epoch supersedes a lower one."),
+  since: time("When this epoch started.").optional(),
 });
 
 const Replica = z.object({
-  node: z.string().max(63).describe("ClusterNode that keeps a copy of the controller's state."),
-  address: z.string().max(64).optional().describe("Its mesh address."),
+  node: z.string().max(63).describe("ClusterNode that stores a replica of the controller's state."),
+  address: z.string().max(64).optional().describe("Mesh address of the node."),
   promised: z
     .int()
     .min(0)
     .optional()
-    .describe("It takes nothing from controllers of earlier epochs than this."),
-  position: ReplicaPosition.optional().describe("How new its copy is; absent where it has none."),
+    .describe("The replica rejects controllers of earlier epochs than this."),
+  position: ReplicaPosition.optional().describe("Position of the replica. Absent if the node has none yet."),
 });
 
 const Drain = z.object({
-  node: z.string().max(63).describe("ClusterNode on which no new job is to begin."),
+  node: z.string().max(63).describe("ClusterNode on which no new jobs should start."),
   reason: z
     .string()
     .max(256)
     .describe(
-      "What `sinfo -R` is to show; it begins with its owner, `cluster-os:`, by which it is undone again.",
+      "Reason shown by `sinfo -R`. The prefix `cluster-os:` marks drains that Cluster-OS undoes automatically.",
     ),
 });
 
 const NodeKeys = z.object({
   node: z.string().max(63).describe("ClusterNode."),
-  current: z.int().min(0).optional().describe("Generation that signs there; absent where there is none yet."),
-  next: z.int().min(0).optional().describe("Generation that lies ready there."),
+  current: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("Generation of the key that signs on the node. Absent if it has none yet."),
+  next: z.int().min(0).optional().describe("Generation of the key that is staged on the node."),
 });
 
 const count = (description: string) => z.int().min(0).describe(description);
@@ -57,66 +65,68 @@ const count = (description: string) => z.int().min(0).describe(description);
 export const SlurmClusterStatusSchema = z
   .object({
     activeController: ActiveController.optional().describe(
-      "Who runs slurmctld. The Lease `slurm-NAME-controller` decides; this shows it.",
+      "The active controller, as recorded in the Lease `slurm-NAME-controller`.",
     ),
-    replicas: listMap(Replica, ["node"], 9, "Nodes that are to keep the controller's state."),
+    replicas: listMap(Replica, ["node"], 9, "Nodes that should store the controller's state."),
     nodes: z
       .object({
-        total: count("Nodes that take part."),
-        available: count("Nodes that take jobs, as SLURM sees it."),
+        total: count("Nodes in the SLURM cluster."),
+        available: count("Nodes that accept jobs."),
         down: count("Nodes that SLURM does not reach, or took out of service itself."),
-        drained: count("Nodes on which no new job begins."),
+        drained: count("Nodes on which no new jobs start."),
       })
       .optional()
-      .describe("The nodes, as SLURM sees them."),
+      .describe("Node counts, as reported by SLURM."),
     nodesText: z
       .string()
       .max(32)
       .optional()
-      .describe("Available nodes of all, for the column of `kubectl get`, which cannot do sums."),
+      .describe("Available nodes out of all nodes as one string, for `kubectl get`."),
     jobs: z
       .object({
-        running: count("Jobs that run."),
-        pending: count("Jobs that wait."),
+        running: count("Running jobs."),
+        pending: count("Pending jobs."),
       })
       .optional()
-      .describe("Jobs, as the controller last told."),
+      .describe("Job counts from the controller's last report."),
     keys: z
       .object({
         current: z.int().min(1).describe("Generation of the key in use."),
-        next: z.int().min(2).optional().describe("Generation that is being handed out."),
-        switchAt: time(
-          "The instant at which every node changes to the next one; absent until all have it.",
-        ).optional(),
-        madeAt: time("When the key in use was made.").optional(),
-        nodes: listMap(NodeKeys, ["node"], 4096, "Which node has which."),
+        next: z.int().min(2).optional().describe("Generation of the key that is being distributed."),
+        switchAt: time("When all nodes switch to the next key. Absent until all nodes have it.").optional(),
+        madeAt: time("When the current key was created.").optional(),
+        nodes: listMap(NodeKeys, ["node"], 4096, "Key generations on each node."),
       })
       .optional()
-      .describe("The keys that sign SLURM's messages; never the keys themselves."),
+      .describe("State of the keys that sign SLURM messages. Contains no key material."),
     config: z
       .object({
-        hash: z.string().max(64).describe("Of the rendered configuration."),
-        appliedHash: z.string().max(64).optional().describe("Of the configuration that slurmctld runs with."),
+        hash: z.string().max(64).describe("Hash of the rendered configuration."),
+        appliedHash: z
+          .string()
+          .max(64)
+          .optional()
+          .describe("Hash of the configuration that slurmctld is using."),
       })
       .optional()
-      .describe("The configuration."),
+      .describe("State of the SLURM configuration."),
     drains: listMap(
       Drain,
       ["node"],
       4096,
-      "Nodes that are to be drained, and why; the controller's node-agent does it.",
+      "Nodes that should be drained, with reasons. node-agent on the controller's node applies them.",
     ),
     conditions: listMap(
       Condition,
       ["type"],
       16,
-      "Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied, KeysSynced; all by the operator.",
+      "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied and KeysSynced.",
     ),
     observedGeneration: z
       .int()
       .min(0)
       .optional()
-      .describe("The generation of the spec that the operator has seen."),
+      .describe("Generation of the spec that the operator last observed."),
   })
-  .describe("What is observed of the SLURM cluster.");
+  .describe("Observed state of the SLURM cluster.");
 export type SlurmClusterStatus = z.infer<typeof SlurmClusterStatusSchema>;

@@ -12,14 +12,14 @@ const SYSTEM_USERS = [
 ];
 
 const NAME_MESSAGE =
-  "a user's name begins with a small letter and has up to 31 small letters, digits, _ and -";
+  "a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -";
 
 const UserName = ruled(z.string().min(1).max(31), [
   matching(/^[a-z][a-z0-9_-]{0,30}$/, NAME_MESSAGE),
   {
     cel: `!(self in ${JSON.stringify(SYSTEM_USERS)}) && !self.startsWith('systemd-')`,
     holds: (name) => !SYSTEM_USERS.includes(name) && !name.startsWith("systemd-"),
-    message: "this is a user of the system itself; choose another name",
+    message: "this name is reserved for a system user; choose another name",
   },
 ]);
 
@@ -32,10 +32,12 @@ const User = z.object({
     .int()
     .min(1000)
     .max(59_999)
-    .describe("Number of the user, and of a group of the same name, on every node. It stays the user's."),
-  fullName: shaped(/^[^:,\p{Cc}]*$/u, 128, "a full name is on one line, without colons and commas")
+    .describe(
+      "UID of the user on every node, and GID of the group of the same name. It stays assigned to this user.",
+    ),
+  fullName: shaped(/^[^:,\p{Cc}]*$/u, 128, "a full name must be one line without colons or commas")
     .optional()
-    .describe("The person's name."),
+    .describe("Full name of the user."),
   sshKeys: z
     .array(
       // No CEL: so many texts, so long, are beyond what the API server lets rules cost.
@@ -44,7 +46,7 @@ const User = z.object({
         .max(2048)
         .regex(
           SSH_KEY,
-          "an SSH key is one line as in a file NAME.pub: its type, for example ssh-ed25519, the key in base64, a comment or none; no options",
+          "an SSH key must be one line as in a .pub file: the type (for example ssh-ed25519), the base64 key and an optional comment, without options",
         ),
     )
     .max(16)
@@ -66,7 +68,7 @@ export const Users = ruled(
     {
       cel: "self.all(one, self.exists_one(other, other.uid == one.uid))",
       holds: (users) => new Set(users.map(({ uid }) => uid)).size === users.length,
-      message: "no two users have one uid",
+      message: "each user must have a different uid",
     },
   ],
 );

@@ -60,7 +60,9 @@ export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Pro
   if (outcome === "ended") {
     await install(before.files);
     await writeHash(SLURM_PATHS.controller, before.hash);
-    return refuse("slurmctld ended when it read it, though another one had run with it: see its log");
+    return refuse(
+      "slurmctld exited while loading the configuration, although it passed validation; see /var/log/slurm/slurmctld.log",
+    );
   }
   if (outcome === "taken") await writeRecord({ ran: config });
   return undefined;
@@ -118,7 +120,10 @@ async function refusalIn(files: ConfigFiles["files"], signal: AbortSignal): Prom
   if (words === undefined) return undefined;
   const plain = renderConfig("default", { auth: signerOf(files) }, []);
   const trouble = await tryConfig(plain.files, signal);
-  if (trouble !== undefined) throw new Error(`no configuration can be tried on this machine: ${trouble}`);
+  if (trouble !== undefined)
+    throw new Error(
+      `cannot validate configurations on this node, because slurmctld fails even with the default one: ${trouble}`,
+    );
   return words;
 }
 
@@ -136,8 +141,8 @@ async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Prom
   signal.throwIfAborted();
   if (exitCode === 0) return undefined;
   if (exitCode === REFUSED) return refusalOf(stderr);
-  const why = timedOut ? `no answer within ${TRIAL_MS / 1000} s` : stderr.slice(-1024);
-  throw new Error(`a configuration could not be tried, and is tried again: ${why}`);
+  const why = timedOut ? `no response within ${TRIAL_MS / 1000} s` : stderr.slice(-1024);
+  throw new Error(`cannot validate the configuration, will retry: ${why}`);
 }
 
 /** Whether the slurmctld that runs takes over what lies there now; false where it ended over it. Throws where that is not known yet. */
@@ -149,11 +154,10 @@ async function isTakenOver(pid: number, signal: AbortSignal): Promise<boolean> {
       const isUp = now?.pid !== pid || !(await scontrol(["ping"], signal)).failed;
       return isUp && { now };
     },
-    { what: "slurmctld with its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
+    { what: "slurmctld to load its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
   );
   const verdict = judgeReload(pid, !failed, seen.now);
-  if (verdict === undefined)
-    throw new Error(`slurmctld did not say that it has its new configuration: ${stderr}`);
+  if (verdict === undefined) throw new Error(`slurmctld did not confirm its new configuration: ${stderr}`);
   return verdict === "taken";
 }
 

@@ -64,7 +64,7 @@ async function observeTokenKey(): Promise<string | undefined> {
  */
 export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise<void> {
   await writeSecret(SLURM_PATHS.controllerKey, key, "slurm");
-  await haveSecretsRead("the key of tokens", signal);
+  await haveSecretsRead("the token signing key", signal);
   await writeTokenKeyDigest(SLURM_PATHS.controller, tokenKeyDigest(key));
 }
 
@@ -72,7 +72,7 @@ export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise
 export async function haveSecretsRead(what: string, signal: AbortSignal): Promise<void> {
   if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
   const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
-  if (failed) throw new Error(`slurmctld did not take ${what}: ${stderr}`);
+  if (failed) throw new Error(`slurmctld did not load ${what}: ${stderr}`);
 }
 
 /** This node as SLURM sees it. */
@@ -120,7 +120,7 @@ export async function manage(
   // It is tried again; what is told here does not depend on it.
   await keepCompletions(signal).catch((error: unknown) => {
     signal.throwIfAborted();
-    logger.warn("the file of jobs that have ended grows", { error: describeError(error) });
+    logger.warn("cannot trim the job completion log", { error: describeError(error) });
   });
   const drained = nodes.filter(({ states }) => states.includes("DRAIN"));
   return {

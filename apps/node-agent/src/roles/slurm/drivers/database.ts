@@ -45,7 +45,7 @@ export async function prepareForDatabase(files: ConfigFiles["files"], signal: Ab
   signal.throwIfAborted();
   if (failed)
     throw new Error(
-      `SLURM's database does not answer yet, and the configuration with it waits: ${stderr.trim().slice(-1024)}; see journalctl --unit=${DATABASE_UNIT}`,
+      `the SLURM database is not responding, so the configuration that uses it is not applied yet: ${stderr.trim().slice(-1024)}; see journalctl --unit=${DATABASE_UNIT}`,
     );
   // It has a number of its own for the cluster. slurmctld takes it over where it has none, and else ends (seen with 24.11.5).
   const ran = (await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf")))?.toString("utf8") ?? "";

@@ -49,7 +49,7 @@ export async function ownerOf(user: string): Promise<Owner> {
       .map((line) => line.split(":"))
       .find(([name]) => name === user) ?? [];
   if (uid === undefined || gid === undefined)
-    throw new Error(`there is no user ${user}: install cluster-os-slurm`);
+    throw new Error(`system user ${user} does not exist: install cluster-os-slurm`);
   return { uid: Number(uid), gid: Number(gid) };
 }
 
@@ -101,7 +101,7 @@ export async function readTexts(folder: string): Promise<Readonly<Record<string,
 export async function writeTexts(folder: string, texts: Readonly<Record<string, string>>): Promise<void> {
   for (const name of Object.keys(texts))
     if (!/^[a-z][a-z0-9_.-]*$/.test(name))
-      throw new Error(`${JSON.stringify(name)} is no name of a file of SLURM`);
+      throw new Error(`${JSON.stringify(name)} is not a valid name for a SLURM config file`);
   for (const [name, text] of Object.entries(texts))
     await writeFileIfChanged(join(folder, name), text, { mode: 0o644 });
   for (const name of Object.keys(await readTexts(folder))) if (!(name in texts)) await rm(join(folder, name));

@@ -30,7 +30,7 @@ export async function writeJwks(text: string): Promise<void> {
 /** Returns when slurmctld, sackd and slurmd, where they run, have read the keys that lie there; throws if one does not. */
 export async function loadJwks({ signing = "", others }: KeysAtWork, signal: AbortSignal): Promise<void> {
   try {
-    await haveSecretsRead("the keys of auth/slurm", signal);
+    await haveSecretsRead("the auth/slurm keys", signal);
   } finally {
     // A slurmctld that has newer keys already may refuse scontrol until sackd, which signs for that, has them too.
     await haveRead("sackd.service", signal);
@@ -53,7 +53,7 @@ async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortS
   const { [unit]: state } = await unitStates([unit], signal);
   // One that still begins, with the keys before, cannot be told.
   await actUnit(state === "active" ? "reload" : "restart", unit, signal);
-  const what = `${unit} with the new keys of auth/slurm (it is told again; its journal has its reasons)`;
+  const what = `${unit} to load the new auth/slurm keys (will retry; see journalctl --unit=${unit})`;
   await waitFor(hasRead, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
 }
 

@@ -80,7 +80,7 @@ export class SlurmWatch implements SlurmKube, Disposable {
 
   async renewController({ wallTimeMs, leaseSeconds }: Renewal, signal: AbortSignal): Promise<void> {
     const before = this.#newestLease();
-    if (!before) throw new Error("the Lease of SLURM's controller is not there");
+    if (!before) throw new Error("the SLURM controller's Lease does not exist");
     const changed =
       leaseSeconds === "given back" ? { holderIdentity: "" } : { leaseDurationSeconds: leaseSeconds };
     // All else stays as it was: who may hold it, and in which epoch, is not for its holder to say.

@@ -27,7 +27,7 @@ export class RegisteredNodes {
     const { drains, actions } = this.#pace.plan(wished, nodes, now);
     for (const action of actions) {
       if (!(await this.#tell(argumentsOf(action), signal))) continue;
-      this.#logger.info("a node of SLURM is another one", { ...action });
+      this.#logger.info("updating a node's registration in SLURM", { ...action });
       this.#pace.done(action.node, wished, now);
       if (action.kind === "set-features") this.#isReadDue = true;
     }
@@ -37,7 +37,8 @@ export class RegisteredNodes {
 
   async #tell(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {
     const { failed, stderr } = await scontrol(args, signal, timeoutMs);
-    if (failed) this.#logger.warn("slurmctld keeps its nodes as they were", { args, error: stderr });
+    if (failed)
+      this.#logger.warn("cannot update the node registrations in slurmctld", { args, error: stderr });
     return !failed;
   }
 }

@@ -77,7 +77,7 @@ export class ReplicatedState implements SlurmState {
       this.#replica = await this.#open(self);
       this.#trouble = undefined;
       const { promised, position, lost } = this.#replica.report();
-      this.#options.logger.info("keeps SLURM's state", { promised, position, lost });
+      this.#options.logger.info("opened the local replica of the SLURM state", { promised, position, lost });
     } catch (error) {
       this.#trouble = describeError(error);
       throw error;
@@ -86,10 +86,12 @@ export class ReplicatedState implements SlurmState {
 
   lead(nomination: Nomination): void {
     const replica = this.#replica;
-    invariant(replica, "nobody leads with a copy that is not open");
+    invariant(replica, "cannot lead replication: the local replica is not open");
     // Somebody else leads, or this process ends: either is observed, and no trouble of this machine.
     replica.lead(nomination, this.#ending.signal).catch((error: unknown) => {
-      this.#options.logger.info("SLURM's state is not led", { error: describeError(error) });
+      this.#options.logger.info("stopped leading replication of the SLURM state", {
+        error: describeError(error),
+      });
     });
   }
 
@@ -107,7 +109,7 @@ export class ReplicatedState implements SlurmState {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ending.abort(new Error("node-agent ends"));
+    this.#ending.abort(new Error("node-agent is shutting down"));
     await this.#opened.disposeAsync();
   }
 
