@@ -53,7 +53,7 @@ test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on r
 test-chaos: NODES = 5
 test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then faults by chance for MINUTES on NODES machines; with SEED only those
 	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
-	  --nodes $(NODES) --report ../docs/reference/chaos.md
+	  --nodes $(NODES) --report ../dist/chaos.md
 
 test-vm: deps ## Run the machine scenario on 3 emulated machines with kernels of their own
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/machines

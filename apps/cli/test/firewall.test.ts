@@ -47,6 +47,16 @@ describe("cluster-os firewall", () => {
     expect(stdout).to.equal("firewall: on; nothing would change\n");
   });
 
+  it("shows where each open port is declared", async () => {
+    const open = new FakeMachine(1);
+    open.firewall = {
+      ...open.firewall,
+      openPorts: [{ port: "80/tcp", sources: ["config-file", "cluster-configuration"] }],
+    };
+    const { stdout } = await type("firewall m1", { lab: new FakeLab(open) });
+    expect(stdout).to.include("open port 80/tcp: config file, ClusterConfiguration\n");
+  });
+
   it("says why there are none", async () => {
     const bare = new FakeMachine(1);
     bare.firewall = { ...bare.firewall, error: "there is no nft on this machine" };

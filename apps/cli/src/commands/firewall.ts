@@ -8,8 +8,9 @@ export const firewall: Command = {
   usage: "[N] [--dry-run] [-o json]",
   summary: "show a node's firewall rules",
   details: [
-    "It changes nothing. To change the rules, set `firewall` or `openPorts` in /etc/cluster-os/cluster-os.yaml and restart",
-    "cluster-os-bootstrap. On a node, omit N. In a lab, N is the machine, for example m2.",
+    "It changes nothing. To open a port on every node, set spec.openPorts in the ClusterConfiguration. For one node, set",
+    "`firewall` or `openPorts` in /etc/cluster-os/cluster-os.yaml and restart cluster-os-bootstrap.",
+    "On a node, omit N. In a lab, N is the machine, for example m2.",
     "",
     "--dry-run           show only what a restart with the current config file would change",
     "-o, --output json   print JSON",
@@ -41,12 +42,16 @@ function renderFirewall(report: FirewallReport): string {
     heading,
     ...(error === undefined ? [] : [`  ${error}`]),
     ...chains,
+    ...(report.openPorts ?? []).map(
+      ({ port, sources }) => `open port ${port}: ${sources.map((source) => SOURCES[source]).join(", ")}`,
+    ),
     ...(changes.length === 0
       ? []
       : [`${changes.length} rules would change at the next start: --dry-run lists them`]),
   ]);
 }
 
+const SOURCES = { "config-file": "config file", "cluster-configuration": "ClusterConfiguration" } as const;
 const MEANINGS = { input: "to this node:", forward: "through this node:" } as const;
 
 function renderRule({ rule, packets }: FirewallReport["rules"][number]): string {
