@@ -1,5 +1,5 @@
 /** What each stage runs. */
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { countsOf, ONE_PASSED, oneFailed, type Counts } from "./counts.ts";
@@ -81,5 +81,7 @@ async function scenarios(
   const file = join(cwd, "dist/test-results.json");
   rmSync(file, { force: true });
   const args = ["--conditions=@cluster-os/source", "run.ts", selector];
-  return countsOf([file], await run(process.execPath, args, { cwd, env }));
+  const exitCode = await run(process.execPath, args, { cwd, env });
+  const wasRefused = exitCode === 2 && !existsSync(file);
+  return wasRefused ? oneFailed(`e2e/run.ts has no selector "${selector}"`) : countsOf([file], exitCode);
 }
