@@ -9,6 +9,7 @@ packages=(
   g++ python3                                            # node-gyp: the native part of libs/node-wireguard
   mmdebstrap zstd dpkg-dev                               # the machines' Debian tree, our packages
   systemd-container iproute2 nftables conntrack          # machines and their network
+  procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks
   dnsmasq-base curl openssh-client                       # the lab's router and laptop
   buildah                                                # the operator's image
   haproxy                                                # the balancer's tests
