@@ -10,6 +10,17 @@ describe("files", () => {
   beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "cluster-os-std-"))));
   afterEach(() => rm(folder, { recursive: true }));
 
+  it("two writers of one file do not disturb each other", async () => {
+    const path = join(folder, "hosts");
+    for (let round = 0; round < 5; round += 1) {
+      await Promise.all([
+        writeFileAtomic(path, "one", { mode: 0o644 }),
+        writeFileAtomic(path, "two", { mode: 0o644, writer: "other" }),
+      ]);
+      expect(String(await readFileIfExists(path))).to.be.oneOf(["one", "two"]);
+    }
+  });
+
   it("replaces a file whole, with the wished mode, and leaves no draft", async () => {
     const path = join(folder, "deep", "file");
     await writeFileAtomic(path, "one", { mode: 0o600 });

@@ -5,6 +5,8 @@ import { dirname } from "node:path";
 export interface WriteOptions {
   /** Permission bits of the file, for example 0o600. */
   readonly mode: number;
+  /** Set this where another program writes the same file, so that the two never share a temporary file. */
+  readonly writer?: string;
 }
 
 /**
@@ -20,7 +22,7 @@ export async function writeFileAtomic(
 ): Promise<void> {
   const folder = dirname(path);
   await mkdir(folder, { recursive: true });
-  const draft = `${path}.new`;
+  const draft = options.writer === undefined ? `${path}.new` : `${path}.${options.writer}.new`;
   await rm(draft, { force: true });
   const file = await open(draft, constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY, options.mode);
   await fill(file, content, options);

@@ -143,5 +143,8 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
 /** Reads the file again first, to keep what bootstrap wrote since the plan was made. */
 async function writeHosts(controllerAddress: string | undefined): Promise<void> {
   const hosts = (await readFileIfExists(SLURM_PATHS.hosts))?.toString("utf8") ?? "";
-  await writeFileIfChanged(SLURM_PATHS.hosts, withSlurmNames(hosts, controllerAddress), { mode: 0o644 });
+  await writeFileIfChanged(SLURM_PATHS.hosts, withSlurmNames(hosts, controllerAddress), {
+    mode: 0o644,
+    writer: "node-agent",
+  });
 }
