@@ -38,12 +38,12 @@ export function clusterConfigurationPage(): string {
   return page(
     kind,
     opening(ClusterConfiguration),
-    `There is one, \`${CLUSTER_CONFIGURATION_NAME}\`. The leading server makes it once, of its own given file; from then on people write it, every server follows it within seconds, and those fields of the file count no more. Deleted, it is made again as that server knew it.`,
+    `There is one, \`${CLUSTER_CONFIGURATION_NAME}\`. The leading server creates it from its own config file. From then on administrators edit it, every server applies a change within seconds, and those fields of the file are ignored. If it is deleted, the leader recreates it with the last known values.`,
     code(
       "sh",
       `kubectl edit clusterconfiguration ${CLUSTER_CONFIGURATION_NAME}\nkubectl patch clusterconfiguration ${CLUSTER_CONFIGURATION_NAME} --type=merge --patch='{"spec":{"admission":{"mode":"Approve"}}}'`,
     ),
-    "## Fields of the given file that only seed it",
+    "## Config file fields that only set its initial values",
     table(
       ["[file](config-file.md)", "here"],
       Object.entries(SEEDING_FIELDS).map(([name, path]) => [`\`${name}\``, `\`spec.${path}\``]),
@@ -86,8 +86,8 @@ export function clusterNodePage(): string {
       [
         [
           "Ready",
-          "servers' bootstrap",
-          "node-agent renews its Lease, the mesh is connected and Kubernetes runs. Unknown once the Lease has expired",
+          "clusternode-operator",
+          "node-agent renews its Lease, the mesh is connected, and the Kubernetes Node is Ready in the current boot (otherwise the reason is KubernetesNodeMissing, KubernetesNodeNotReady or KubernetesNodeStale). Unknown once the Lease has expired",
         ],
         [
           "Member",

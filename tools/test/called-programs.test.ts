@@ -21,7 +21,9 @@ const ESSENTIAL = ["coreutils", "mount", "systemd"];
 describe("programs that the driver of Kubernetes calls by name", () => {
   it("are there on a machine: the package's own, or of a package it depends on", async () => {
     const called = new Set<string>();
-    for (const name of (await readdir(DRIVERS)).filter((one) => one.endsWith(".ts"))) {
+    for (const name of (await readdir(DRIVERS, { recursive: true })).filter((one) =>
+      /^(?!k3s\/).*\.ts$/.test(one),
+    )) {
       const text = await readFile(join(DRIVERS, name), "utf8");
       for (const [, program = ""] of text.matchAll(/(?:(?:execute|attempt)\(\w+, |\bfile: )"([\w-]+)"/g))
         called.add(program);
