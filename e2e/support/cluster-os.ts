@@ -1,6 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { execa } from "execa";
+import { findReadyServer } from "./ready-server.ts";
 
 /** The lab of these scenarios, beside whatever else runs on this host; CLUSTER_OS_LAB names another. */
 export const LAB = process.env["CLUSTER_OS_LAB"] ?? "e2e";
@@ -40,9 +42,19 @@ export async function must(
   throw new Error(`cluster-os ${args.join(" ")} ended with ${exitCode}:\n${stderr}${stdout}`);
 }
 
-/** kubectl through `cluster-os`, its answer as JSON. */
+/**
+ * Runs kubectl on a ready server and returns its output. Scenarios poll with this, and starting `cluster-os` for each poll would take
+ * a whole core from the cluster under test.
+ */
+export async function kubectl(...args: readonly string[]): Promise<string> {
+  const server = await findReadyServer(new Lab({ ...labOptionsFrom(process.env), name: LAB }));
+  if (server === undefined) throw new Error(`cannot run kubectl ${args.join(" ")}: no server is ready`);
+  return server.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args]);
+}
+
+/** The same, with its output as JSON. */
 export async function kubectlJson<T>(...args: readonly string[]): Promise<T> {
-  return JSON.parse(await must(["kubectl", ...args, "--output=json"])) as T;
+  return JSON.parse(await kubectl(...args, "--output=json")) as T;
 }
 
 /** The names of the objects that `kubectl get` lists. */

@@ -1,5 +1,5 @@
 import { waitFor } from "@cluster-os/std/drivers";
-import { kubectlJson, must } from "../cluster-os.ts";
+import { kubectl, kubectlJson, must } from "../cluster-os.ts";
 import { MINUTE_MS } from "../scenario.ts";
 
 /** The image of the probe program, which every node has. */
@@ -31,8 +31,8 @@ export async function probe(
     },
     { what: `the end of pod ${name} on ${node}`, timeoutMs, everyMs: 500 },
   );
-  const output = (await must(["kubectl", "logs", name])).trim();
-  await must(["kubectl", "delete", "pod", name, "--wait=false"]);
+  const output = (await kubectl("logs", name)).trim();
+  await kubectl("delete", "pod", name, "--wait=false");
   return { succeeded: phase === "Succeeded", output };
 }
 
