@@ -1,0 +1,46 @@
+import { expect } from "chai";
+import { debianComponents, goComponents, npmComponents } from "./components.ts";
+
+const purls = (components: readonly { purl: string }[]) => components.map(({ purl }) => purl);
+
+describe("the components of an SBOM", () => {
+  it("include held Debian packages, and not removed ones", () => {
+    const status = [
+      "Package: bsdutils\nStatus: hold ok installed\nArchitecture: amd64\nSource: util-linux (2.41-5)\nVersion: 1:2.41-5",
+      "Package: old\nStatus: deinstall ok config-files\nArchitecture: all\nVersion: 1",
+      "Package: never\nStatus: purge ok not-installed\nArchitecture: all\n",
+    ].join("\n\n");
+    expect(purls(debianComponents(status, "debian-13"))).to.deep.equal([
+      "pkg:deb/debian/bsdutils@1:2.41-5?arch=amd64&distro=debian-13&upstream=util-linux%402.41-5",
+    ]);
+  });
+
+  it("have the version of the npm package that was bundled, also if it is scoped or nested", () => {
+    const locked = {
+      "node_modules/@scope/a": { version: "1.0.0" },
+      "node_modules/b": { version: "2.0.0" },
+      "node_modules/@scope/a/node_modules/b": { version: "3.0.0" },
+    };
+    const bundle = [
+      "// node_modules/@scope/a/lib/one.js",
+      "// ../node_modules/@scope/a/two.js",
+      "// node_modules/@scope/a/node_modules/b/index.js",
+      "// libs/api/src/index.ts",
+    ].join("\n");
+    expect(purls(npmComponents(bundle, locked))).to.deep.equal([
+      "pkg:npm/%40scope/a@1.0.0",
+      "pkg:npm/b@3.0.0",
+    ]);
+  });
+
+  it("name the replacement of a Go module, unless that is a local copy", () => {
+    const output =
+      "/bin/program: go1.26.8\n\tpath\tours\n\tmod\tours\t(devel)\t\n\tdep\tk8s.io/api\tv0.0.0\n" +
+      "\t=>\tk8s.io/api\tv0.34.3\th1:x\n\t\n\tdep\tgolang.org/x/net\tv0.1.0\th1:y\n\t=>\t./patched\t(devel)\t\n\tbuild\t-trimpath=true\n";
+    expect(purls(goComponents(output))).to.deep.equal([
+      "pkg:golang/stdlib@1.26.8",
+      "pkg:golang/k8s.io/api@v0.34.3",
+      "pkg:golang/golang.org/x/net@v0.1.0",
+    ]);
+  });
+});

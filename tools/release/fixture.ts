@@ -1,0 +1,123 @@
+/** Small stand-ins for the build outputs, in the real formats and made by the real tools. */
+import { createHash } from "node:crypto";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { execa } from "execa";
+import { REPOSITORY } from "../deb/args.ts";
+import { bundleEntries } from "../deb/bundle.ts";
+import { wireguardGo } from "../deb/parts.ts";
+import { writeImage } from "../images/oci.ts";
+
+export const TEMPLATE = "wifi:\n  ssid: default\n#joinKey: <the key>\n";
+export const PACKAGES = ["cluster-os", "cluster-os-kubernetes", "cluster-os-slurm", "cluster-os-image"];
+
+/** File contents by path. */
+export type Files = Readonly<Record<string, string | Buffer>>;
+
+export function writeFiles(root: string, files: Files): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content);
+  }
+}
+
+const shell = (cwd: string, script: string, ...args: string[]): Promise<unknown> =>
+  execa("bash", ["-euc", script, "fixture", ...args], {
+    cwd,
+    env: { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` },
+  });
+
+/** Creates a checkout with all outputs in dist/, the same packages in current/, and the images' root in system/. */
+export async function makeCheckout(checkout: string): Promise<void> {
+  writeFiles(checkout, {
+    "package.json": '{ "version": "1.2.3" }',
+    "package-lock.json": readFileSync(join(REPOSITORY, "package-lock.json")),
+    "infra/image/cluster-os.yaml": TEMPLATE,
+    "tools/disk-image/build.sh": "",
+    "system/etc/cluster-os/cluster-os.yaml": TEMPLATE,
+    "system/etc/debian_version": "13.8\n",
+    "system/etc/machine-id": "",
+    "system/var/lib/dpkg/status":
+      "Package: libstdc++6\nStatus: install ok installed\nArchitecture: amd64\nSource: gcc-14\nVersion: 14.2.0-19\n" +
+      "Maintainer: m\nDescription: d\n\n",
+    "stage/cluster-os/usr/lib/cluster-os/bin/node": "",
+  });
+  const bundle = join(checkout, "stage/cluster-os/usr/lib/cluster-os");
+  await bundleEntries([{ in: join(import.meta.dirname, "sign.ts"), out: "program" }], bundle);
+  const images = join(checkout, "stage/cluster-os-kubernetes/usr/lib/cluster-os/images");
+  mkdirSync(images, { recursive: true });
+  const entries = [
+    { kind: "file", source: await wireguardGo(), destination: "program", mode: 0o755 } as const,
+  ];
+  await writeImage(
+    { name: "program", references: ["example/program:1"], entries, entrypoint: ["/program"] },
+    images,
+  );
+
+  mkdirSync(join(checkout, "dist"));
+  for (const name of PACKAGES) await makePackage(checkout, name, "first");
+  await shell(
+    checkout,
+    'dpkg --root="$PWD/system" --log=/dev/null --force-not-root,bad-path --install dist/*.deb',
+  );
+  await Promise.all([makeDisk(checkout), makeStick(checkout), makeIso(checkout)]);
+}
+
+/** Builds a package into dist/ and current/. */
+export async function makePackage(checkout: string, name: string, content: string): Promise<void> {
+  writeFiles(join(checkout, "stage", name), {
+    "DEBIAN/control": `Package: ${name}\nVersion: 1.2.3\nArchitecture: amd64\nMaintainer: m\nDescription: d\n`,
+    [`usr/share/${name}/file`]: content,
+  });
+  const script =
+    'mkdir -p current; dpkg-deb --root-owner-group -Znone --build "stage/$1" dist; cp "dist/$1"_* current';
+  await shell(checkout, script, name);
+}
+
+/** Runs `make` in a directory that has a copy of system/ with the `changes`. */
+async function withSystem(
+  checkout: string,
+  changes: Files,
+  make: (work: string) => Promise<unknown>,
+): Promise<void> {
+  const work = mkdtempSync(join(checkout, "work-"));
+  cpSync(join(checkout, "system"), join(work, "system"), { recursive: true });
+  writeFiles(join(work, "system"), changes);
+  await make(work);
+  rmSync(work, { recursive: true });
+}
+
+export function makeDisk(checkout: string, changes: Files = {}): Promise<void> {
+  const script = `truncate --size=10M disk
+    echo 'start=1MiB, size=8MiB, type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709' | sfdisk --label gpt --no-reread --no-tell-kernel disk
+    mkfs.ext4 -F -E offset=1048576 -d system disk 8M
+    qemu-img convert -f raw -O qcow2 disk ../dist/cluster-os-node.qcow2
+    gzip -1 <disk >../dist/cluster-os-node.raw.gz`;
+  return withSystem(checkout, changes, (work) => shell(work, script));
+}
+
+export function makeStick(checkout: string, settings: Files = {}, changes: Files = {}): Promise<void> {
+  const script = `truncate --size=5M disk
+    printf 'start=1MiB, size=2MiB, type=c\\nstart=3MiB, type=ef\\n' | sfdisk --no-reread --no-tell-kernel disk
+    mkfs.vfat --offset 2048 disk 2048 && mcopy -s -i disk@@1M settings/* ::/
+    mkfs.vfat --offset 6144 disk 2048 && mcopy -s -i disk@@3M live ::/
+    gzip -1 <disk >../dist/cluster-os-usb.img.gz`;
+  return makeInstaller(checkout, { "README.txt": "", ...settings }, changes, script);
+}
+
+export function makeIso(checkout: string, settings: Files = {}): Promise<void> {
+  const script = "mv live settings; xorriso -as mkisofs -r -J -o ../dist/cluster-os-installer.iso settings";
+  return makeInstaller(checkout, settings, {}, script);
+}
+
+function makeInstaller(checkout: string, settings: Files, changes: Files, script: string): Promise<void> {
+  return withSystem(checkout, changes, async (work) => {
+    writeFiles(join(work, "settings"), { "cluster-os.yaml": TEMPLATE, ...settings });
+    await shell(work, "mkdir live; mksquashfs system live/filesystem.squashfs");
+    const sha256 = createHash("sha256")
+      .update(readFileSync(join(work, "live/filesystem.squashfs")))
+      .digest("hex");
+    writeFiles(work, { "live/filesystem.json": JSON.stringify({ version: 1, sha256 }) });
+    await shell(work, script);
+  });
+}

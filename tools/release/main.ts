@@ -1,0 +1,48 @@
+/** Collects the build outputs into dist/release: `[SIGNING_KEY=FILE] node tools/release/main.ts`. See README.md. */
+import { join, resolve } from "node:path";
+import { execa, ExecaError } from "execa";
+import { REPOSITORY } from "../deb/args.ts";
+import { ReleaseError } from "./error.ts";
+import { release } from "./release.ts";
+import { CHECKSUMS, fingerprintOf, VERIFY_ARGUMENTS } from "./sign.ts";
+
+if (process.argv.length > 2) {
+  console.error("usage: [SIGNING_KEY=FILE] node tools/release/main.ts");
+  process.exit(2);
+}
+
+// The default handlers would exit without removing the draft.
+const stop = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+
+try {
+  const signingKey = process.env["SIGNING_KEY"] ? resolve(process.env["SIGNING_KEY"]) : undefined;
+  // Child processes do not need it.
+  delete process.env["SIGNING_KEY"];
+  const fingerprint = signingKey === undefined ? undefined : await fingerprintOf(signingKey);
+  await release({ repository: REPOSITORY, signingKey, buildPackages, log: console.log, signal: stop.signal });
+  console.log(`The release is in dist/release. To check it there:\n  sha256sum --check ${CHECKSUMS}`);
+  console.log(
+    fingerprint === undefined
+      ? "It is not signed. To sign it: make release SIGNING_KEY=FILE"
+      : `  ssh-keygen ${VERIFY_ARGUMENTS.join(" ")} < ${CHECKSUMS}\nIt is signed with the key ${fingerprint}.`,
+  );
+} catch (error) {
+  console.error(describe(error));
+  console.error("dist/release was not changed.");
+  process.exitCode = 1;
+}
+
+/** Packages are cached by their inputs, so this takes seconds if they are up to date. */
+async function buildPackages(names: readonly string[], out: string): Promise<void> {
+  const args = [join(REPOSITORY, "tools/deb/build.ts"), "--out", out, ...names];
+  await execa(process.execPath, args, { cwd: REPOSITORY, cancelSignal: stop.signal });
+}
+
+function describe(error: unknown): unknown {
+  if (stop.signal.aborted) return "Interrupted.";
+  if (error instanceof ExecaError && error.code === "ENOENT") {
+    return `${error.command.split(" ")[0]} is not installed. Run: make install-prereqs`;
+  }
+  return error instanceof ReleaseError || error instanceof ExecaError ? error.message : error;
+}

@@ -1,0 +1,219 @@
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, utimesSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import Ajv from "ajv";
+import { expect } from "chai";
+import { execa } from "execa";
+import { ReleaseError } from "./error.ts";
+import {
+  makeCheckout,
+  makeDisk,
+  makeIso,
+  makePackage,
+  makeStick,
+  PACKAGES,
+  TEMPLATE,
+  writeFiles,
+} from "./fixture.ts";
+import { release, SBOM, type ReleaseOptions } from "./release.ts";
+import { fingerprintOf, VERIFY_ARGUMENTS } from "./sign.ts";
+
+interface Sbom {
+  components: { "bom-ref": string; hashes?: { content: string }[] }[];
+  dependencies: { ref: string; dependsOn: string[] }[];
+}
+
+const DEBS = PACKAGES.map((name) => `${name}_1.2.3_amd64.deb`);
+const IMAGES = [
+  "cluster-os-node.qcow2",
+  "cluster-os-node.raw.gz",
+  "cluster-os-usb.img.gz",
+  "cluster-os-installer.iso",
+];
+const JOIN_KEY = Buffer.alloc(32, 7).toString("base64");
+const WITH_KEY = `${TEMPLATE}joinKey: ${JOIN_KEY}\n`;
+
+describe("a release", function () {
+  this.timeout(600_000);
+  let directory = "";
+  let checkout = "";
+  const dist = (...path: string[]) => join(checkout, "dist", ...path);
+
+  before(async () => {
+    directory = mkdtempSync(join(tmpdir(), "cluster-os-release-"));
+    checkout = join(directory, "a checkout");
+    await makeCheckout(join(directory, "built"));
+  });
+  beforeEach(() => {
+    rmSync(checkout, { recursive: true, force: true });
+    cpSync(join(directory, "built"), checkout, { recursive: true, preserveTimestamps: true });
+    writeFiles(dist("release"), { previous: "" });
+  });
+  after(() => rmSync(directory, { recursive: true }));
+
+  const run = (options: Partial<ReleaseOptions> = {}) =>
+    release({
+      repository: checkout,
+      signingKey: undefined,
+      buildPackages: async (_, out) => cpSync(join(checkout, "current"), out, { recursive: true }),
+      log: () => {},
+      ...options,
+    });
+
+  /** Returns the message of a run that must fail and leave dist/ as it was. */
+  const refusal = async (options: Partial<ReleaseOptions> = {}) => {
+    const before = readdirSync(dist(), { recursive: true });
+    const error = await run(options).catch((error: unknown) => error);
+    expect(error).to.be.instanceOf(ReleaseError);
+    expect(readdirSync(dist(), { recursive: true })).to.deep.equal(before);
+    return (error as Error).message;
+  };
+
+  it("has every output, checksums, and an SBOM that the official schema accepts", async () => {
+    await run();
+    expect(readdirSync(dist("release"))).to.have.members([...DEBS, ...IMAGES, SBOM, "SHA256SUMS"]);
+    const checked = await execa("sha256sum", ["--check", "--strict", "SHA256SUMS"], { cwd: dist("release") });
+    expect(checked.stdout.split("\n")).to.have.members(
+      [...DEBS, ...IMAGES, SBOM].map((name) => `${name}: OK`),
+    );
+
+    const sbom = JSON.parse(readFileSync(dist("release", SBOM), "utf8")) as Sbom;
+    const errorsOf = await cycloneDxValidator();
+    expect(errorsOf(sbom)).to.equal(null);
+    expect(errorsOf({ ...sbom, components: [{ name: "no type" }] })).not.to.equal(null);
+
+    const inside = (name: string) => sbom.dependencies.find(({ ref }) => ref === name)?.dependsOn ?? [];
+    for (const image of IMAGES) {
+      const library = "pkg:deb/debian/libstdc%2B%2B6@14.2.0-19?arch=amd64&distro=debian-13&upstream=gcc-14";
+      expect(inside(image)).to.have.members([...DEBS, library]);
+    }
+    expect(inside("cluster-os_1.2.3_amd64.deb").join())
+      .to.match(/pkg:npm\/execa@\d/)
+      .and.match(/pkg:generic\/node@\d/);
+    expect(inside("cluster-os_1.2.3_amd64.deb").join()).not.to.include("mocha");
+    expect(inside("cluster-os-kubernetes_1.2.3_amd64.deb").join())
+      .to.include("pkg:golang/golang.zx2c4.com/wireguard@")
+      .and.include("pkg:golang/stdlib@1.");
+    const references = sbom.components.map((component) => component["bom-ref"]);
+    expect(references).to.have.members([...new Set(sbom.dependencies.flatMap(({ dependsOn }) => dependsOn))]);
+  });
+
+  it("is signed so that ssh-keygen accepts it, and rejects changed checksums", async () => {
+    const signingKey = join(checkout, "key");
+    await execa("ssh-keygen", ["-t", "ed25519", "-N", "", "-f", signingKey]);
+    await run({ signingKey });
+    const verify = (input: string) =>
+      execa("ssh-keygen", VERIFY_ARGUMENTS, { cwd: dist("release"), input, reject: false });
+    const checksums = readFileSync(dist("release/SHA256SUMS"), "utf8");
+    const good = await verify(checksums);
+    expect(good.exitCode).to.equal(0);
+    expect(good.stdout).to.include(await fingerprintOf(signingKey));
+    expect((await verify(`0${checksums}`)).exitCode).not.to.equal(0);
+  });
+
+  it("is not made if signing fails", async () => {
+    writeFiles(checkout, { key: "not a key" });
+    expect(await refusal({ signingKey: join(checkout, "key") })).to.include("Could not sign");
+  });
+
+  it("does not repeat a key that was given in place of its path", async () => {
+    const env = { SIGNING_KEY: "b3BlbnNzaC1rZXktdjE" };
+    const { exitCode, all } = await execa(process.execPath, [join(import.meta.dirname, "main.ts")], {
+      env,
+      all: true,
+      reject: false,
+    });
+    expect(exitCode).to.equal(1);
+    expect(all).to.include("SIGNING_KEY is not the path").and.not.include(env.SIGNING_KEY);
+  });
+
+  it("leaves nothing when it is interrupted", async () => {
+    const stop = new AbortController();
+    const log = (line: string) =>
+      void (line.startsWith("Reading") && stop.abort(new ReleaseError("stopped")));
+    expect(await refusal({ signal: stop.signal, log })).to.equal("stopped");
+  });
+
+  const refused: [string, () => unknown, RegExp][] = [
+    [
+      "missing outputs",
+      () => ["cluster-os-node.qcow2", "cluster-os-installer.iso"].forEach((name) => rmSync(dist(name))),
+      /qcow2 is missing.*make image\n.*iso is missing.*make usb/,
+    ],
+    [
+      "a package that differs from the source",
+      () => writeFiles(checkout, { "current/cluster-os_1.2.3_amd64.deb": "newer" }),
+      /cluster-os_1.2.3_amd64.deb is stale.*make node/,
+    ],
+    [
+      "an image with an older build of a package",
+      () => makePackage(checkout, "cluster-os-slurm", "second"),
+      /is stale: its \/usr\/share\/cluster-os-slurm\/file/,
+    ],
+    [
+      "an image that is older than its recipe",
+      () => utimesSync(dist("cluster-os-installer.iso"), 0, 0),
+      /iso is stale: infra\/image\/cluster-os.yaml is newer/,
+    ],
+    [
+      "a stick with a join key in UTF-16",
+      () => makeStick(checkout, { "cluster-os.yaml": Buffer.from(`\uFEFF${WITH_KEY}`, "utf16le") }),
+      /usb.img.gz contains a join key.*make usb/,
+    ],
+    [
+      "a stick with a join key in its system",
+      () => makeStick(checkout, {}, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
+      /usb.img.gz contains a join key/,
+    ],
+    [
+      "a stick with logs",
+      () => makeStick(checkout, { "logs/install.log": "x" }),
+      /contains logs\/install.log/,
+    ],
+    [
+      "a truncated stick",
+      () => truncateSync(dist("cluster-os-usb.img.gz"), 2000),
+      /usb.img.gz cannot be read/,
+    ],
+    [
+      "an ISO built with CONFIG",
+      () => makeIso(checkout, { "cluster-os.yaml": "wifi: { ssid: home, password: private }\n" }),
+      /iso has a cluster-os.yaml .* built with CONFIG/,
+    ],
+    [
+      "a disk image with a join key",
+      () => makeDisk(checkout, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
+      /raw.gz contains a join key.*make image/,
+    ],
+    [
+      "a disk image with a node's identity",
+      () => makeDisk(checkout, { "var/lib/cluster-os/identity": "secret" }),
+      /contains \/var\/lib\/cluster-os\/identity/,
+    ],
+    [
+      "a qcow2 image that was written to",
+      () => execa("qemu-io", ["-c", "write 2M 4k", dist("cluster-os-node.qcow2")]),
+      /differs from the qcow2 image/,
+    ],
+  ];
+  for (const [what, arrange, message] of refused) {
+    it(`refuses ${what}`, async () => {
+      await arrange();
+      expect(await refusal())
+        .to.match(message)
+        .and.not.include(JOIN_KEY);
+    });
+  }
+});
+
+async function cycloneDxValidator() {
+  const { stdout } = await execa("go", ["mod", "download", "-json", "github.com/CycloneDX/cyclonedx-go"], {
+    cwd: join(import.meta.dirname, "schema"),
+  });
+  const { Dir } = JSON.parse(stdout) as { Dir: string };
+  const schema = (name: string) => JSON.parse(readFileSync(join(Dir, "schema", name), "utf8")) as object;
+  const ajv = new Ajv({ extendRefs: true, unknownFormats: ["iri-reference", "idn-email"] });
+  ajv.addSchema([schema("spdx.schema.json"), schema("jsf-0.82.schemax.json")]);
+  const validate = ajv.compile(schema("bom-1.6.schema.json"));
+  return (document: object) => (validate(document) === true ? null : validate.errors);
+}

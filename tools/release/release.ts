@@ -1,0 +1,149 @@
+import { constants, existsSync } from "node:fs";
+import { chmod, copyFile, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { ExecaError } from "execa";
+import type { LockedPackages } from "./components.ts";
+import { ReleaseError } from "./error.ts";
+import { digestOf, filesBelow } from "./files.ts";
+import { ISO, MEDIA, OPTIONAL_PACKAGE, packageInputs, QCOW2, RAW, STICK } from "./inputs.ts";
+import { requireNewerThanRecipes, requirePresent, type Input } from "./inputs.ts";
+import { inspect } from "./inspect.ts";
+import { openDisk, openIso, openStick, type Medium } from "./media.ts";
+import { readPackage, type PackageContents } from "./package.ts";
+import { renderSbom, type Artifact } from "./sbom.ts";
+import { CHECKSUMS, sign } from "./sign.ts";
+
+export const SBOM = "cluster-os.cdx.json";
+
+export interface ReleaseOptions {
+  readonly repository: string;
+  /** The path of an OpenSSH key. Without it, the release is not signed. */
+  readonly signingKey: string | undefined;
+  /** Builds these packages from the current source into the directory `out`. */
+  readonly buildPackages: (names: readonly string[], out: string) => Promise<void>;
+  readonly log: (line: string) => void;
+  /** Stops the run before its next step. */
+  readonly signal?: AbortSignal;
+}
+
+/** One run. The checks read the copies in `draft`, so a build that runs at the same time cannot change what was checked. */
+interface Run extends ReleaseOptions {
+  readonly draft: string;
+  /** Calls `use` with an empty directory, and removes that afterwards. */
+  readonly step: <Result>(title: string, use: (scratch: string) => Promise<Result>) => Promise<Result>;
+}
+
+/** Creates dist/release. After a failure, it is as it was before. */
+export async function release(options: ReleaseOptions): Promise<void> {
+  const { repository, signingKey, log, signal } = options;
+  const dist = join(repository, "dist");
+  const { version } = await readJson<{ version: string }>(join(repository, "package.json"));
+  const debs = packageInputs(dist, version);
+  const inputs = [...debs, ...MEDIA];
+  requirePresent(dist, inputs);
+  await requireNewerThanRecipes(repository);
+
+  const work = await mkdtemp(join(dist, ".release-"));
+  const draft = join(work, "release");
+  const step: Run["step"] = async (title, use) => {
+    signal?.throwIfAborted();
+    log(`${title} ...`);
+    const scratch = await mkdtemp(join(work, "scratch-"));
+    const result = await use(scratch);
+    await rm(scratch, { recursive: true });
+    return result;
+  };
+  try {
+    await mkdir(draft);
+    await step("Copying the build outputs", async () => {
+      for (const { file } of inputs)
+        await copyFile(join(dist, file), join(draft, file), constants.COPYFILE_FICLONE);
+    });
+    const run = { ...options, draft, step };
+    const packages = await checkPackages(run, debs);
+    const contents = [
+      ...packages.map(({ file, components }) => ({ name: file, components, includes: [] })),
+      ...(await checkMedia(run, packages)),
+    ];
+    await step("Writing the SBOM and the checksums", async () => {
+      const artifacts: Artifact[] = [];
+      for (const one of contents) artifacts.push({ ...one, sha256: await digestOf(join(draft, one.name)) });
+      await writeFile(
+        join(draft, SBOM),
+        `${JSON.stringify(renderSbom(version, artifacts, new Date()), null, 2)}\n`,
+      );
+      const listed = [...artifacts, { name: SBOM, sha256: await digestOf(join(draft, SBOM)) }];
+      await writeFile(
+        join(draft, CHECKSUMS),
+        listed.map(({ name, sha256 }) => `${sha256}  ${name}\n`).join(""),
+      );
+    });
+    if (signingKey !== undefined) await step("Signing", () => sign(draft, signingKey));
+
+    await chmod(draft, 0o755);
+    for (const file of await filesBelow(draft)) await chmod(join(draft, file), 0o644);
+    signal?.throwIfAborted();
+    const destination = join(dist, "release");
+    if (existsSync(destination)) await rename(destination, join(work, "previous"));
+    await rename(draft, destination);
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+async function checkPackages(
+  { repository, draft, step, buildPackages }: Run,
+  debs: readonly (Input & { readonly name: string })[],
+): Promise<PackageContents[]> {
+  await step("Comparing the packages with the source", async (scratch) => {
+    const names = debs.map(({ name }) => name);
+    await buildPackages(names, scratch);
+    for (const { file, command } of debs) {
+      if ((await digestOf(join(draft, file))) === (await digestOf(join(scratch, file)))) continue;
+      throw new ReleaseError(
+        `dist/${file} is stale: it differs from the source. Rebuild it with: ${command}`,
+      );
+    }
+  });
+  const lock = await readJson<{ packages: LockedPackages }>(join(repository, "package-lock.json"));
+  const packages: PackageContents[] = [];
+  for (const { file } of debs) {
+    packages.push(
+      await step(`Reading ${file}`, (scratch) => readPackage(join(draft, file), lock.packages, scratch)),
+    );
+  }
+  return packages;
+}
+
+async function checkMedia(
+  { repository, draft, step }: Run,
+  packages: readonly PackageContents[],
+): Promise<Omit<Artifact, "sha256">[]> {
+  const template = await readFile(join(repository, "infra/image/cluster-os.yaml"));
+  const installed = packages.filter(({ name }) => name !== OPTIONAL_PACKAGE);
+  const includes = installed.map(({ file }) => file);
+  const check = ({ file, command }: Input, open: (file: string, scratch: string) => Promise<Medium>) =>
+    step(`Checking ${file}`, async (scratch) => {
+      try {
+        const components = await inspect(await open(join(draft, file), scratch), template, installed);
+        return { name: file, components, includes };
+      } catch (cause) {
+        if (cause instanceof ExecaError && cause.exitCode === undefined) throw cause;
+        throw new ReleaseError(`dist/${file} ${problemOf(cause)} Rebuild it with: ${command}`, { cause });
+      }
+    });
+  const stick = await check(STICK, openStick);
+  const iso = await check(ISO, openIso);
+  const raw = await check(RAW, (file, scratch) => openDisk(file, join(draft, QCOW2.file), scratch));
+  return [stick, iso, raw, { ...raw, name: QCOW2.file }];
+}
+
+function problemOf(error: unknown): string {
+  if (error instanceof ReleaseError) return error.message;
+  const detail = error instanceof ExecaError ? String(error.stderr).trim().split("\n").at(-1) : String(error);
+  return `cannot be read (${detail}).`;
+}
+
+async function readJson<Shape>(file: string): Promise<Shape> {
+  return JSON.parse(await readFile(file, "utf8")) as Shape;
+}
