@@ -57,12 +57,12 @@ export class ClusterSettings {
     const parsed = ClusterConfigurationSpecSchema.safeParse(written ?? {});
     const problem = parsed.success ? undefined : describeIssues(parsed.error.issues);
     if (problem !== undefined && problem !== this.#problem)
-      logger.error("the ClusterConfiguration cannot be read; all goes on by what was known", { problem });
+      logger.error("cannot read the ClusterConfiguration; using the last known settings", { problem });
     this.#problem = problem;
     if (!parsed.success) return;
     for (const listener of this.#listeners) listener(parsed.data);
     if (isDeepStrictEqual(parsed.data, this.#known)) return;
-    logger.info("follows the ClusterConfiguration", { spec: parsed.data });
+    logger.info("applied the ClusterConfiguration", { spec: parsed.data });
     this.#known = parsed.data;
     await this.#keep(parsed.data);
   }
@@ -73,7 +73,7 @@ export class ClusterSettings {
       await writeFileAtomic(path, `${JSON.stringify(spec)}\n`, { mode: 0o600 });
     } catch (error) {
       // It is read from the API again; only a start without Kubernetes goes by an older one.
-      logger.warn("the ClusterConfiguration cannot be kept", { path, error: describeError(error) });
+      logger.warn("could not save the ClusterConfiguration", { path, error: describeError(error) });
     }
   }
 
@@ -84,7 +84,7 @@ export class ClusterSettings {
       if (text) this.#known = ClusterConfigurationSpecSchema.parse(JSON.parse(text.toString("utf8")));
     } catch (error) {
       logger.warn(
-        "the kept ClusterConfiguration cannot be read; this machine's own file counts until Kubernetes answers",
+        "cannot read the saved ClusterConfiguration; using the config file until Kubernetes responds",
         {
           path,
           error: describeError(error),

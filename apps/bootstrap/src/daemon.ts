@@ -45,9 +45,9 @@ import { View } from "./view.ts";
 
 /** Each is said once of a member; the counters of `status` have how often. */
 const MISCONDUCT = {
-  news: "a member says of others what is not signed by them; it is refused",
-  fact: "a member hands on a record that is not genuine; it is refused",
-  forged: "messages in the name of this member are not its own; they are refused",
+  news: "dropped gossip from a member: its updates about other members have invalid signatures",
+  fact: "dropped a record from a member: its signature is invalid",
+  forged: "dropped forged messages that claim to come from this member",
 } as const;
 
 /** The mesh and the firewall are checked at least this often, so that outside changes are repaired within a minute. */
@@ -250,7 +250,10 @@ export class Daemon implements AsyncDisposable {
         this.#kubernetes.controlPlane.apply(effect.applicant.nodeId, effect.applicant.hasJoinKey);
         return this.#loops?.controlPlane.poke();
       case "epoch":
-        logger.info("initialiser of Kubernetes", { epoch: effect.epoch, initialiser: effect.initialiser });
+        logger.info("chose the node that initializes Kubernetes", {
+          epoch: effect.epoch,
+          initialiser: effect.initialiser,
+        });
         return this.#loops?.pokeMembers();
       case "established":
         steps.reach("established");
@@ -309,7 +312,7 @@ export class Daemon implements AsyncDisposable {
     // After whatever this effect is part of.
     const ended = Promise.resolve().then(() => endWork(work, stopping.signal));
     this.#resources.defer(async () => {
-      stopping.abort(new Error("bootstrap stops"));
+      stopping.abort(new Error("bootstrap is stopping"));
       await ended;
     });
   }
@@ -320,7 +323,10 @@ export class Daemon implements AsyncDisposable {
     const { clusterId = "" } = this.#protocol.status;
     const folder = await setClusterAside(settings, clusterId);
     await this.#driver.feed({ kind: "forget-cluster" });
-    logger.warn("looks for the cluster into which its own has dissolved", { clusterId, setAside: folder });
+    logger.warn("searching for the cluster that this node's cluster merged into", {
+      clusterId,
+      setAside: folder,
+    });
     onDissolution();
   }
 

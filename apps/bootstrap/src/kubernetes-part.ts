@@ -118,7 +118,7 @@ export class KubernetesPart implements AsyncDisposable {
       slot: ownTurn(() => this.controlPlane.slot, this.#self),
       isClockRight: (signal) => this.clocks.agrees(signal),
       record: async (at) => {
-        if (!this.controlPlane.kube) throw new Error("this server's API is not open");
+        if (!this.controlPlane.kube) throw new Error("this server's Kubernetes API is not available");
         await this.controlPlane.record({ kind: "renewal", nodeId: this.#self, at }, { by: "renewal", at });
       },
       clock,

@@ -89,7 +89,7 @@ async function main(): Promise<void> {
     onDissolution: () => setImmediate(() => stop(daemon, 0)),
     distribution: await openDistribution(config.kubernetes, {
       host: witnessedHost(patientHost(linuxHost, config.patience ?? 1), (change) =>
-        logger.info("this machine's Kubernetes is changed", { [CHANGE_FIELD]: "kubernetes", change }),
+        logger.info("changing Kubernetes on this node", { [CHANGE_FIELD]: "kubernetes", change }),
       ),
       clock,
       rng: systemRng,

@@ -18,7 +18,7 @@ const NOW = 1_700_000_000_000;
 const ref = { name: "cluster" };
 const settled: AutopilotPlan = {
   action: { kind: "none" },
-  reason: "the right machines serve",
+  reason: "the control plane needs no changes",
   wanted: 3,
   isSettled: true,
 };
@@ -208,7 +208,7 @@ describe("what autopilot wants, as a condition", () => {
   const nodeId = generateIdentity(seededRng(1)).nodeId;
   const waiting = { action: { kind: "none" }, reason: "it has time to come back", wanted: 3 } as const;
   const cases: readonly { plan: AutopilotPlan; pause?: string; expected: string }[] = [
-    { plan: settled, expected: "True Settled: the right machines serve" },
+    { plan: settled, expected: "True Settled: the control plane needs no changes" },
     { plan: waiting, expected: "False Waiting: it has time to come back" },
     {
       plan: { ...waiting, reason: "paused: tests" },

@@ -36,7 +36,7 @@ describe("askInTurn", () => {
     it(name, async () => expect(await ask(replies)).to.deep.equal({ outcome, asked }));
 
   it("says to ask again where there is nobody", async () => {
-    expect((await ask([])).outcome).to.include({ status: 503, message: "no server answers yet" });
+    expect((await ask([])).outcome).to.include({ status: 503, message: "no server is responding yet" });
   });
 
   it("asks nobody else once it is called off", async () => {

@@ -26,7 +26,8 @@ const burnt: RecoveryObserved = {
   sources: [{ name: "own" }, { name: "new", takenAt: 2 }, { name: "old", takenAt: 1 }],
   wanted: undefined,
 };
-const LOST = "0 of 3 voters are healthy and 2 are needed: the API takes no writes; n-b and n-c are lost";
+const LOST =
+  "0 of 3 voters are healthy and 2 are needed: the API rejects writes; n-b and n-c are unreachable";
 
 describe("snapshotSources", () => {
   const [first, second, third] = ["20261121T110000Z", "20261121T120000Z", "20261121T130000Z"];
@@ -64,7 +65,7 @@ describe("planRecovery", () => {
     [
       "not from a snapshot that is not there",
       { wanted: "other", sources: [...burnt.sources, { name: "far", takenAt: 0, holders: ["n-d", "n-e"] }] },
-      "refuse: there is no snapshot other, here or on a machine that answers; there are own, new, old, far (kept by n-d and n-e)",
+      "refuse: no snapshot other was found on this node or any reachable node; there are own, new, old, far (kept by n-d and n-e)",
     ],
     [
       "not from one that is not there, and only the newest of the others are named",
@@ -72,39 +73,39 @@ describe("planRecovery", () => {
         wanted: "other",
         sources: ["f", "e", "d", "c", "b", "a"].map((name, at) => ({ name, takenAt: 6 - at })),
       },
-      "refuse: there is no snapshot other, here or on a machine that answers; there are f, e, d, c, b and older ones",
+      "refuse: no snapshot other was found on this node or any reachable node; there are f, e, d, c, b and older ones",
     ],
     [
       "not from one that is not there, where there is nothing else",
       { wanted: "other", sources: [] },
-      "refuse: there is no snapshot other, here or on a machine that answers; there is none",
+      "refuse: no snapshot other was found on this node or any reachable node; there is none",
     ],
-    ["not without anything", { sources: [] }, "refuse: there is neither data of etcd here nor a snapshot"],
+    ["not without anything", { sources: [] }, "refuse: this node has no etcd data and no snapshot"],
     [
       "not where a majority is well",
       { members: three(["n-a", "n-b"]) },
-      "refuse: etcd has a majority: there is nothing to recover",
-      "2 of 3 voters are healthy: etcd has its majority of 2",
+      "refuse: etcd has quorum, so there is nothing to recover",
+      "2 of 3 voters are healthy: etcd has quorum (2 needed)",
     ],
     [
       "not while the machine of another voter lives: that loses nothing",
       { alive: ["n-a", "n-b"] },
-      "refuse: n-b lives: a majority is there once etcd runs on them again, and then nothing is lost",
+      "refuse: n-b still responds: quorum returns without data loss once etcd runs there again",
     ],
     [
       "not where k3s does it",
       { distribution: "k3s" },
-      "refuse: k3s restores itself, from snapshots of its own: docs/guides/k3s.md says how",
+      "refuse: k3s is restored from its own snapshots; see docs/guides/k3s.md",
     ],
     [
       "not on a worker",
       { role: "worker" },
-      "refuse: this machine is no control-plane server: run it on one of n-a, n-b, n-c",
+      "refuse: this node is not a server; run the command on one of n-a, n-b, n-c",
     ],
     [
       "not without the authority key",
       { hasAuthorityKey: false },
-      "refuse: this machine has no authority key, so nobody would believe it",
+      "refuse: this node does not have the authority key, so other nodes would reject the recovery",
     ],
   ];
   for (const [name, change, expected, state] of cases) {
@@ -198,7 +199,7 @@ describe("a recovery", () => {
     });
     const answer = await recovery.recover({ confirmed: true });
     expect(answer).to.deep.include({
-      refusal: "etcd has a majority: there is nothing to recover",
+      refusal: "etcd has quorum, so there is nothing to recover",
       isDone: false,
     });
     expect(isRestored).to.equal(false);

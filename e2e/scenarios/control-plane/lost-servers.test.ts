@@ -72,7 +72,7 @@ describe("two servers of three are lost for good, one after the other, and two w
     ]);
     // It depends on the moment at which it was frozen.
     console.log(
-      `        (its act was ${log.includes("autopilot's act is refused") ? "refused" : "not tried"})`,
+      `        (its act was ${log.includes("autopilot's change was rejected") ? "refused" : "not tried"})`,
     );
     expect(await decisions(witness)).to.equal(before + 1);
   });

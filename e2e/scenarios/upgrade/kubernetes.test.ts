@@ -63,9 +63,9 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   it("refuses what is no package of Kubernetes, and asks for a server on a worker", async () => {
     const other = await server().exec(["cluster-os", "upgrade", "kubernetes", "/etc/hostname", "--yes"]);
     expect(other.exitCode).to.equal(1);
-    expect(other.stderr).to.include("is no Debian package");
+    expect(other.stderr).to.include("is not a Debian package");
     const worker = await parts.worker.exec(["cluster-os", "upgrade", "kubernetes", "/etc/hostname", "--yes"]);
-    expect(worker.stderr).to.include("only a control-plane server does this");
+    expect(worker.stderr).to.include("only a server can do this");
   });
 
   it("brings every machine to it, servers first, one at a time", async () => {
@@ -172,7 +172,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
       `/root/${basename(older.trim())}`,
     ]);
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include("does not go back");
+    expect(stderr).to.include("cannot be downgraded");
   });
 
   it("a machine that loses its power and returns is what it was", async () => {

@@ -36,12 +36,12 @@ export function begunPath(departurePath: string): string {
  */
 export async function depart(options: DepartureOptions, signal: AbortSignal): Promise<LeaveAnswer> {
   const { self, clusterId, onEnd, logger } = options;
-  if (clusterId === undefined) throw new PeerApiError(409, "this machine is in no cluster yet");
+  if (clusterId === undefined) throw new PeerApiError(409, "this node is not in a cluster yet");
   await options.handOver(signal);
   let hasLeft = false;
   try {
     const name = nodeName(self);
-    logger.info("leaves the cluster", { node: name, clusterId });
+    logger.info("leaving the cluster", { node: name, clusterId });
     await carryOut(options, clusterId);
     hasLeft = true;
     return { name, clusterId };

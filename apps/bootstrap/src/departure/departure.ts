@@ -32,11 +32,11 @@ export class Departure {
   }
 
   async leave({ anyway = false }: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer> {
-    if (this.#isUnderWay) throw new PeerApiError(409, "this machine is leaving already");
+    if (this.#isUnderWay) throw new PeerApiError(409, "this node is already leaving");
     const { clusterId, observe, retire, clock, patience, logger } = this.#options;
     this.#isUnderWay = true;
     const onWait = (reason: string): void => {
-      if (reason !== this.#waitsFor) logger.info("leaving waits", { for: reason });
+      if (reason !== this.#waitsFor) logger.info("waiting to leave the cluster", { for: reason });
       this.#waitsFor = reason;
     };
     const options: HandOverOptions = {
@@ -66,7 +66,7 @@ export class Departure {
   async resume(signal: AbortSignal): Promise<void> {
     const { departurePath, logger } = this.#options;
     if ((await readFileIfExists(begunPath(departurePath))) === undefined) return;
-    logger.warn("goes on with its departure, which was cut off");
+    logger.warn("resuming an interrupted departure from the cluster");
     await this.leave({ anyway: true }, signal);
   }
 }

@@ -20,7 +20,7 @@ const TRY_AGAIN_MS = 5_000;
  */
 export async function endWork(options: EndOfWorkOptions, signal: AbortSignal): Promise<void> {
   const { stopLoops, haltKubernetes, stopMesh, goOver, logger } = options;
-  logger.warn("this machine is no member any more: its work ends, its data stays", {});
+  logger.warn("this node is no longer a member; stopping its workloads and keeping its data", {});
   await stopLoops();
   // The mesh first: without it, nothing that runs here reaches the cluster any more.
   for (const [what, act] of [
@@ -34,10 +34,10 @@ export async function endWork(options: EndOfWorkOptions, signal: AbortSignal): P
         break;
       } catch (error) {
         if (signal.aborted) return;
-        logger.warn("work does not end yet", { part: what, error: describeError(error) });
+        logger.warn("could not stop the workloads yet", { part: what, error: describeError(error) });
         await delay(TRY_AGAIN_MS, signal).catch(() => {});
       }
     }
   }
-  logger.warn("all work for the cluster has ended", {});
+  logger.warn("stopped all cluster workloads", {});
 }

@@ -45,7 +45,10 @@ export async function handOver(
         case "wait":
           onWait(step.reason);
           if (clock.now() > deadline)
-            throw new PeerApiError(503, `it could not hand its place over in time: ${step.reason}`);
+            throw new PeerApiError(
+              503,
+              `timed out handing over this node's control-plane role: ${step.reason}`,
+            );
           await delay(everyMs, signal);
           break;
         default:

@@ -32,28 +32,30 @@ export function planDeparture(observed: DepartureObserved): DepartureStep {
   const { role, isToServe, isRetiring } = observed;
   if (role === "server") return planServer(observed);
   if (isToServe && !isRetiring)
-    return refuse(503, "it is becoming a control-plane server at this moment; ask again in a minute");
+    return refuse(503, "this node is being promoted to a server; try again in a minute");
   const isChanging = isToServe || role === undefined;
-  return isRetiring && isChanging ? { kind: "wait", reason: "it is becoming a worker" } : { kind: "go" };
+  return isRetiring && isChanging
+    ? { kind: "wait", reason: "this node is being demoted to a worker" }
+    : { kind: "go" };
 }
 
 function planServer(observed: DepartureObserved): DepartureStep {
   const { hasOthers, isRetiring, mayReduce, plan, pause } = observed;
-  if (!hasOthers) return refuse(409, "it is the only machine: without it there would be no cluster");
+  if (!hasOthers) return refuse(409, "this is the only node, so the cluster cannot run without it");
   if (pause !== undefined) {
     return refuse(
       409,
-      `autopilot is paused (${pause}) and hands nothing over; run \`cluster-os resume\` first`,
+      `autopilot is paused (${pause}) and cannot hand over the control-plane role; run \`cluster-os resume\` first`,
     );
   }
   if (!plan) {
-    const reason = "its place in the control plane cannot be handed over while the API does not answer";
+    const reason = "the control-plane role cannot be handed over while the Kubernetes API is unreachable";
     return isRetiring ? { kind: "wait", reason } : refuse(503, `${reason}; see \`cluster-os status\``);
   }
   if (plan.held !== undefined) {
     return mayReduce
-      ? refuse(409, `${plan.reason}, and it is the last server: its loss would end the control plane`)
-      : refuse(409, `${plan.reason}; with --anyway it goes all the same, and one vote fewer is left`);
+      ? refuse(409, `${plan.reason}, and this is the last server, so the control plane cannot run without it`)
+      : refuse(409, `${plan.reason}; use --anyway to leave the cluster with one voter fewer`);
   }
   return isRetiring ? { kind: "wait", reason: plan.reason } : { kind: "retire" };
 }

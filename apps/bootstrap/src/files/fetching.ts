@@ -44,7 +44,7 @@ export async function fetchFile(fetch: FileFetch): Promise<void> {
       failures.push(`${holder.name}: ${describeError(error)}`);
     }
   }
-  const why = failures.length === 0 ? "no living machine keeps it" : failures.join("; ");
+  const why = failures.length === 0 ? "no reachable node has it" : failures.join("; ");
   throw new Error(`${what} could not be fetched (${why})`);
 }
 
@@ -77,7 +77,7 @@ async function addPieces(draft: string, holder: Holder, { ask }: FileFetch): Pro
     const { size, bytes } = await ask(holder, offset);
     // Whoever gives less than it could would hold who waits for it up for as long as it likes.
     if (bytes.length < Math.min(PIECE_BYTES, size - offset))
-      throw new Error(`it gave ${bytes.length} bytes after ${offset} of ${size}`);
+      throw new Error(`the node sent ${bytes.length} bytes at offset ${offset} of ${size}`);
     offset += bytes.length;
     await appendFile(draft, bytes, { mode: 0o600, flush: offset >= size });
     // More than all is found out when it is verified.

@@ -117,7 +117,7 @@ export class KubernetesController {
       case "wait":
         return this.#tell("waiting", observed.epoch);
       case "reset":
-        logger.warn("wiping what was begun of Kubernetes", { reason: action.reason });
+        logger.warn("resetting an incomplete Kubernetes setup", { reason: action.reason });
         this.#tell("waiting", observed.epoch);
         await this.#options.agent.stop(signal);
         if (action.mayVote) await distribution.withdraw(this.#options.placement().servers, signal);
@@ -193,7 +193,7 @@ export class KubernetesController {
       await distribution.withdraw(placement().servers, signal);
     } catch (error) {
       signal.throwIfAborted();
-      logger.warn("leaves without giving its vote back", { reason: describeError(error) });
+      logger.warn("leaving without removing this node's etcd member", { reason: describeError(error) });
     }
   }
 
@@ -295,7 +295,7 @@ export class KubernetesController {
 
   #tell(state: KubernetesState, epoch: number): void {
     if (state !== this.#state) {
-      this.#options.logger.info("Kubernetes on this machine", { state, epoch });
+      this.#options.logger.info("Kubernetes state changed", { state, epoch });
       if (state === "ready") this.#options.step("kubernetes ready");
     }
     this.#state = state;

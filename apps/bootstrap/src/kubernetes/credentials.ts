@@ -38,7 +38,10 @@ export function credentialsHandler(options: CredentialsGranterOptions): PeerHand
     const slot = options.slot();
     if (!slot) throw new PeerApiError(503, "this server is not ready yet");
     if (request.epoch !== options.epoch()) {
-      throw new PeerApiError(503, `this server is at epoch ${options.epoch()}, not at ${request.epoch}`);
+      throw new PeerApiError(
+        503,
+        `this server is at bootstrap epoch ${options.epoch()}, but the request is for ${request.epoch}`,
+      );
     }
     if (request.role === "server") await readyEtcd(from, request, slot, options, signal);
     // A machine that begins anew - it was reset, or lost its disk - is still listed with its earlier life, and a join is
@@ -66,13 +69,12 @@ async function readyEtcd(
   if (request.rolesEpoch !== options.rolesEpoch()) {
     throw new PeerApiError(
       503,
-      `this server knows the roles of epoch ${options.rolesEpoch()}, not of ${request.rolesEpoch}`,
+      `this server is at roles epoch ${options.rolesEpoch()}, but the request is for ${request.rolesEpoch}`,
     );
   }
   if (!servers.includes(from))
-    throw new PeerApiError(403, "only an elected server gets a server's credentials");
-  if (!(await slot.tryTake(from)))
-    throw new PeerApiError(503, "another machine is becoming a server at this moment");
+    throw new PeerApiError(403, "only an elected server can get server credentials");
+  if (!(await slot.tryTake(from))) throw new PeerApiError(503, "another node is being promoted to a server");
   const members = await options.members(signal);
   const verdict = judgeJoin({ name: nodeName(from), members, servers: servers.map(nodeName) });
   if (verdict.kind === "wait") throw new PeerApiError(503, verdict.reason);
@@ -97,12 +99,12 @@ export function judgeJoin(asked: {
   const { name, members, servers } = asked;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const well = voters.filter(({ healthy }) => healthy);
-  if (well.length * 2 <= voters.length) return { kind: "wait", reason: "etcd has no majority" };
+  if (well.length * 2 <= voters.length) return { kind: "wait", reason: "etcd has no quorum" };
   const others = members.filter((member) => member.name !== name);
   const unwell = others.find(
     ({ healthy, isLearner, name: other }) => !healthy && !isLearner && servers.includes(other),
   );
-  if (unwell) return { kind: "wait", reason: `${unwell.name} does not answer: nobody joins now` };
+  if (unwell) return { kind: "wait", reason: `${unwell.name} is not responding, so no server can join now` };
   const buried = others.filter((member) => !member.healthy && !servers.includes(member.name));
   return { kind: "join", buried: buried.map((member) => member.name).filter((other) => other !== "") };
 }
@@ -111,7 +113,7 @@ export function judgeJoin(asked: {
 export function joinDoneHandler(slot: () => Pick<JoinSlot, "release"> | undefined): PeerHandler {
   return async (from) => {
     const held = slot();
-    if (!held) throw new PeerApiError(503, "this server is not ready to give a slot back");
+    if (!held) throw new PeerApiError(503, "this server is not ready to release the etcd change lock");
     await held.release(from);
     return new Uint8Array();
   };

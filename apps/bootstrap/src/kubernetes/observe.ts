@@ -36,7 +36,7 @@ export function unreadyServers(view: View, self: NodeId): readonly string[] {
 export function placementOf(view: View, self: NodeId, meshMtu: number): NodePlacement {
   const { addressPlan, selfIndex, selfAddress } = view;
   if (!addressPlan || selfIndex === undefined || selfAddress === undefined) {
-    throw new Error("this machine has no index yet, so it has no place in Kubernetes");
+    throw new Error("this node cannot join Kubernetes because it has no index yet");
   }
   return {
     nodeName: nodeName(self),

@@ -73,7 +73,7 @@ export class OtherServers {
   async tellChanged(to: NodeId, signal: AbortSignal): Promise<void> {
     const { view, peers, patience } = this.#options;
     const address = view.find(to)?.meshAddress;
-    if (address === undefined) throw new Error(`${nodeName(to)} is no member any more`);
+    if (address === undefined) throw new Error(`${nodeName(to)} is no longer a member`);
     // The Kubernetes round waits for this, and API servers stall while etcd elects.
     const soon = AbortSignal.any([signal, AbortSignal.timeout(TELL_MS * patience)]);
     await peers.ask({ to, address, topic: JOIN_DONE_TOPIC, body: new Uint8Array(), signal: soon });

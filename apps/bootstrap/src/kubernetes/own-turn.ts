@@ -8,11 +8,11 @@ export function ownTurn(slot: () => JoinSlot | undefined, self: NodeId): Renewal
     take: async () => {
       const it = slot();
       if (!it) return "unreachable";
-      return (await it.tryTake(self)) ? "taken" : "another machine has its turn";
+      return (await it.tryTake(self)) ? "taken" : "another node is changing the control plane";
     },
     giveBack: async () => {
       const it = slot();
-      if (!it) throw new Error("this machine's API does not answer");
+      if (!it) throw new Error("this node's API server is not responding");
       await it.release(self);
     },
   };

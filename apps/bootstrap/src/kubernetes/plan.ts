@@ -86,7 +86,7 @@ export function planKubernetes(observed: KubernetesObserved): KubernetesAction {
   if (record && record.epoch < observed.epoch) {
     return {
       kind: "reset",
-      reason: `epoch ${observed.epoch} replaced epoch ${record.epoch}, under which it was begun`,
+      reason: `bootstrap epoch ${observed.epoch} replaced epoch ${record.epoch}, in which the setup started`,
       // Nobody is to go on with that cluster.
       mayVote: false,
     };
@@ -101,7 +101,7 @@ export function planKubernetes(observed: KubernetesObserved): KubernetesAction {
   }
   return {
     kind: "reset",
-    reason: `the last ${act} did not get through`,
+    reason: `the last ${act} did not complete`,
     mayVote: act === "join-server",
   };
 }
@@ -115,7 +115,7 @@ function planFirstAct(observed: KubernetesObserved): KubernetesAction {
   if (!isServer && !observed.isEstablished)
     return { kind: "wait", reason: "a majority of the servers has not joined yet" };
   const from = helper(observed);
-  if (from === undefined) return { kind: "wait", reason: "no server answers yet" };
+  if (from === undefined) return { kind: "wait", reason: "no server is responding yet" };
   return { kind: isServer ? "join-server" : "join-worker", epoch: observed.epoch, from };
 }
 

@@ -15,7 +15,7 @@ const RETRY_MS = 3_600_000;
 /** The one place for whoever changes, or restarts, what the control plane rests on. */
 export interface RenewalSlot {
   /** Taken, or prolonged; or why not. "unreachable": this machine's API does not answer. */
-  readonly take: () => Promise<"taken" | "another machine has its turn" | "unreachable">;
+  readonly take: () => Promise<"taken" | "another node is changing the control plane" | "unreachable">;
   /** Throws if that could not be written; then it comes free by itself after {@link SLOT_SECONDS}. */
   readonly giveBack: () => Promise<void>;
 }
@@ -67,7 +67,7 @@ export class Renewal {
     if (reason !== undefined) return this.#wait(state, reason);
     if (!verdict.isPressing) this.#lookAt = clock.now() + RETRY_MS;
     this.#toldReason = undefined;
-    logger.info("renewing this machine's certificates", { state });
+    logger.info("renewing this node's certificates", { state });
     await this.#carryOut(surroundings.kind === "server", signal);
   }
 
@@ -90,13 +90,14 @@ export class Renewal {
 
   /** Undefined once nothing is in the way. */
   async #reasonToWait(verdict: Turn, signal: AbortSignal): Promise<string | undefined> {
-    if (!(await this.#options.isClockRight(signal))) return "this machine's clock is not the servers'";
+    if (!(await this.#options.isClockRight(signal)))
+      return "this node's clock differs from the servers' clocks";
     if (!verdict.takesTurn) return undefined;
     const taken = await this.#options.slot.take().catch(() => "unreachable" as const);
     if (taken === "taken") return undefined;
     if (taken !== "unreachable") return taken;
     // Perhaps for want of these very certificates.
-    return verdict.isPressing ? undefined : "this machine's API does not answer";
+    return verdict.isPressing ? undefined : "this node's API server is not responding";
   }
 
   /** It may go on for weeks, so it is told once. Another server's turn is over soon. */
@@ -104,7 +105,7 @@ export class Renewal {
     this.#lookAt = Math.min(this.#lookAt, this.#options.clock.now() + LOOK_MS / 6);
     if (reason === this.#toldReason) return;
     this.#toldReason = reason;
-    this.#options.logger.info("certificates are not renewed yet", { state, reason });
+    this.#options.logger.info("certificate renewal is postponed", { state, reason });
   }
 
   /** What a renewal owes others, until it is done: this machine's API was away a moment ago. */
@@ -119,7 +120,9 @@ export class Renewal {
       await this.#options.record(this.#unrecorded);
       this.#unrecorded = undefined;
     } catch (error) {
-      this.#options.logger.debug("the renewal is not in the audit log yet", { reason: describeError(error) });
+      this.#options.logger.debug("could not record the renewal in the audit log yet", {
+        reason: describeError(error),
+      });
     }
   }
 
@@ -131,7 +134,7 @@ export class Renewal {
       if (clock.now() < this.#owedUntil) await slot.giveBack();
       this.#owedUntil = undefined;
     } catch (error) {
-      logger.debug("the slot is not given back yet", { reason: describeError(error) });
+      logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
     }
   }
 }
@@ -181,8 +184,8 @@ export function unwellControlPlane(
   members: readonly EtcdMemberStatus[],
   unready: readonly string[],
 ): string | undefined {
-  if (members.length === 0) return "etcd does not answer";
+  if (members.length === 0) return "etcd is not responding";
   const one = members.find(({ healthy, isLearner }) => !healthy || isLearner);
-  if (one) return `${one.name || one.address} is no voter that is well`;
-  return unready.length === 0 ? undefined : `the API server of ${unready.join(", ")} does not answer`;
+  if (one) return `${one.name || one.address} is not a healthy voter`;
+  return unready.length === 0 ? undefined : `the API server of ${unready.join(", ")} is not responding`;
 }

@@ -61,13 +61,13 @@ export class RoleChanges {
     const { distribution, placement, logger } = this.#options;
     const status = await distribution.status(signal);
     if (act === "promote" && isWhole(status, placement().nodeName)) {
-      logger.info("the promotion had got through");
+      logger.info("the promotion had already completed");
       return this.#book.end("promote", epoch);
     }
     if (from === undefined) return;
     const answer = await this.#options.askToStepDown(from, "set-aside", signal);
     if (!answer) return;
-    logger.warn("taking back what was begun", { act });
+    logger.warn("rolling back an incomplete role change", { act });
     await this.#setAside(epoch, from, signal);
   }
 

@@ -54,7 +54,7 @@ export class SlotReturn {
         return;
       } catch (error) {
         signal.throwIfAborted();
-        logger.debug("the slot for changes of etcd is not given back yet", { reason: describeError(error) });
+        logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
       }
     }
   }

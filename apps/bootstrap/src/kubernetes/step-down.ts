@@ -33,13 +33,14 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
     if (request.rolesEpoch !== options.rolesEpoch()) {
       throw new PeerApiError(
         503,
-        `this server knows the roles of epoch ${options.rolesEpoch()}, not of ${request.rolesEpoch}`,
+        `this server is at roles epoch ${options.rolesEpoch()}, but the request is for ${request.rolesEpoch}`,
       );
     }
     const name = nodeName(from);
     const isToServe = options.servers().includes(from);
     // A machine that takes a promotion back may do so although it is to serve: it is promoted again.
-    if (isToServe && request.wish === "demote") throw new PeerApiError(409, `${name} is to serve`);
+    if (isToServe && request.wish === "demote")
+      throw new PeerApiError(409, `${name} is still an elected server`);
     const how = judgeStepDown({
       name,
       members: await options.members(signal),
@@ -49,7 +50,7 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
     if (how.kind === "wait") throw new PeerApiError(503, how.reason);
     // Who has no part in etcd any more changes nothing of it: nobody waits for that one, nor that one for anybody.
     if (how.kind !== "forgotten" && !(await slot.tryTake(from)))
-      throw new PeerApiError(503, "another machine changes its part in etcd at this moment");
+      throw new PeerApiError(503, "another node is changing its etcd membership");
     const { rolesEpoch: epoch, wish } = request;
     await options.record({ kind: "step-down", nodeId: from, epoch, wish }, from);
     if (how.kind === "remove") await options.distribution.removeVoter(name, signal);
@@ -75,16 +76,16 @@ export function judgeStepDown(asked: {
   readonly wish: StepDownRequest["wish"];
 }): StepDownVerdict {
   const { name, members, servers, wish } = asked;
-  if (members.length === 0) return { kind: "wait", reason: "etcd does not answer" };
+  if (members.length === 0) return { kind: "wait", reason: "etcd is not responding" };
   const own = members.find((member) => member.name === name);
   if (!own) return { kind: "forgotten" };
   const others = members.filter((member) => member !== own && !member.isLearner);
   const well = others.filter(({ healthy }) => healthy);
   if (well.length * 2 <= others.length)
-    return { kind: "wait", reason: "without it there would be no majority" };
+    return { kind: "wait", reason: "etcd would lose quorum without this node" };
   if (own.isLearner || !own.healthy) return { kind: "remove" };
   const unwell = others.find(({ healthy }) => !healthy);
-  if (unwell) return { kind: "wait", reason: `${unwell.name} does not answer: its vote is needed` };
+  if (unwell) return { kind: "wait", reason: `${unwell.name} is not responding, and its vote is needed` };
   const missing = servers.find(
     (server) => server !== name && !others.some((member) => member.name === server),
   );

@@ -20,15 +20,19 @@ export function renderMetrics(status: NodeStatus): string {
 
 function memberMetrics({ members }: NodeStatus): readonly Metric[] {
   const samples = Object.entries(members).map(([status, value]) => ({ labels: { status }, value }));
-  return [gauge("members", "Admitted members by how this machine sees them.", samples)];
+  return [gauge("members", "Number of admitted members, by state as seen from this node.", samples)];
 }
 
 function controlPlaneMetrics({ voters, learners, leader, autopilot }: ControlPlaneStatus): readonly Metric[] {
   return [
-    one("voters", "Members of etcd that vote.", voters.length),
-    one("voters_healthy", "Those of them that answer.", voters.filter(({ healthy }) => healthy).length),
-    one("learners", "Members of etcd on their way to a vote.", learners.length),
-    one("has_leader", "Whether this machine knows etcd's leader.", Number(leader !== undefined)),
+    one("voters", "Number of etcd voters.", voters.length),
+    one(
+      "voters_healthy",
+      "Number of etcd voters that respond.",
+      voters.filter(({ healthy }) => healthy).length,
+    ),
+    one("learners", "Number of etcd learners.", learners.length),
+    one("has_leader", "Whether this node knows the etcd leader.", Number(leader !== undefined)),
     ...(autopilot ? autopilotMetrics(autopilot) : []),
   ];
 }
@@ -43,17 +47,17 @@ function autopilotMetrics({
   isLeader,
 }: AutopilotStatus): readonly Metric[] {
   return [
-    one("roles_epoch", "Counts the decisions about who serves.", epoch),
-    one("restore_generation", "How often the control plane was recovered.", generationOf(epoch)),
-    one("autopilot_wanted_voters", "How many voters a cluster of this size wants.", wanted),
-    one("autopilot_acts", "Whether something is to be changed now.", Number(action !== "nothing")),
-    one("autopilot_paused", "Whether a person stopped it.", Number(pause !== undefined)),
+    one("roles_epoch", "The roles epoch, which increases with each change to the set of servers.", epoch),
+    one("restore_generation", "Number of control plane recoveries.", generationOf(epoch)),
+    one("autopilot_wanted_voters", "Desired number of voters for a cluster of this size.", wanted),
+    one("autopilot_acts", "Whether autopilot has an action to perform now.", Number(action !== "nothing")),
+    one("autopilot_paused", "Whether an administrator paused autopilot.", Number(pause !== undefined)),
     one(
       "autopilot_held",
-      "Whether a server that is to go has nobody to take its place.",
+      "Whether a server cannot be demoted because no node can replace it.",
       Number(held !== undefined),
     ),
-    one("autopilot_leads", "Whether this server carries it out.", Number(isLeader)),
+    one("autopilot_leads", "Whether autopilot runs on this server.", Number(isLeader)),
   ];
 }
 
@@ -62,11 +66,11 @@ function ownMetrics({ kubernetes, problems, counters }: NodeStatus): readonly Me
   return [
     one(
       "kubernetes_ready",
-      "Whether Kubernetes works on this machine.",
+      "Whether Kubernetes is ready on this node.",
       Number(kubernetes.state === "ready"),
     ),
-    one("problems", "What a person should know; `cluster-os status` says it.", problems.length),
-    { ...gauge("protocol_total", "What the protocol did since its start.", samples), type: "counter" },
+    one("problems", "Current problems on this node; `cluster-os status` describes them.", problems.length),
+    { ...gauge("protocol_total", "Protocol events since bootstrap started.", samples), type: "counter" },
   ];
 }
 

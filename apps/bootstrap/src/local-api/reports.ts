@@ -192,22 +192,26 @@ export interface NodeReportInput {
 const CLOCK_PROBLEM = {
   kind: "clock-skew",
   message:
-    "this machine's clock is far from the servers', so certificates would not be valid; it waits for chrony to set it. If it stays so, see `chronyc sources`.",
+    "this node's clock differs too much from the servers' clocks for certificates to be valid. Waiting for chrony to " +
+    "correct it; if this persists, run `chronyc sources`.",
 };
 
 const ETCD_PROBLEM = {
   kind: "etcd-full",
   message:
-    'etcd has grown to its quota, so the API takes no writes; servers free the room of what is outdated by themselves. If it stays so, see "etcd is full" in the guide to failures.',
+    "etcd has reached its storage quota, so the Kubernetes API rejects writes. The servers compact etcd " +
+    'automatically; if this persists, see "etcd is full" in the guide to failures.',
 };
 
 function stateProblem(error: string) {
-  const message = `the state cannot be written, so this machine is silent: ${error}. It is tried again; make room on the disk of /var/lib/cluster-os.`;
+  const message =
+    `bootstrap cannot write its state, so this node sends no cluster messages: ${error}. Free up space on the disk ` +
+    "of /var/lib/cluster-os; bootstrap keeps retrying.";
   return { kind: "state-unwritable", message };
 }
 
 function settingsProblem(problem: string) {
-  const message = `the ClusterConfiguration cannot be read, so all goes on by what was known before: ${problem}`;
+  const message = `bootstrap cannot read the ClusterConfiguration and uses the last known settings: ${problem}`;
   return { kind: "settings-unreadable", message };
 }
 
@@ -264,10 +268,15 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.clocks.isAwaited ? [CLOCK_PROBLEM] : []),
       ...(input.meshError === undefined
         ? []
-        : [{ kind: "mesh-down", message: `the mesh is not there: ${input.meshError}` }]),
+        : [{ kind: "mesh-down", message: `the mesh is down: ${input.meshError}` }]),
       ...(input.firewallError === undefined
         ? []
-        : [{ kind: "firewall-failed", message: `the firewall is not in place: ${input.firewallError}` }]),
+        : [
+            {
+              kind: "firewall-failed",
+              message: `the firewall rules are not applied: ${input.firewallError}`,
+            },
+          ]),
       ...(input.stateError === undefined ? [] : [stateProblem(input.stateError)]),
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),

@@ -8,7 +8,7 @@ import type { View } from "../view.ts";
 
 /** `GET /v1/ring-keys`: the newest ring key, and who holds it. */
 export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): RingKeyReport {
-  if (!ringKey) throw new PeerApiError(503, "this machine is in no cluster yet");
+  if (!ringKey) throw new PeerApiError(503, "this node is not in a cluster yet");
   return {
     number: ringKeyNumber(ringKey.newest),
     stage: ringKey.stage,
@@ -28,11 +28,11 @@ export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): Ring
 
 /** Refuses where no key can be made: only servers hold the authority key, which signs the record of it. */
 export function requireAuthority(view: View, { clusterId, hasAuthorityKey }: NodeProtocolStatus): void {
-  if (clusterId === undefined) throw new PeerApiError(409, "this machine is in no cluster yet");
+  if (clusterId === undefined) throw new PeerApiError(409, "this node is not in a cluster yet");
   if (hasAuthorityKey) return;
   const servers = view.servers.map(nodeName).join(", ");
   throw new PeerApiError(
     409,
-    `this machine is a worker, and a server makes ring keys: ask one of ${servers}`,
+    `this node is a worker, and only a server can create ring keys; run the command on one of ${servers}`,
   );
 }

@@ -82,7 +82,7 @@ export async function serveLocalApi(options: LocalApiOptions): Promise<AsyncDisp
   }
   return {
     [Symbol.asyncDispose]: () => {
-      stopping.abort(new Error("bootstrap stops"));
+      stopping.abort(new Error("bootstrap is stopping"));
       return listening.disposeAsync();
     },
   };
@@ -120,7 +120,7 @@ async function answer(
     const endpoint = findEndpoint(request.method ?? "", request.url ?? "", access);
     if (typeof endpoint !== "string") return refuse(endpoint.status, endpoint.problem);
     const hangsUp = new AbortController();
-    response.on("close", () => hangsUp.abort(new Error("nobody waits for the answer any more")));
+    response.on("close", () => hangsUp.abort(new Error("the client closed the connection")));
     send(200, await ask(options.answers, endpoint, request, AbortSignal.any([signal, hangsUp.signal])));
   } catch (error) {
     if (error instanceof PeerApiError) return refuse(error.status, { error: describeError(error) });
@@ -183,7 +183,7 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
   for await (const part of request) {
     size += (part as Buffer).length;
     if (size > BODY_LIMIT_BYTES)
-      throw new PeerApiError(413, `a request has at most ${BODY_LIMIT_BYTES} bytes`);
+      throw new PeerApiError(413, `the request is larger than the limit of ${BODY_LIMIT_BYTES} bytes`);
     parts.push(part as Buffer);
   }
   try {

@@ -75,7 +75,7 @@ export class MeshController {
       if (this.#unproven.has(nodeId)) continue;
       this.#unproven.add(nodeId);
       this.#options.logger.warn(
-        "a member announces a WireGuard key that it does not prove to have; it is no peer of the mesh",
+        "a member announced a WireGuard key without valid proof of ownership; not adding it to the mesh",
         { node: nodeName(nodeId) },
       );
     }

@@ -103,7 +103,7 @@ async function observe({
     return { isInKernel, isInUserspace, kernelHasWireGuard: await kernelHasWireGuard() };
   } catch (error) {
     // A mesh in a program is better than none, which is what an end here would come to.
-    logger.warn("the kernel cannot be asked for WireGuard", { error: describeError(error) });
+    logger.warn("could not check the kernel for WireGuard support", { error: describeError(error) });
     return { isInKernel: false, isInUserspace, kernelHasWireGuard: false };
   }
 }

@@ -78,7 +78,7 @@ export class MeshKeys {
         await files.adopt();
         this.#current = this.#next;
         this.#next = undefined;
-        logger.info("a new WireGuard key is in use", { publicKey: toHex(this.#current.publicKey) });
+        logger.info("switched to a new WireGuard key", { publicKey: toHex(this.#current.publicKey) });
         onSwitched();
         return onAnnounced();
       case undefined:
@@ -97,7 +97,7 @@ export class MeshKeys {
 
   #announce(next: AgreementKey): void {
     this.#next = next;
-    this.#options.logger.info("a new WireGuard key is announced", { publicKey: toHex(next.publicKey) });
+    this.#options.logger.info("announced a new WireGuard key", { publicKey: toHex(next.publicKey) });
     this.#options.onAnnounced();
   }
 }

@@ -147,7 +147,7 @@ export class PathSelector {
         signal,
       );
       progress.streak = undefined;
-      if (other) return this.#move(peer, other, "the endpoint does not answer");
+      if (other) return this.#move(peer, other, "the endpoint is not responding");
       progress.failures += 1;
       progress.retryAt = now + retryMs(progress.failures);
       return;
@@ -156,7 +156,8 @@ export class PathSelector {
     progress.failures = 0;
     if (better.length === 0 || now < progress.retryAt) return;
     const path = await this.#firstWorking(better, signal);
-    if (this.#isStable(progress, path, now) && path) await this.#move(peer, path, "a cable is available");
+    if (this.#isStable(progress, path, now) && path)
+      await this.#move(peer, path, "a wired connection is available");
   }
 
   /** Records the result of probing the better paths, and returns whether to move now. */

@@ -80,8 +80,9 @@ export class PathWatch {
     const { onLimit, logger } = this.#options;
     this.#limit = limit;
     this.#problem =
-      `packets of ${bytes} bytes do not reach ${name} through the mesh, and small ones do: something between the machines drops ` +
-      `frames of the size that this machine's interface is set to. The mesh sends ${limit} bytes at most until that is another`;
+      `packets of ${bytes} bytes do not reach ${name} through the mesh, but small ones do: a device between the nodes ` +
+      `drops frames as large as this node's MTU. The mesh is limited to ${limit} bytes until the interface's MTU ` +
+      "changes";
     logger.warn(this.#problem);
     onLimit();
   }

@@ -40,7 +40,7 @@ export class UnderlayWatch {
     const before = this.#known;
     this.#known = seen;
     if (before === undefined || before === seen || seen === "") return;
-    logger.info("addresses of this machine changed", { addresses: seen });
+    logger.info("this node's addresses changed", { addresses: seen });
     onMoved();
     await nudge(peers());
   }

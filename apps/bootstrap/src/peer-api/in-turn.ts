@@ -12,7 +12,7 @@ export async function askInTurn(
   servers: readonly Recipient[],
   request: Omit<PeerCall, keyof Recipient>,
 ): Promise<Uint8Array> {
-  let failure: unknown = new PeerApiError(503, "no server answers yet");
+  let failure: unknown = new PeerApiError(503, "no server is responding yet");
   for (const server of servers) {
     try {
       return await peers.ask({ ...server, ...request });

@@ -57,7 +57,7 @@ export function openBody<Body extends z.ZodType>(
     const reason = cause instanceof z.ZodError ? z.prettifyError(cause) : describeError(cause);
     throw new PeerApiError(
       400,
-      `the body of ${topic} is malformed: ${reason}; both machines need the same version of cluster-os`,
+      `the body of ${topic} is malformed: ${reason}; both nodes need the same version of cluster-os`,
     );
   }
 }

@@ -35,7 +35,7 @@ export async function servePeerApi(options: PeerApiServerOptions): Promise<Async
   server.on("error", (error) => options.logger.error("peer API failed", { error: describeError(error) }));
   return {
     [Symbol.asyncDispose]: async () => {
-      stopping.abort(new Error("bootstrap stops"));
+      stopping.abort(new Error("bootstrap is stopping"));
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
     },
@@ -93,7 +93,7 @@ async function readBody(request: IncomingMessage): Promise<Uint8Array> {
   for await (const part of request) {
     size += (part as Buffer).length;
     if (size > BODY_LIMIT_BYTES)
-      throw new PeerApiError(413, `a request has at most ${BODY_LIMIT_BYTES} bytes`);
+      throw new PeerApiError(413, `the request is larger than the limit of ${BODY_LIMIT_BYTES} bytes`);
     parts.push(part as Buffer);
   }
   return new Uint8Array(Buffer.concat(parts));

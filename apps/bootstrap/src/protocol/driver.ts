@@ -59,7 +59,7 @@ export class ProtocolDriver implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stopping.abort(new Error("bootstrap stops"));
+    this.#stopping.abort(new Error("bootstrap is stopping"));
     clearTimeout(this.#timer);
     await this.#queue;
   }

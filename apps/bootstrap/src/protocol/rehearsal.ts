@@ -12,7 +12,7 @@ export function startRehearsal({ rng, logger }: { readonly rng: Rng; readonly lo
   const stopping = new AbortController();
   if (!hasBegun) {
     rehearseBeside(rng, stopping.signal).catch((error: unknown) => {
-      logger.error("the rehearsal of membership failed", { error: describeError(error) });
+      logger.error("the membership warm-up failed", { error: describeError(error) });
     });
   }
   hasBegun = true;

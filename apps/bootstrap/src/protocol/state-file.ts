@@ -35,7 +35,7 @@ export class StateFile {
         break;
       } catch (error) {
         if (this.#problem === undefined)
-          logger.error("the state cannot be written; this machine is silent until it can", {
+          logger.error("cannot write the state file; this node sends no cluster messages until it can", {
             path,
             error: describeError(error),
           });
@@ -44,7 +44,7 @@ export class StateFile {
       await delay(waitMs, signal);
       waitMs = Math.min(again.maxMs, waitMs * again.factor);
     }
-    if (this.#problem !== undefined) logger.info("the state is written again", { path });
+    if (this.#problem !== undefined) logger.info("the state file is writable again", { path });
     this.#problem = undefined;
   }
 }

@@ -74,25 +74,26 @@ export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   const majority = Math.floor(names.length / 2) + 1;
   const state = describe(names.length, well.length, majority, lost);
   const refuse = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
-  if (distribution === "k3s")
-    return refuse("k3s restores itself, from snapshots of its own: docs/guides/k3s.md says how");
+  if (distribution === "k3s") return refuse("k3s is restored from its own snapshots; see docs/guides/k3s.md");
   if (role !== "server")
-    return refuse(`this machine is no control-plane server: run it on one of ${servers.join(", ")}`);
-  if (!hasAuthorityKey) return refuse("this machine has no authority key, so nobody would believe it");
-  if (well.length >= majority) return refuse("etcd has a majority: there is nothing to recover");
+    return refuse(`this node is not a server; run the command on one of ${servers.join(", ")}`);
+  if (!hasAuthorityKey)
+    return refuse("this node does not have the authority key, so other nodes would reject the recovery");
+  if (well.length >= majority) return refuse("etcd has quorum, so there is nothing to recover");
   const living = names.filter((name) => name === self || alive.includes(name));
   const others = living.filter((name) => name !== self);
   if (living.length >= majority && others.length > 0) {
     return refuse(
-      `${others.join(" and ")} live${others.length === 1 ? "s" : ""}: a majority is there once etcd runs on them again, and then nothing is lost`,
+      `${others.join(" and ")} still respond${others.length === 1 ? "s" : ""}: quorum returns without data loss once ` +
+        "etcd runs there again",
     );
   }
   const source = wanted === undefined ? sources[0] : sources.find(({ name }) => name === wanted);
   if (!source) {
     return refuse(
       wanted === undefined
-        ? "there is neither data of etcd here nor a snapshot"
-        : `there is no snapshot ${wanted}, here or on a machine that answers; there ${nameSources(sources)}`,
+        ? "this node has no etcd data and no snapshot"
+        : `no snapshot ${wanted} was found on this node or any reachable node; there ${nameSources(sources)}`,
     );
   }
   return { kind: "restore", source, lost, state };
@@ -111,6 +112,9 @@ function keptBy(holders: readonly string[] | undefined): string {
 
 function describe(count: number, well: number, majority: number, lost: readonly string[]): string {
   const voters = `${well} of ${count} voters ${well === 1 ? "is" : "are"} healthy`;
-  if (well >= majority) return `${voters}: etcd has its majority of ${majority}`;
-  return `${voters} and ${majority} are needed: the API takes no writes; ${lost.join(" and ")} ${lost.length === 1 ? "is" : "are"} lost`;
+  if (well >= majority) return `${voters}: etcd has quorum (${majority} needed)`;
+  return (
+    `${voters} and ${majority} are needed: the API rejects writes; ${lost.join(" and ")} ` +
+    `${lost.length === 1 ? "is" : "are"} unreachable`
+  );
 }

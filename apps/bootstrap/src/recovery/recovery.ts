@@ -32,7 +32,7 @@ export class Recovery {
     const { name: chosenName, takenAt: takenAtMs, holders } = plan.source;
     const chosen = { source: chosenName, takenAtMs, ...(holders && { holders: [...holders] }) };
     if (!confirmed) return { state, lost: [...lost], ...chosen, isDone: false };
-    if (this.#isUnderWay) throw new PeerApiError(409, "a recovery is under way");
+    if (this.#isUnderWay) throw new PeerApiError(409, "a recovery is already in progress");
     this.#isUnderWay = true;
     try {
       const ready = await sourceOf(plan.source);
@@ -40,11 +40,12 @@ export class Recovery {
       const now = planRecovery(await observe(source));
       if (now.kind === "refuse")
         return { state: now.state, lost: [...now.lost], refusal: now.reason, isDone: false };
-      logger.warn("recovers the control plane", { lost, source: plan.source.name });
+      logger.warn("recovering the control plane", { lost, source: plan.source.name });
       await restore(ready, plan.source.name).catch((cause: unknown) => {
         const others = observed.sources.filter(({ name }) => name !== chosenName);
         throw new Error(
-          `${describeError(cause)}; it is tried again and again, until it works or \`recover --from SNAPSHOT --yes\` takes its place: there ${nameSources(others)}`,
+          `${describeError(cause)}; bootstrap retries until it succeeds or you choose another source with \`recover --from ` +
+            `SNAPSHOT --yes\`: there ${nameSources(others)}`,
           { cause },
         );
       });

@@ -51,7 +51,7 @@ export class ConfigurationObject {
     const live = this.#live;
     if (!live) {
       const isNew = await createOnce(kube, clusterConfigurationObject(settings.current));
-      if (isNew) logger.info("made the ClusterConfiguration", { spec: settings.current });
+      if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.current });
       return;
     }
     const verdicts = {
@@ -98,7 +98,7 @@ export class ConfigurationObject {
 function judgeSpec(problem: string | undefined): Verdict {
   return problem === undefined
     ? { status: "True", reason: "Followed", message: "" }
-    : { status: "False", reason: "Unreadable", message: `${problem}; all goes on by what was known before` };
+    : { status: "False", reason: "Unreadable", message: `${problem}; the last known settings stay in use` };
 }
 
 function judgeClusters(verdict: MergerVerdict): Verdict {

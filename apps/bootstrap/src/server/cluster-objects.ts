@@ -73,13 +73,16 @@ export class ClusterObjects {
     const { kube, events, logger } = this.#options;
     const name = nodeName(entry.nodeId);
     if (await this.#isRemoved(entry)) {
-      logger.info("node was removed and gets no objects", { node: name, index: entry.index });
+      logger.info("node was removed; not creating its Kubernetes objects", {
+        node: name,
+        index: entry.index,
+      });
     } else {
       const isNew = await createOnce(kube, clusterNodeObject(name));
       const objects = [nodeLeaseObject(name), ...agentAccessObjects(name)];
       for (const object of objects) await createOnce(kube, object);
       if (isNew) await events.tell(name, { kind: "admitted", index: entry.index });
-      logger.info("node has its objects", { node: name, index: entry.index });
+      logger.info("created the node's Kubernetes objects", { node: name, index: entry.index });
     }
     this.#made.add(entry.nodeId);
   }
@@ -102,7 +105,7 @@ export class ClusterObjects {
       const { name } = node.metadata;
       const entry = entries.get(name);
       if (entry?.hasLeft) {
-        logger.info("node has left: its pods go elsewhere", { node: name });
+        logger.info("node has left; its pods are rescheduled", { node: name });
         await removeMember(name);
         await events.tell(name, { kind: "left" });
       } else if (entry && node.spec?.podCIDR === undefined) {
@@ -139,7 +142,7 @@ export class ClusterObjects {
   /** A machine's own word for its zone counts where nobody has written another one. */
   async #place({ metadata: { name }, spec }: ClusterNodeObject, zone: string | undefined): Promise<void> {
     if (zone === undefined || spec?.labels?.[ZONE_LABEL] !== undefined) return;
-    this.#options.logger.info("node has its zone", { node: name, zone });
+    this.#options.logger.info("set the node's zone", { node: name, zone });
     const patch = { spec: { labels: { [ZONE_LABEL]: zone } } };
     // By its manager it is told from a person's word: it does not make the cluster one in use.
     await this.#options.kube.patch(CLUSTER_NODES, { name }, patch, { fieldManager: FIELD_MANAGER });
@@ -161,7 +164,7 @@ export class ClusterObjects {
     );
     if (isDeepStrictEqual(before, after)) return;
     const { name } = node.metadata;
-    this.#options.logger.info("node judged", {
+    this.#options.logger.info("updated the node's conditions", {
       node: name,
       ...Object.fromEntries(
         Object.entries(verdicts).map(([type, { status, reason }]) => [type, `${status} ${reason}`]),

@@ -140,16 +140,13 @@ export class ControlPlane {
     const { view, self } = this.#options;
     if (!view.isServer(self)) {
       const names = view.servers.filter((server) => !view.isRevoked(server)).map(nodeName);
-      throw new PeerApiError(
-        409,
-        `only a control-plane server does this, so that no other machine can; run it on ${names.join(" or ")}`,
-      );
+      throw new PeerApiError(409, `only a server can do this; run the command on ${names.join(" or ")}`);
     }
     const { kube } = this;
     if (kube) return kube;
     throw new PeerApiError(
       503,
-      "this server's Kubernetes does not answer yet, and what is decided is kept there",
+      "this server's Kubernetes API, which stores the result, is not responding yet",
     );
   }
 
@@ -233,7 +230,7 @@ export class ControlPlane {
       await this.#autopilot.round(store, isLeader, signal);
     } catch (error) {
       // What else a leader does for the nodes does not rest on it.
-      this.#options.logger.warn("autopilot's round failed", { error: describeError(error) });
+      this.#options.logger.warn("autopilot reconciliation failed", { error: describeError(error) });
     }
   }
 

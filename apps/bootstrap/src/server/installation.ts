@@ -17,7 +17,7 @@ export async function readManifests(path: string): Promise<Manifests> {
   try {
     return JSON.parse(await readFile(path, "utf8")) as Manifests;
   } catch (cause) {
-    throw new Error(`cannot read what is to run in the cluster from ${path}; is the package whole?`, {
+    throw new Error(`cannot read the cluster's manifests from ${path}; reinstall the cluster-os package`, {
       cause,
     });
   }

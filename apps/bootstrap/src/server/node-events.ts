@@ -55,28 +55,28 @@ export function describeAct(name: string, act: NodeAct) {
         type: "Normal",
         reason: "NodeAdmitted",
         action: "Admit",
-        note: `${name} was admitted and has index ${act.index}; its addresses follow from it`,
+        note: `${name} was admitted with index ${act.index}, which determines its addresses`,
       } as const;
     case "left":
       return {
         type: "Normal",
         reason: "NodeLeft",
         action: "RemoveMember",
-        note: `${name} has left the cluster; its pods go elsewhere, and it keeps its index`,
+        note: `${name} has left the cluster; its pods are rescheduled, and it keeps its index`,
       } as const;
     case "revoked":
       return {
         type: "Warning",
         reason: "NodeRevoked",
         action: "Revoke",
-        note: `${name} is revoked: it is out of the mesh, and its objects go. It never comes back under this key`,
+        note: `${name} is revoked: it is removed from the mesh, and its objects are deleted. It cannot rejoin with this key`,
       } as const;
     case "not-revoked":
       return {
         type: "Warning",
         reason: "NotRevoked",
         action: "Revoke",
-        note: `${name} is not revoked: ${act.reason}`,
+        note: `${name} was not revoked: ${act.reason}`,
       } as const;
     case "merger":
       return {

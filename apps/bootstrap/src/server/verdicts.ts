@@ -11,19 +11,19 @@ export function planMember(entry: { readonly hasLeft: boolean } | undefined, isP
     return {
       status: "False",
       reason: "Pending",
-      message: "the machine waits for a person: `cluster-os approve`, or spec.admission: Approved",
+      message: "the node is waiting for approval: run `cluster-os approve`, or set spec.admission: Approved",
     };
   }
   if (!entry) {
-    return { status: "False", reason: "NotAdmitted", message: "no admission record has a key of this name" };
+    return { status: "False", reason: "NotAdmitted", message: "no admission record matches this node name" };
   }
   return entry.hasLeft
     ? {
         status: "False",
         reason: "Left",
-        message: "the machine left by itself; `cluster-os join` on it brings it back",
+        message: "the node left the cluster; run `cluster-os join` on it to rejoin",
       }
-    : { status: "True", reason: "Admitted", message: "the machine is admitted" };
+    : { status: "True", reason: "Admitted", message: "the node is admitted" };
 }
 
 /**
@@ -32,13 +32,13 @@ export function planMember(entry: { readonly hasLeft: boolean } | undefined, isP
  */
 export function planIdentity(admitted: string | undefined, reported: string | undefined): Verdict {
   if (admitted === undefined) {
-    return { status: "False", reason: "NotAdmitted", message: "no admission record has a key of this name" };
+    return { status: "False", reason: "NotAdmitted", message: "no admission record matches this node name" };
   }
   if (reported === undefined) {
     return {
       status: "Unknown",
       reason: "NeverReported",
-      message: "node-agent on this machine has not reported yet",
+      message: "node-agent on this node has not reported yet",
     };
   }
   return reported === admitted
@@ -47,7 +47,7 @@ export function planIdentity(admitted: string | undefined, reported: string | un
         reason: "AdmissionVerified",
         message: "the admission record is signed by the cluster's authority",
       }
-    : { status: "False", reason: "IdentityMismatch", message: `the admission record is of ${admitted}` };
+    : { status: "False", reason: "IdentityMismatch", message: `the admission record is for ${admitted}` };
 }
 
 /**
@@ -60,6 +60,6 @@ export function planExposure(exposedBy: readonly string[]): Verdict | undefined 
   return {
     status: "True",
     reason: "ServerRevoked",
-    message: `${names} had the certificate authorities' keys and the authority key; docs/guides/revoking-nodes.md tells how to replace them`,
+    message: `${names} had the certificate authorities' keys and the authority key; see docs/guides/revoking-nodes.md to replace them`,
   };
 }

@@ -22,7 +22,7 @@ export interface SnapshotReceiverOptions {
  */
 export function snapshotReceiver({ pieces, isServer, onReceived }: SnapshotReceiverOptions): PeerHandler {
   return async (from, body) => {
-    if (!isServer(from)) throw new PeerApiError(403, "only a control-plane server hands snapshots over");
+    if (!isServer(from)) throw new PeerApiError(403, "only a server can send snapshots");
     const part = openBody(SNAPSHOT_TOPIC, SnapshotPart, body);
     requireName(part.name);
     const next = await pieces.add(part, () => onReceived(part.name));
@@ -51,7 +51,7 @@ export async function sendSnapshot({ peers, to, address, name, path, signal }: S
   let offset = await send(0, new Uint8Array());
   while (offset < size) {
     const next = await send(offset, new Uint8Array(await readPiece(path, offset, PIECE_BYTES)));
-    if (next <= offset) throw new Error(`the copy of snapshot ${name} did not arrive as it was sent`);
+    if (next <= offset) throw new Error(`the copy of snapshot ${name} was corrupted in transfer`);
     offset = next;
   }
 }

@@ -28,7 +28,7 @@ export function snapshotSource({
   const forServers = (handler: PeerHandler): PeerHandler => {
     return (from, body, signal) => {
       if (!isServer(from))
-        throw new PeerApiError(403, "only a control-plane server is given snapshots: ask on one");
+        throw new PeerApiError(403, "only a server can fetch snapshots; run the command on a server");
       return handler(from, body, signal);
     };
   };
@@ -42,7 +42,10 @@ export function snapshotSource({
       requireName(name);
       const path = store.path(name);
       const { size } = await stat(path).catch(() => {
-        throw new PeerApiError(404, `there is no snapshot ${name} here; ${LIST_TOPIC} tells which there are`);
+        throw new PeerApiError(
+          404,
+          `this node has no snapshot ${name}; ${LIST_TOPIC} lists the available ones`,
+        );
       });
       const bytes = new Uint8Array(await readPiece(path, offset, PIECE_BYTES));
       return encodeCbor({ size, bytes } satisfies FilePiece);

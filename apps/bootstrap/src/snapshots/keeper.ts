@@ -60,7 +60,7 @@ export class SnapshotKeeper {
       pieces: new SnapshotPieces((name) => store.path(name)),
       isServer,
       onReceived: async (name) => {
-        logger.info("a copy of a snapshot has come", { name });
+        logger.info("received a snapshot copy", { name });
         await store.prune(clock.wallTime());
       },
     });
@@ -107,7 +107,7 @@ export class SnapshotKeeper {
    */
   async open(name: string, holders: readonly string[] = []): Promise<string> {
     const { key, store } = this;
-    if (!key) throw new Error("only a server can open a snapshot");
+    if (!key) throw new Error("only a server can decrypt a snapshot");
     const isHere = (await store.list()).some((one) => one.name === name);
     if (!isHere) await this.#fetch(name, holders, key);
     return store.open(name, key);
@@ -124,7 +124,7 @@ export class SnapshotKeeper {
       verify: (draft) => verifyFile(draft, key),
       signal: () => AbortSignal.timeout(PIECE_MS * (config.patience ?? 1)),
     });
-    logger.info("a snapshot was fetched", { name });
+    logger.info("fetched a snapshot", { name });
   }
 
   #others(): readonly Holder[] {

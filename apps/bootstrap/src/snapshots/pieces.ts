@@ -10,7 +10,7 @@ export function requireName(name: string): void {
   if (timeOfName(name) !== undefined) return;
   throw new PeerApiError(
     400,
-    `${JSON.stringify(name)} is no snapshot's name: one is a time, for example 20261121T123000Z`,
+    `${JSON.stringify(name)} is not a snapshot name; use a timestamp such as 20261121T123000Z`,
   );
 }
 

@@ -55,9 +55,9 @@ export async function openFile(from: string, to: string, key: Uint8Array): Promi
 
 async function unseal(from: string, key: Uint8Array, out: Writable): Promise<void> {
   const { size } = await stat(from);
-  if (size < HEAD_BYTES + TAG_BYTES) throw new SnapshotError(`${from} is no snapshot: it is too short`);
+  if (size < HEAD_BYTES + TAG_BYTES) throw new SnapshotError(`${from} is not a snapshot: it is too short`);
   const head = await readPiece(from, 0, HEAD_BYTES);
-  if (!head.subarray(0, MAGIC.length).equals(MAGIC)) throw new SnapshotError(`${from} is no snapshot`);
+  if (!head.subarray(0, MAGIC.length).equals(MAGIC)) throw new SnapshotError(`${from} is not a snapshot`);
   const nonce = head.subarray(MAGIC.length);
   const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAAD(MAGIC, { plaintextLength: 0 });
@@ -66,7 +66,7 @@ async function unseal(from: string, key: Uint8Array, out: Writable): Promise<voi
     const sealed = createReadStream(from, { start: HEAD_BYTES, end: size - TAG_BYTES - 1 });
     await pipeline(sealed, decipher, createGunzip(), out);
   } catch (cause) {
-    throw new SnapshotError(`${from} does not open: it is damaged, or of another cluster`, { cause });
+    throw new SnapshotError(`cannot decrypt ${from}: it is damaged or belongs to another cluster`, { cause });
   }
 }
 

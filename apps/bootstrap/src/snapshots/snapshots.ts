@@ -57,7 +57,7 @@ export class Snapshots {
         this.#copied.add(copy);
       } catch (error) {
         signal.throwIfAborted();
-        logger.warn("a copy of a snapshot did not arrive; tried again", {
+        logger.warn("could not copy a snapshot to another node; trying again", {
           name,
           error: describeError(error),
         });

@@ -59,7 +59,7 @@ export class SnapshotStore {
   async prune(now: number): Promise<void> {
     for (const { name } of superfluous(await this.list(), now)) {
       await rm(this.path(name), { force: true });
-      this.#logger.info("snapshot is let go", { name });
+      this.#logger.info("deleted an old snapshot", { name });
     }
   }
 

@@ -60,7 +60,10 @@ export class MachineUpgrade {
     return {
       [UPGRADE_TOPIC]: async (from, body) => {
         if (!this.#options.isServer(from))
-          throw new PeerApiError(403, "only a control-plane server has Kubernetes upgraded: ask on one");
+          throw new PeerApiError(
+            403,
+            "only a server can start a Kubernetes upgrade; run the command on a server",
+          );
         return encodeCbor(await this.order(openBody(UPGRADE_TOPIC, UpgradeOrder, body)));
       },
     };
@@ -85,7 +88,7 @@ export class MachineUpgrade {
       return { state: "done", what: order.version };
     }
     if (stage?.kind === "failed" && stage.ask === order.ask) return { state: "failed", what: stage.why };
-    const what = "fetches and installs the package";
+    const what = "fetching and installing the package";
     [this.#version, this.#ask] = [order.version, order.ask];
     this.#stage = { kind: "preparing", what };
     void this.#prepare(order);
@@ -116,7 +119,7 @@ export class MachineUpgrade {
       return;
     }
     const { part, tries } = stage;
-    this.#stage = { ...stage, what: `brings its ${part} to ${this.#version}` };
+    this.#stage = { ...stage, what: `upgrading its ${part} to ${this.#version}` };
     await this.#upgrade(part, tries, isServer, signal);
   }
 
@@ -126,11 +129,11 @@ export class MachineUpgrade {
     const taken = await slot.take().catch(() => "unreachable" as const);
     if (taken !== "unreachable") this.#unreachableSince = undefined;
     if (taken === "taken") return undefined;
-    if (taken !== "unreachable") return "waits until no other machine changes the control plane";
+    if (taken !== "unreachable") return "waiting for another node to finish changing the control plane";
     // Perhaps because an earlier try was cut off half-way. Whoever had a turn when it went away has had it by then.
     this.#unreachableSince ??= clock.now();
     const isOver = clock.now() - this.#unreachableSince >= SLOT_SECONDS * 1000;
-    return isOver ? undefined : "waits for its own API server";
+    return isOver ? undefined : "waiting for its own API server";
   }
 
   async #prepare(order: UpgradeOrder): Promise<void> {
@@ -139,13 +142,13 @@ export class MachineUpgrade {
     for (let tries = 1; ; tries += 1) {
       try {
         await this.#install(order);
-        const what = "waits for its turn";
+        const what = "waiting for its turn";
         this.#stage = part === "package" ? undefined : { kind: "prepared", part, tries: 0, what };
         return;
       } catch (error) {
         if (tries === TRIES) return this.#fail(error);
-        const what = `tries again: ${describeError(error)}`;
-        logger.warn("the package is not installed yet", { reason: describeError(error) });
+        const what = `retrying: ${describeError(error)}`;
+        logger.warn("could not install the package yet", { reason: describeError(error) });
         this.#stage = { kind: "preparing", what };
         await delay(retryMs);
       }
@@ -160,8 +163,8 @@ export class MachineUpgrade {
     if (installed !== version || !(await manager.isInstalled())) {
       const file = await packages.get(sha256, holders(names));
       const brings = await manager.versionIn(file);
-      if (brings !== version) throw new Error(`the package brings ${brings}, and not ${version}`);
-      logger.info("installing another Kubernetes", { version });
+      if (brings !== version) throw new Error(`the package contains ${brings}, not ${version}`);
+      logger.info("installing the Kubernetes package", { version });
       await manager.install(file, signal);
     }
     await distribution.loadImages(signal);
@@ -170,7 +173,7 @@ export class MachineUpgrade {
 
   async #upgrade(part: UpgradePart, tries: number, isServer: boolean, signal: AbortSignal): Promise<void> {
     const { distribution, clock, step, slot, logger } = this.#options;
-    logger.info("upgrading Kubernetes on this machine", { part, version: this.#version });
+    logger.info("upgrading Kubernetes on this node", { part, version: this.#version });
     const prolong = (): void => void slot.take().catch(() => undefined);
     const timer = isServer ? setInterval(prolong, (SLOT_SECONDS * 1000) / 3) : undefined;
     try {
@@ -179,8 +182,8 @@ export class MachineUpgrade {
       step(`${part} upgraded to ${this.#version}`);
     } catch (error) {
       signal.throwIfAborted();
-      logger.warn("the upgrade did not get through", { part, reason: describeError(error) });
-      const what = `tries again: ${describeError(error)}`;
+      logger.warn("the upgrade attempt failed", { part, reason: describeError(error) });
+      const what = `retrying: ${describeError(error)}`;
       if (tries + 1 < TRIES) this.#stage = { kind: "prepared", part, tries: tries + 1, what };
       else this.#fail(error);
     } finally {
@@ -193,7 +196,7 @@ export class MachineUpgrade {
 
   #fail(error: unknown): void {
     const why = describeError(error);
-    this.#options.logger.warn("Kubernetes is not upgraded here", { reason: why });
+    this.#options.logger.warn("could not upgrade Kubernetes on this node", { reason: why });
     this.#stage = { kind: "failed", why, ask: this.#ask };
   }
 
@@ -205,7 +208,7 @@ export class MachineUpgrade {
       if (clock.now() < this.#owedUntil) await slot.giveBack();
       this.#owedUntil = undefined;
     } catch (error) {
-      logger.debug("the slot is not given back yet", { reason: describeError(error) });
+      logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
     }
   }
 }

@@ -97,7 +97,7 @@ export class UpgradePart {
       throw new PeerApiError(400, cause instanceof Error ? cause.message : String(cause), { cause });
     });
     const refusal = await this.#refusal(version, kube);
-    if (refusal !== undefined) throw new PeerApiError(409, `nothing is upgraded: ${refusal}`);
+    if (refusal !== undefined) throw new PeerApiError(409, `cannot upgrade: ${refusal}`);
     const from = nodeName(this.#options.self);
     const ask = new Date(this.#options.clock.wallTime()).toISOString();
     if (confirmed === true) {
@@ -114,7 +114,7 @@ export class UpgradePart {
   async #refusal(version: string, kube: KubeClient): Promise<string | undefined> {
     const begun = await new WishObject(kube).read();
     if (begun?.part !== undefined && compareVersions(begun.version, version) > 0)
-      return `an upgrade to ${begun.version} has begun, and Kubernetes does not go back to ${version}`;
+      return `an upgrade to ${begun.version} has started, and Kubernetes cannot be downgraded to ${version}`;
     const nodes = await this.#nodes(kube);
     return refuseVersion(
       version,
@@ -144,7 +144,7 @@ export class UpgradePart {
     const { self, view, peers } = this.#options;
     if (node.nodeId === self) return this.machine.order(order);
     const address = view.find(node.nodeId)?.meshAddress;
-    if (address === undefined) throw new Error(`${node.name} is no member any more`);
+    if (address === undefined) throw new Error(`${node.name} is no longer a member`);
     const soon = AbortSignal.any([signal, this.#soon()]);
     const call = { to: node.nodeId, address, topic: UPGRADE_TOPIC, body: encodeCbor(order), signal: soon };
     return UpgradeProgress.parse(decodeCbor(await peers.ask(call)));

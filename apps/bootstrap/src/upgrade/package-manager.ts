@@ -35,17 +35,19 @@ export function dpkg(wanted: string, patience: number): PackageManager {
 async function versionIn(file: string, wanted: string): Promise<string> {
   const fields = ["Package", "Architecture", VERSION_FIELD];
   const result = await execa("dpkg-deb", ["--field", file, ...fields], { reject: false });
-  if (result.failed) throw new Error(`${file} is no Debian package: ${lastLine(result.stderr)}`);
+  if (result.failed) throw new Error(`${file} is not a Debian package: ${lastLine(result.stderr)}`);
   const found = new Map(result.stdout.split("\n").map((line) => line.split(/: */, 2) as [string, string]));
   const [name, architecture, version] = fields.map((field) => found.get(field));
   if (name !== wanted)
-    throw new Error(`${file} is the package ${name ?? "of no name"}; Kubernetes comes in ${wanted} here`);
+    throw new Error(
+      `${file} is the package ${name ?? "without a name"}, but this node gets Kubernetes from ${wanted}`,
+    );
   const { stdout: own } = await execa("dpkg", ["--print-architecture"]);
   if (architecture !== own && architecture !== "all")
     throw new Error(`${file} is for ${architecture ?? "no"} machines, and this one is ${own}`);
   if (version === undefined)
     throw new Error(
-      `${file} does not say which Kubernetes it brings (${VERSION_FIELD}): it is older than upgrades are`,
+      `${file} does not state its Kubernetes version (${VERSION_FIELD}); use a newer package that supports upgrades`,
     );
   return version;
 }
@@ -65,7 +67,7 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
   const output = ["StandardOutput", "StandardError"].map((name) => `--property=${name}=append:${log}`);
   // From here on nothing ends it but itself.
   await waitFor(async () => !(await isInstalling(signal)), {
-    what: "the end of another installation",
+    what: "another package installation to finish",
     timeoutMs: timeout,
     everyMs: 1000,
     signal,
@@ -79,7 +81,7 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
   });
   if (!ended.failed) return;
   const said = lastLine((await readFileIfExists(log))?.toString("utf8") ?? "") || lastLine(ended.stderr);
-  const why = ended.timedOut ? `it is still at work after ${timeout / 1000} s` : said || describeError(ended);
+  const why = ended.timedOut ? `it is still running after ${timeout / 1000} s` : said || describeError(ended);
   throw new Error(`dpkg could not install the package: ${why}`);
 }
 

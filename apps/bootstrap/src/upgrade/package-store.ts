@@ -31,7 +31,7 @@ export class PackageStore {
         const { sha256, offset } = openBody(READ_TOPIC, PackageRead, body);
         const path = this.path(sha256);
         const { size } = await stat(path).catch(() => {
-          throw new PeerApiError(404, `there is no package ${sha256} here`);
+          throw new PeerApiError(404, `this node has no package ${sha256}`);
         });
         const bytes = new Uint8Array(await readPiece(path, offset, PIECE_BYTES));
         return encodeCbor({ size, bytes } satisfies FilePiece);
@@ -66,7 +66,7 @@ export class PackageStore {
       holders,
       ask: (holder, offset) => this.#ask(holder, { sha256, offset }),
       verify: async (draft) => {
-        if (!(await isWhole(draft, sha256))) throw new Error("what it gave is another file");
+        if (!(await isWhole(draft, sha256))) throw new Error("the received file has the wrong checksum");
       },
     });
     await this.keepOnly(sha256);

@@ -73,7 +73,7 @@ export function planUpgrade({ wish, nodes, self, unwell, pause }: UpgradeObserve
   if (halfWay && wish.part !== undefined)
     return halfWay.isAlive
       ? { kind: "order", node: halfWay, part: wish.part }
-      : { kind: "wait", reason: `${halfWay.name}, whose turn it is, is away` };
+      : { kind: "wait", reason: `${halfWay.name}, which is being upgraded, is unreachable` };
   const without = nodes.filter((node) => isDue(node) && node.isAlive && !node.hasPackage);
   if (without.length > 0) return { kind: "install", nodes: without.slice(0, INSTALLING) };
   const partOf = (node: UpgradeNode): UpgradePart => (node.hasControlPlane ? "kubelet" : "control-plane");
@@ -87,7 +87,7 @@ export function planUpgrade({ wish, nodes, self, unwell, pause }: UpgradeObserve
   if (pause !== undefined) return { kind: "wait", reason: `autopilot is paused: ${pause}` };
   if (amiss !== undefined) return { kind: "wait", reason: amiss };
   const away = due.find(({ isAlive, role }) => role === "server" && !isAlive);
-  if (away) return { kind: "wait", reason: `${away.name}, a control-plane server, is away` };
+  if (away) return { kind: "wait", reason: `the server ${away.name} is unreachable` };
   return { kind: "order", node: next, part: partOf(next) };
 }
 

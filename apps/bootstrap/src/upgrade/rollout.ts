@@ -125,7 +125,10 @@ export class Rollout {
     const order = { version, sha256, ask, part, holders: [...new Set([from, ...having])] };
     const answer = await this.#options.order(node, order, signal).catch((error: unknown) => {
       // It restarts, or its power is gone: the plan waits for it.
-      this.#options.logger.debug("no word of an upgrade", { node: node.name, reason: describeError(error) });
+      this.#options.logger.debug("could not get the upgrade status", {
+        node: node.name,
+        reason: describeError(error),
+      });
       return undefined;
     });
     if (!answer) return false;
@@ -148,7 +151,7 @@ export class Rollout {
     this.#said.kubelets.set(name, since);
     return clock.now() - since < KUBELET_MS * patience
       ? undefined
-      : "its kubelet was started, and does not tell Kubernetes so: see journalctl --unit kubelet there";
+      : "its kubelet was started but has not reported to Kubernetes; run journalctl --unit kubelet on that node";
   }
 
   /** All of them each time: the log may not have grown when one was through, and nothing waits for it. */
@@ -162,7 +165,7 @@ export class Rollout {
     const words = wordsOf(step).what;
     if (words === this.#told) return;
     this.#told = words;
-    this.#options.logger.info("upgrade of Kubernetes", { version, state: words });
+    this.#options.logger.info("Kubernetes upgrade status changed", { version, state: words });
   }
 }
 
@@ -186,11 +189,11 @@ function toldOf(wish: StoredWish | undefined, step: UpgradeStep): Told {
 export function wordsOf(step: UpgradeStep): Told {
   switch (step.kind) {
     case "none":
-      return { state: "none", what: "no upgrade was asked for" };
+      return { state: "none", what: "no upgrade was requested" };
     case "install":
       return {
         state: "upgrading",
-        what: `the package is installed on ${step.nodes.map(({ name }) => name).join(", ")}`,
+        what: `installing the package on ${step.nodes.map(({ name }) => name).join(", ")}`,
       };
     case "order":
       return {
@@ -206,8 +209,8 @@ export function wordsOf(step: UpgradeStep): Told {
         state: "done",
         what:
           step.away.length === 0
-            ? "all machines run it"
-            : `all machines run it that are here; ${step.away.join(", ")} when they are back`,
+            ? "all nodes are upgraded"
+            : `all reachable nodes are upgraded; ${step.away.join(", ")} will be upgraded on return`,
       };
     default:
       return step satisfies never;

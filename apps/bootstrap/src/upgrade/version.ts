@@ -12,15 +12,15 @@ export interface Running {
  */
 export function refuseVersion(wanted: string, present: readonly Running[]): string | undefined {
   const to = parseVersion(wanted);
-  if (!to) return `"${wanted}" is no version of Kubernetes`;
+  if (!to) return `"${wanted}" is not a Kubernetes version`;
   for (const { name, version } of present) {
     const from = parseVersion(version);
-    if (!from) return `${name} says that it runs "${version}", which is no version of Kubernetes`;
+    if (!from) return `${name} reports "${version}", which is not a Kubernetes version`;
     const next = `v${from.major}.${from.minor + 1}`;
     if (compareVersions(version, wanted) > 0)
-      return `${version} runs on ${name} already, and Kubernetes does not go back to ${wanted}`;
+      return `${version} already runs on ${name}, and Kubernetes cannot be downgraded to ${wanted}`;
     if (to.major !== from.major || to.minor > from.minor + 1)
-      return `${version} runs on ${name}, and Kubernetes takes one minor version at a time: first a package with ${next}`;
+      return `${version} runs on ${name}, and Kubernetes upgrades one minor version at a time; first upgrade with a package of ${next}`;
   }
   return undefined;
 }

@@ -31,54 +31,54 @@ describe("planDeparture", () => {
     [
       "also while its part in the roles is over, and its API with it",
       { isRetiring: true, isToServe: false, plan: undefined },
-      "wait: its place in the control plane cannot be handed over while the API does not answer",
+      "wait: the control-plane role cannot be handed over while the Kubernetes API is unreachable",
     ],
     [
       "and while it becomes a worker",
       { isRetiring: true, isToServe: false, role: undefined },
-      "wait: it is becoming a worker",
+      "wait: this node is being demoted to a worker",
     ],
     ["then it goes", { isRetiring: true, isToServe: false, role: "worker" }, "go"],
     [
       "one that was chosen again meanwhile waits for the end of that",
       { isRetiring: true, role: "worker" },
-      "wait: it is becoming a worker",
+      "wait: this node is being demoted to a worker",
     ],
     [
       "one that is becoming a server is to be asked later",
       { role: undefined },
-      "503: it is becoming a control-plane server at this moment; ask again in a minute",
+      "503: this node is being promoted to a server; try again in a minute",
     ],
     [
       "the only machine stays",
       { hasOthers: false },
-      "409: it is the only machine: without it there would be no cluster",
+      "409: this is the only node, so the cluster cannot run without it",
     ],
     [
       "without anybody to take its place it asks",
       { plan: held },
-      "409: no worker is well; with --anyway it goes all the same, and one vote fewer is left",
+      "409: no worker is well; use --anyway to leave the cluster with one voter fewer",
     ],
     ["a person said so: it retires (and autopilot lets it)", { mayReduce: true }, "retire"],
     [
       "the last server stays whatever a person says",
       { plan: held, mayReduce: true },
-      "409: no worker is well, and it is the last server: its loss would end the control plane",
+      "409: no worker is well, and this is the last server, so the control plane cannot run without it",
     ],
     [
       "a candidate that dies meanwhile is told",
       { plan: held, isRetiring: true },
-      "409: no worker is well; with --anyway it goes all the same, and one vote fewer is left",
+      "409: no worker is well; use --anyway to leave the cluster with one voter fewer",
     ],
     [
       "without an API nothing is handed over",
       { plan: undefined },
-      "503: its place in the control plane cannot be handed over while the API does not answer; see `cluster-os status`",
+      "503: the control-plane role cannot be handed over while the Kubernetes API is unreachable; see `cluster-os status`",
     ],
     [
       "a pause is respected",
       { pause: "disks are moved" },
-      "409: autopilot is paused (disks are moved) and hands nothing over; run `cluster-os resume` first",
+      "409: autopilot is paused (disks are moved) and cannot hand over the control-plane role; run `cluster-os resume` first",
     ],
   ];
   for (const [name, change, expected] of cases) {

@@ -54,9 +54,11 @@ describe("whether certificates are renewed now", () => {
   }
 
   it("who is waited for is named", () => {
-    expect(judgeRenewal("due", lost)).to.deep.include({ reason: "n-b is no voter that is well" });
-    expect(judgeRenewal("due", joining)).to.deep.include({ reason: "10.86.0.1 is no voter that is well" });
-    expect(judgeRenewal("due", unready)).to.deep.include({ reason: "the API server of n-c does not answer" });
+    expect(judgeRenewal("due", lost)).to.deep.include({ reason: "n-b is not a healthy voter" });
+    expect(judgeRenewal("due", joining)).to.deep.include({ reason: "10.86.0.1 is not a healthy voter" });
+    expect(judgeRenewal("due", unready)).to.deep.include({
+      reason: "the API server of n-c is not responding",
+    });
   });
 });
 
@@ -124,7 +126,7 @@ describe("a renewal", () => {
   });
 
   it("waits for its turn, and asks again in the next round", async () => {
-    turn = "another machine has its turn";
+    turn = "another node is changing the control plane";
     expect(await after(0)).to.deep.equal([]);
     turn = "taken";
     expect(await after(10_000)).to.include("renewed");
@@ -157,7 +159,7 @@ describe("a renewal", () => {
   });
 
   it("goes on without its turn where the API cannot answer, and not while another machine has it", async () => {
-    [state, turn] = ["expired", "another machine has its turn"];
+    [state, turn] = ["expired", "another node is changing the control plane"];
     expect(await after(0, SILENT)).to.deep.equal([]);
     turn = "unreachable";
     expect(await after(10_000, SILENT)).to.include("renewed");

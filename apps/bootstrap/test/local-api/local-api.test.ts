@@ -20,14 +20,14 @@ describe("the local API", () => {
   const answers: LocalApiAnswers = {
     status: () => Promise.reject(new Error("kubeadm does not answer")),
     cluster: () => Promise.resolve(CLUSTER),
-    members: () => Promise.reject(new PeerApiError(503, "no server answers yet")),
+    members: () => Promise.reject(new PeerApiError(503, "no server is responding yet")),
     firewall: () => Promise.reject(new Error("there is no nft")),
     agentCertificate: () => Promise.resolve(CERTIFICATE),
     ringKeys: () => Promise.resolve(RING_KEYS),
     rotateRingKey: () => Promise.reject(new PeerApiError(409, "a worker")),
     leave: () => Promise.reject(new PeerApiError(409, "a server")),
     recover: () => Promise.reject(new PeerApiError(409, "a worker")),
-    upgrade: () => Promise.resolve({ state: "none", what: "no upgrade was asked for", nodes: [] }),
+    upgrade: () => Promise.resolve({ state: "none", what: "no upgrade was requested", nodes: [] }),
     upgradeKubernetes: ({ package: file }) => Promise.reject(new PeerApiError(400, `${file} is no package`)),
     pending: () => Promise.resolve([]),
     approve: ({ node }) => Promise.reject(new PeerApiError(409, `nobody called ${node} waits`)),
@@ -86,8 +86,8 @@ describe("the local API", () => {
     ["an endpoint there is not", "GET", "/v1/weather", undefined, 404, /has no/],
     ["no JSON", "POST", "/v1/agent-certificate", "hello", 400, /not JSON/],
     ["another shape", "POST", "/v1/agent-certificate", `{"csr":1}`, 400, /malformed/],
-    ["too much", "POST", "/v1/agent-certificate", `"${"x".repeat(70_000)}"`, 413, /at most/],
-    ["not yet", "GET", "/v1/members", undefined, 503, /no server answers yet/],
+    ["too much", "POST", "/v1/agent-certificate", `"${"x".repeat(70_000)}"`, 413, /larger than the limit/],
+    ["not yet", "GET", "/v1/members", undefined, 503, /no server is responding yet/],
     ["trouble", "GET", "/v1/status", undefined, 503, /kubeadm does not answer/],
   ];
   for (const [name, method, path, body, status, error] of refused) {

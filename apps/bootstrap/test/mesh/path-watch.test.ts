@@ -80,7 +80,7 @@ describe("packets of full size through the mesh", () => {
       expect(mesh.limits, "each is said once").to.equal(steps);
       expect(mesh.watch.problem)
         .to.match(/do not reach n-[bc] /)
-        .and.include(`sends ${settled} bytes at most`);
+        .and.include(`is limited to ${settled} bytes`);
     });
   }
 

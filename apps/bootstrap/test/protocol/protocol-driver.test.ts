@@ -70,14 +70,16 @@ describe("the protocol on a machine whose disk is full", () => {
     await waitFor(() => disk.tries > 3, { what: "further tries", timeoutMs: 5_000, everyMs: 1 });
     expect(sent).to.deep.equal([]);
     expect(stateFile.problem).to.match(/no space left/);
-    expect(logger.lines).to.deep.equal(["the state cannot be written; this machine is silent until it can"]);
+    expect(logger.lines).to.deep.equal([
+      "cannot write the state file; this node sends no cluster messages until it can",
+    ]);
     disk.isFull = false;
     await answered;
     await driver.feed(datagram);
     expect(sent).to.have.length(3);
     expect(new Uint8Array(await readFile(join(folder, "state")))).to.deep.equal(PROMISE);
     expect(stateFile.problem).to.equal(undefined);
-    expect(logger.lines.at(-1)).to.equal("the state is written again");
+    expect(logger.lines.at(-1)).to.equal("the state file is writable again");
   });
 
   it("keeps no more messages than it can bear while it waits", async () => {

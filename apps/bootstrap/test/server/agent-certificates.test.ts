@@ -36,7 +36,9 @@ describe("checkAgentRequest", () => {
   };
   for (const [name, subject] of Object.entries(refused)) {
     it(`refuses ${name}`, () => {
-      expect(() => checkAgentRequest(request(subject), nodeId)).to.throw("may only ask for");
+      expect(() => checkAgentRequest(request(subject), nodeId)).to.throw(
+        "may only request a certificate for",
+      );
     });
   }
 

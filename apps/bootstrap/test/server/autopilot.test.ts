@@ -143,7 +143,7 @@ describe("autopilot on a server", () => {
     const scene = new Scene();
     await scene.run(60);
     expect(scene.roles.epoch).to.equal(0);
-    expect(scene.autopilot.view?.plan.reason).to.equal("the right machines serve");
+    expect(scene.autopilot.view?.plan.reason).to.equal("the control plane needs no changes");
   });
 
   it("moves a server out of a zone that has the majority, unless zones are to be ignored", async () => {
@@ -202,7 +202,7 @@ describe("autopilot on a server", () => {
     await scene.run(60);
     expect(scene.signed).to.deep.equal([]);
     expect(scene.told).to.deep.equal([]);
-    expect(scene.warnings).to.include("autopilot's act is refused: another server decided first");
+    expect(scene.warnings).to.include("autopilot's change was rejected because another server decided first");
   });
 
   it("does not act while another server holds the Lease, and needs no new grace when it comes to hold it", async () => {
@@ -320,13 +320,13 @@ describe("events of autopilot", () => {
         type: "Warning",
         reason: "ServerLost",
         action: "ChangeRole",
-        note: `${nodeName(c)} is a control-plane server no more: it is lost (roles of epoch 3)`,
+        note: `${nodeName(c)} is no longer a server: it is lost (roles epoch 3)`,
       },
       {
         type: "Normal",
         reason: "ServerChosen",
         action: "ChangeRole",
-        note: `${nodeName(d)} is to become a control-plane server: it is lost (roles of epoch 3)`,
+        note: `${nodeName(d)} will be promoted to a server: it is lost (roles epoch 3)`,
       },
     ]);
   });

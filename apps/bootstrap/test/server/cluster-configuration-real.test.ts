@@ -14,7 +14,7 @@ import { CLUSTER_CONFIGURATIONS } from "../../src/server/kube.ts";
 const NOW = 1_700_000_000_000;
 const plan = {
   action: { kind: "none" },
-  reason: "the right machines serve",
+  reason: "the control plane needs no changes",
   wanted: 3,
   isSettled: true,
 } as const;

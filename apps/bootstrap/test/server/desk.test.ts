@@ -124,7 +124,7 @@ describe("the servers' desk", () => {
   it("takes an approval in advance, by public key only", async () => {
     const { desk, admitted } = open();
     const failure = await desk.applicants.approve("n-aaaaaaaaaa", NOW).catch((error: unknown) => error);
-    expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("nobody called");
+    expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no node named");
     await desk.applicants.approve(newcomer, NOW);
     await desk.round(NOW);
     expect(admitted.has(newcomer)).to.equal(true);

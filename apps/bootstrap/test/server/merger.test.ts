@@ -252,7 +252,7 @@ describe("the leading servers of two clusters that meet", () => {
     expect(right.merger.verdict).to.deep.equal({
       kind: "both-in-use",
       other: left.id,
-      use: "that cannot be told: metrics.k8s.io/v1beta1 does not answer",
+      use: "usage is unknown: metrics.k8s.io/v1beta1 does not answer",
     });
     right.meanwhile = () => Promise.resolve();
     await run();

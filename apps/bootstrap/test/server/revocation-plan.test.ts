@@ -37,7 +37,7 @@ describe("planRevocation", () => {
       isServer: true,
       etcd: ["a"],
       target: "a",
-      refusal: /only control-plane server/,
+      refusal: /only server/,
     },
     { name: "a learner", isServer: true, etcd: ["a", "+b"], target: "b", refusal: undefined },
     {

@@ -225,7 +225,7 @@ describe("revocations in the API", () => {
   it("name a node that nobody knows, and take a key that never was a member's", async () => {
     const { revocations, revoked } = onServer();
     const failure = await revocations.revoke("n-aaaaaaaaaa", "a test", NOW).catch((error: unknown) => error);
-    expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no member is called");
+    expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no member is named");
     await revocations.revoke(stranger, "a test", NOW);
     expect(revoked.map(({ nodeId }) => nodeId)).to.deep.equal([stranger]);
   });

@@ -184,7 +184,7 @@ describe("snapshots are fetched from other machines", () => {
   it("or not at all, where every copy is damaged: then nothing is left", async () => {
     await damage(kept(2));
     await damage(kept(3));
-    expect(await message(fetch())).to.match(/\(n-2: .*does not open.*; n-3: .*does not open/);
+    expect(await message(fetch())).to.match(/\(n-2: .*cannot decrypt.*; n-3: .*cannot decrypt/);
     expect(await here()).to.deep.equal([]);
   });
 
@@ -192,7 +192,7 @@ describe("snapshots are fetched from other machines", () => {
     machines.delete(nodeId(2));
     await rm(kept(3));
     expect(await message(fetch())).to.match(
-      /could not be fetched \(n-2: nobody answers.*; n-3: there is no snapshot 20261121T123000Z here/,
+      /could not be fetched \(n-2: nobody answers.*; n-3: this node has no snapshot 20261121T123000Z/,
     );
     expect(await here()).to.deep.equal([]);
   });
@@ -212,17 +212,17 @@ describe("snapshots are fetched from other machines", () => {
     const read = (request: unknown, from = SERVER) => refusal(from, "snapshot-read", encodeCbor(request));
 
     it("to who is no server: even what there is", async () => {
-      const text = "403 only a control-plane server is given snapshots: ask on one";
+      const text = "403 only a server can fetch snapshots; run the command on a server";
       expect(await read({ name: NAME, offset: 0 }, WORKER)).to.equal(text);
       expect(await refusal(WORKER, "snapshot-list", encodeCbor({}))).to.equal(text);
-      expect(await message(fetch(WORKER))).to.contain("only a control-plane server");
+      expect(await message(fetch(WORKER))).to.contain("only a server");
       expect(await here()).to.deep.equal([]);
     });
 
     for (const name of ["../../etc/passwd", `../n-3/${NAME}`, `${NAME}/../a`, `${NAME}\0`, "..", ""])
       it(`under the name ${JSON.stringify(name)}`, async () => {
         expect(await read({ name, offset: 0 })).to.equal(
-          `400 ${JSON.stringify(name)} is no snapshot's name: one is a time, for example 20261121T123000Z`,
+          `400 ${JSON.stringify(name)} is not a snapshot name; use a timestamp such as 20261121T123000Z`,
         );
       });
 
@@ -246,7 +246,7 @@ describe("snapshots are fetched from other machines", () => {
 
     it("where there is none of the name", async () => {
       expect(await read({ name: "20200101T000000Z", offset: 0 })).to.equal(
-        "404 there is no snapshot 20200101T000000Z here; snapshot-list tells which there are",
+        "404 this node has no snapshot 20200101T000000Z; snapshot-list lists the available ones",
       );
     });
   });

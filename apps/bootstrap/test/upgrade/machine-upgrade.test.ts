@@ -92,16 +92,16 @@ describe("an upgrade of this machine", () => {
     const isThere = async (): Promise<boolean> => (await word(change)).startsWith(wanted);
     await waitFor(isThere, { what: wanted, timeoutMs: 5_000, everyMs: 1, signal });
   };
-  const prepared = (): Promise<void> => until("working: waits for its turn");
+  const prepared = (): Promise<void> => until("working: waiting for its turn");
   const count = (what: string): number => done.filter((one) => one === what).length;
 
   it("fetches, installs, waits for its turn, upgrades, and gives its turn back", async () => {
-    expect(await word()).to.equal("working: fetches and installs the package");
+    expect(await word()).to.equal("working: fetching and installing the package");
     await prepared();
     expect(machine.isPending).to.equal(true);
-    turn = "another machine has its turn";
+    turn = "another node is changing the control plane";
     await machine.round(true, signal);
-    expect(await word()).to.equal("working: waits until no other machine changes the control plane");
+    expect(await word()).to.equal("working: waiting for another node to finish changing the control plane");
     turn = "taken";
     await machine.round(true, signal);
     expect(await word()).to.equal("done: v1.35.4");
@@ -124,10 +124,10 @@ describe("an upgrade of this machine", () => {
 
   it("takes no turn on a worker, which is through with a control plane that it has not", async () => {
     controlPlane = undefined;
-    turn = "another machine has its turn";
+    turn = "another node is changing the control plane";
     await until("done", { part: "package" });
     expect(await word()).to.equal("done: v1.35.4");
-    await until("working: waits for its turn", { part: "kubelet" });
+    await until("working: waiting for its turn", { part: "kubelet" });
     await machine.round(false, signal);
     expect(await word({ part: "kubelet" })).to.equal("done: v1.35.4");
     expect(done).to.not.include("given back");
@@ -175,7 +175,7 @@ describe("an upgrade of this machine", () => {
     await prepared();
     await machine.round(true, signal);
     await machine.round(true, signal);
-    expect(await word()).to.equal("working: tries again: the API server does not answer");
+    expect(await word()).to.equal("working: retrying: the API server does not answer");
     expect(done).not.to.include("given back");
     await machine.round(true, signal);
     expect(count("upgraded control-plane")).to.equal(3);
@@ -183,14 +183,14 @@ describe("an upgrade of this machine", () => {
     failure = undefined;
     for (let hearing = 0; hearing < 2; hearing += 1)
       expect(await word()).to.equal("failed: the API server does not answer");
-    await until("working: waits for its turn", { ask: "tomorrow" });
+    await until("working: waiting for its turn", { ask: "tomorrow" });
     await machine.round(true, signal);
     expect(await word({ ask: "tomorrow" })).to.include("done");
   });
 
   it("does not install a package that brings something else", async () => {
     brings = "v1.36.0";
-    await until("failed: the package brings v1.36.0, and not v1.35.4");
+    await until("failed: the package contains v1.36.0, not v1.35.4");
     expect(done).not.to.include("installed");
   });
 
@@ -198,7 +198,7 @@ describe("an upgrade of this machine", () => {
     turn = "unreachable";
     await prepared();
     await machine.round(true, signal);
-    expect(await word()).to.equal("working: waits for its own API server");
+    expect(await word()).to.equal("working: waiting for its own API server");
     now = 179_000;
     await machine.round(true, signal);
     expect(done).not.to.include("upgraded control-plane");
@@ -225,7 +225,7 @@ describe("an upgrade of this machine", () => {
       () => "none",
       describeError,
     );
-    expect(refusal).to.include("only a control-plane server has Kubernetes upgraded");
+    expect(refusal).to.include("only a server can start a Kubernetes upgrade");
     const answer = UpgradeProgress.parse(decodeCbor(await handler(SERVER, encodeCbor(ORDER), signal)));
     expect(answer.state).to.equal("working");
   });

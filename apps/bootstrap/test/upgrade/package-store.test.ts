@@ -85,7 +85,9 @@ describe("the package of an upgrade", () => {
       first.path(sha256),
       content.map((byte) => byte ^ 1),
     );
-    expect(await failure(second.get(sha256, [holder("a")]))).to.include("a: what it gave is another file");
+    expect(await failure(second.get(sha256, [holder("a")]))).to.include(
+      "a: the received file has the wrong checksum",
+    );
     expect(await readdir(join(folder, "b"))).to.deep.equal([]);
   });
 
@@ -99,10 +101,10 @@ describe("the package of an upgrade", () => {
   });
 
   it("says that it has none", async () => {
-    expect(await failure(storeOf("b").get(sha256, []))).to.include("no living machine keeps it");
+    expect(await failure(storeOf("b").get(sha256, []))).to.include("no reachable node has it");
     storeOf("a");
     expect(await failure(storeOf("b").get(sha256, [holder("a")]))).to.include(
-      `there is no package ${sha256} here`,
+      `this node has no package ${sha256}`,
     );
   });
 });

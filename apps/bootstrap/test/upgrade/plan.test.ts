@@ -68,7 +68,7 @@ describe("the next step of an upgrade", () => {
       "who is half-way goes on before anybody gets the package, though it is not Ready for just that",
       observed(but(nodeAt(2, { isReady: false }), nodeAt(5, { hasPackage: false })), {
         ...turn("n-2"),
-        unwell: "the API server of n-2 does not answer",
+        unwell: "the API server of n-2 is not responding",
       }),
       "control-plane of n-2",
     ],
@@ -86,7 +86,7 @@ describe("the next step of an upgrade", () => {
     ],
     [
       "the package whatever else is amiss",
-      observed(but(nodeAt(5, { hasPackage: false })), { unwell: "etcd does not answer", pause: "by hand" }),
+      observed(but(nodeAt(5, { hasPackage: false })), { unwell: "etcd is not responding", pause: "by hand" }),
       "install n-5",
     ],
     [
@@ -112,27 +112,27 @@ describe("the next step of an upgrade", () => {
     [
       "no kubelet while a server is away that is older",
       observed(but(half(1), half(2), nodeAt(3, { isAlive: false }))),
-      "wait: n-3, a control-plane server, is away",
+      "wait: the server n-3 is unreachable",
     ],
     [
       "nothing begins while etcd is not well",
-      observed(five, { unwell: "etcd does not answer" }),
+      observed(five, { unwell: "etcd is not responding" }),
       "wait: etcd does not answer",
     ],
     [
       "what has begun goes on",
-      observed(five, { ...turn("n-3"), unwell: "etcd does not answer", pause: "by hand" }),
+      observed(five, { ...turn("n-3"), unwell: "etcd is not responding", pause: "by hand" }),
       "control-plane of n-3",
     ],
     [
       "what begins next on the same machine has to wait again",
-      observed(halves(1, 2, 3), { ...turn("n-2"), unwell: "etcd does not answer" }),
+      observed(halves(1, 2, 3), { ...turn("n-2"), unwell: "etcd is not responding" }),
       "wait: etcd does not answer",
     ],
     [
       "a server that has begun is waited for",
       observed(but(nodeAt(3, { isAlive: false })), turn("n-3")),
-      "wait: n-3, whose turn it is, is away",
+      "wait: n-3, which is being upgraded, is unreachable",
     ],
     [
       "a worker that has begun is not",

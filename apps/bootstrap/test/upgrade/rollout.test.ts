@@ -116,7 +116,7 @@ describe("the server that leads an upgrade", () => {
   it("goes on with the machine that another leader began with", async () => {
     const first = rolloutOf(1);
     await first.round(store, signal);
-    answer = () => Promise.resolve({ state: "working", what: "waits for its turn" });
+    answer = () => Promise.resolve({ state: "working", what: "waiting for its turn" });
     await first.round(store, signal);
     expect(stored).to.include({ machine: "n-2", part: "control-plane" });
     answer = undefined;
@@ -140,7 +140,7 @@ describe("the server that leads an upgrade", () => {
     expect(stored).to.include({ machine: "n-2", part: "kubelet" });
     expect(stored?.problem).to.equal(undefined);
     for (; stored?.problem === undefined && now < 400_000; now += 5_000) await rollout.round(store, signal);
-    expect(stored?.problem).to.include("n-2: its kubelet was started, and does not tell Kubernetes so");
+    expect(stored?.problem).to.include("n-2: its kubelet was started but has not reported to Kubernetes");
   });
 
   it("hears a failure again where the word of it was lost", async () => {
@@ -194,13 +194,13 @@ describe("the server that leads an upgrade", () => {
   it("says what it waits for, and lists the machines in the order of their turns", async () => {
     const rollout = rolloutOf(1);
     await rollout.round(store, signal);
-    unwell = "etcd does not answer";
+    unwell = "etcd is not responding";
     const report = await rollout.report(WISH, signal);
-    expect(report).to.deep.include({ state: "waiting", what: "etcd does not answer" });
+    expect(report).to.deep.include({ state: "waiting", what: "etcd is not responding" });
     expect(report.nodes.map(({ name }) => name)).to.deep.equal(["n-2", "n-1", "n-3"]);
     expect(await rollout.report(undefined, signal)).to.deep.include({
       state: "none",
-      what: "no upgrade was asked for",
+      what: "no upgrade was requested",
     });
   });
 

@@ -36,9 +36,9 @@ describe("versions of Kubernetes", () => {
     ["v1.35.4", ["v1.35.4"], undefined],
     ["v1.36.0", ["v1.35.4", "v1.34.4"], "first a package with v1.35"],
     ["v2.0.0", ["v1.35.4"], "first a package with v1.36"],
-    ["v1.34.3", ["v1.34.4"], "does not go back to v1.34.3"],
-    ["1.35", ["v1.34.4"], '"1.35" is no version'],
-    ["v1.35.4", ["v1.34.4", ""], 'n-2 says that it runs "", which is no version'],
+    ["v1.34.3", ["v1.34.4"], "cannot be downgraded to v1.34.3"],
+    ["1.35", ["v1.34.4"], '"1.35" is not a Kubernetes version'],
+    ["v1.35.4", ["v1.34.4", ""], 'n-2 reports "", which is not a Kubernetes version'],
   ];
   for (const [wanted, present, reason] of table) {
     it(`${present.join(" and ")} to ${wanted}: ${reason ?? "may be"}`, () => {

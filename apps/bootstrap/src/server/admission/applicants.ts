@@ -93,13 +93,13 @@ export class Applicants {
     if (!nodeId) {
       throw new PeerApiError(
         409,
-        `nobody called ${node} waits; see \`cluster-os pending\`, or name the public key of a machine that is yet to come`,
+        `no node named ${node} is waiting for approval; see \`cluster-os pending\`, or give a public key to approve a node in advance`,
       );
     }
     const { kube, isMember, isRevoked } = this.#options;
-    if (isMember(nodeId)) throw new PeerApiError(409, `${node} is a member already`);
+    if (isMember(nodeId)) throw new PeerApiError(409, `${node} is already a member`);
     if (isRevoked(nodeId))
-      throw new PeerApiError(409, `${node} is revoked, and for ever: the machine needs a new identity`);
+      throw new PeerApiError(409, `${node} is permanently revoked; the machine needs a new identity to join`);
     const name = nodeName(nodeId);
     if (!pending) await this.#create(nodeId, wallTime);
     await kube.patch(CLUSTER_NODES, { name }, { spec: { admission: "Approved" } });
@@ -117,7 +117,7 @@ export class Applicants {
     const name = nodeName(nodeId);
     const object = pendingNodeObject(name, nodeId, new Date(wallTime).toISOString());
     if (await createOnce(this.#options.kube, object))
-      this.#options.logger.info("node waits for approval", { node: name });
+      this.#options.logger.info("node is waiting for approval", { node: name });
   }
 
   async #refresh({ name, appliedAt }: PendingNode, wallTime: number): Promise<void> {

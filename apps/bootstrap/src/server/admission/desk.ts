@@ -135,7 +135,8 @@ export class Desk {
       this.#logFailure = undefined;
     } catch (error) {
       const failure = describeError(error);
-      if (failure !== this.#logFailure) this.#logger.warn("the audit log does not grow", { error: failure });
+      if (failure !== this.#logFailure)
+        this.#logger.warn("could not append to the audit log", { error: failure });
       this.#logFailure = failure;
     }
   }

@@ -80,7 +80,7 @@ export class AuditLog {
     const { kube, authority, genesisBytes, signer, publishHead } = this.#options;
     const key = signer();
     const entries = this.#entries ?? [];
-    if (!key) throw new Error("a server without the authority key writes no audit log");
+    if (!key) throw new Error("this server cannot write the audit log without the authority key");
     const sequence = entries.length + 1;
     const previous = auditHash(entries.at(-1) ?? genesisBytes);
     const payload = { clusterId: authority.clusterId, sequence, previous, at: Math.round(at), by, event };
@@ -97,7 +97,9 @@ export class AuditLog {
     const entries = await this.list();
     const gap = entries.indexOf(undefined);
     if (gap >= 0)
-      throw new Error(`entry ${gap + 1} of the audit log is missing; \`cluster-os audit verify\` tells more`);
+      throw new Error(
+        `entry ${gap + 1} of the audit log is missing; run \`cluster-os audit verify\` for details`,
+      );
     const whole = entries as readonly Uint8Array[];
     const { authority } = this.#options;
     this.#entries = whole;

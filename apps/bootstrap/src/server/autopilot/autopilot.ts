@@ -139,7 +139,7 @@ export class Autopilot {
     const { clock, known, logger } = this.#options;
     if (!isLeader) return;
     const { epoch, servers } = known();
-    logger.warn("etcd is behind the members: it takes over the roles that they know", { epoch });
+    logger.warn("etcd has older roles than the members; updating it from the members' roles", { epoch });
     const cause = "etcd was made anew from an older state";
     await store.decide({ epoch, servers, decidedAt: Math.round(clock.wallTime()), cause });
   }
@@ -228,7 +228,7 @@ export class Autopilot {
     const { clock, publish, tell, logger } = this.#options;
     const act = describeAction(action);
     if (action.kind === "bury") {
-      logger.warn("autopilot acts", { act, reason });
+      logger.warn("autopilot is changing the control plane", { act, reason });
       if (await this.#bury(store, roles, action.nodeId, signal))
         await tell({ action, reason, epoch: roles.epoch });
       return;
@@ -239,10 +239,13 @@ export class Autopilot {
       decidedAt: Math.round(clock.wallTime()),
       cause: `${act}: ${reason}`,
     };
-    logger.warn("autopilot acts", { act, reason, epoch: next.epoch });
+    logger.warn("autopilot is changing the control plane", { act, reason, epoch: next.epoch });
     if (!(await store.decide(next))) {
       // It led when it looked, and was frozen or cut off meanwhile.
-      logger.warn("autopilot's act is refused: another server decided first", { act, epoch: next.epoch });
+      logger.warn("autopilot's change was rejected because another server decided first", {
+        act,
+        epoch: next.epoch,
+      });
       return;
     }
     await publish(next);
@@ -262,7 +265,7 @@ export class Autopilot {
     // First, since afterwards nothing shows that there was anything to bury.
     await record({ kind: "removal", name, epoch }, clock.wallTime());
     const isBuried = await bury({ nodeName: name, memberId }, signal);
-    if (!isBuried) logger.warn("it has come back meanwhile, and is not removed", { node: name });
+    if (!isBuried) logger.warn("the node has returned and is not removed", { node: name });
     return isBuried;
   }
 }

@@ -18,29 +18,27 @@ export function eventsOf({
 }: AutopilotAct): readonly { readonly node: string; readonly act: NodeAct }[] {
   const event = (node: string, type: "Normal" | "Warning", what: string, note: string) => ({
     node,
-    act: { kind: "role", type, reason: what, note: `${note}: ${reason} (roles of epoch ${epoch})` } as const,
+    act: { kind: "role", type, reason: what, note: `${note}: ${reason} (roles epoch ${epoch})` } as const,
   });
   switch (action.kind) {
     case "none":
       return [];
     case "promote":
-      return [
-        event(nodeName(action.nodeId), "Normal", "ServerChosen", "is to become a control-plane server"),
-      ];
+      return [event(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server")];
     case "replace":
       return [
-        event(nodeName(action.lost), "Warning", "ServerLost", "is a control-plane server no more"),
-        event(nodeName(action.nodeId), "Normal", "ServerChosen", "is to become a control-plane server"),
+        event(nodeName(action.lost), "Warning", "ServerLost", "is no longer a server"),
+        event(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server"),
       ];
     case "drop":
-      return [event(nodeName(action.nodeId), "Warning", "ServerLost", "is a control-plane server no more")];
+      return [event(nodeName(action.nodeId), "Warning", "ServerLost", "is no longer a server")];
     case "demote":
-      return [event(nodeName(action.nodeId), "Normal", "ServerRetired", "is to become a worker")];
+      return [event(nodeName(action.nodeId), "Normal", "ServerRetired", "will be demoted to a worker")];
     case "withdraw":
       return [event(nodeName(action.nodeId), "Warning", "ServerWithdrawn", "stays a worker")];
     case "bury":
       return [
-        event(nodeName(action.nodeId), "Warning", "ServerBuried", "was taken out of etcd and Kubernetes"),
+        event(nodeName(action.nodeId), "Warning", "ServerBuried", "was removed from etcd and Kubernetes"),
       ];
     default:
       return action satisfies never;

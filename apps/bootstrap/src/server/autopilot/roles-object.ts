@@ -49,7 +49,7 @@ export class RolesObject {
       await createOnce(this.#kube, toObject({ ...known, decidedAt: 0 }));
       found = await this.#kube.find(RESOURCES.configMap, NAME);
     }
-    if (!found) throw new Error(`${ROLES_OBJECT} was made and is not there`);
+    if (!found) throw new Error(`${ROLES_OBJECT} is missing although it was just created`);
     this.#read = found;
     const stored = StoredRoles.parse(found.data);
     const pause = found.metadata.annotations?.[AUTOPILOT_PAUSE_ANNOTATION];

@@ -25,7 +25,7 @@ export function checkAgentRequest(csrPem: string, from: NodeId): void {
   if (JSON.stringify(subject) !== JSON.stringify(expected)) {
     throw new PeerApiError(
       403,
-      `node-agent of ${nodeName(from)} may only ask for ${agentUser(nodeName(from))} in ${AGENTS_GROUP}`,
+      `node-agent of ${nodeName(from)} may only request a certificate for ${agentUser(nodeName(from))} in ${AGENTS_GROUP}`,
     );
   }
 }

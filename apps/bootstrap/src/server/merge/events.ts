@@ -15,39 +15,49 @@ export function describeMerger(verdict: MergerVerdict): MergerWords {
     case "meets":
       return {
         reason: "Meeting",
-        message: `cluster ${verdict.other} has the same join key; it is being settled which of the two stays`,
+        message: `cluster ${verdict.other} has the same join key; the two clusters are deciding which one remains`,
       };
     case "silent":
       return {
         reason: "OtherSilent",
-        message: `cluster ${verdict.other} has the same join key and does not say how it stands: nothing happens until a majority of its servers answers`,
+        message:
+          `cluster ${verdict.other} has the same join key but does not report its state; nothing changes until a majority ` +
+          "of its servers responds",
       };
     case "both-in-use":
       return {
         reason: "TwoClustersInUse",
-        message: `cluster ${verdict.other} has the same join key, and both are in use (here: ${verdict.use}), so both stay. To have one, give the other up with all that is in it: cluster-os dissolve, on a server of that one`,
+        message:
+          `cluster ${verdict.other} has the same join key, and both clusters are in use (here: ${verdict.use}), so both ` +
+          "remain. To merge them, run cluster-os dissolve on a server of the cluster to give up; everything in that " +
+          "cluster is lost",
         isWarning: true,
       };
     case "barred":
       return {
         reason: "ApprovalNeeded",
-        message: `cluster ${verdict.other} has the same join key, and cluster ${verdict.host} lets no machine in without a person's approval, so both stay. To have one, set admission.mode to Open in the ClusterConfiguration of cluster ${verdict.host}; or give the other one up (cluster-os dissolve, on a server of that one) and approve its machines`,
+        message:
+          `cluster ${verdict.other} has the same join key, but cluster ${verdict.host} requires approval for new nodes, so ` +
+          `both remain. To merge them, set admission.mode to Open in the ClusterConfiguration of cluster ${verdict.host}, ` +
+          "or run cluster-os dissolve on a server of the other cluster and approve its nodes",
         isWarning: true,
       };
     case "yields":
       return {
         reason: "ClusterYields",
-        message: `nobody uses this cluster, or a person gave it up: it takes in nothing new, and dissolves into cluster ${verdict.other}, which has the same join key`,
+        message:
+          "this cluster is unused or an administrator dissolved it: it accepts nothing new and is merging into cluster " +
+          `${verdict.other}, which has the same join key`,
       };
     case "dissolves":
       return {
         reason: "ClusterDissolves",
-        message: `this cluster is no more: its machines join cluster ${verdict.other}`,
+        message: `this cluster is dissolved; its nodes are joining cluster ${verdict.other}`,
       };
     case "takes-in":
       return {
         reason: "OtherDissolves",
-        message: `cluster ${verdict.other} has the same join key and nobody uses it: its machines are to join this one`,
+        message: `cluster ${verdict.other} has the same join key and is unused; its nodes will join this cluster`,
       };
     default:
       return verdict satisfies never;

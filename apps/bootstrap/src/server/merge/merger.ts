@@ -85,7 +85,9 @@ export class Merger {
     try {
       await this.#round();
     } catch (error) {
-      this.#options.logger.warn("nothing is decided about other clusters", { error: describeError(error) });
+      this.#options.logger.warn("could not decide whether to merge with other clusters", {
+        error: describeError(error),
+      });
     }
   }
 
@@ -128,7 +130,7 @@ export class Merger {
     const isFresh = this.#looked !== undefined && clock.now() - this.#looked.at < LOOK_MS;
     if (!isFresh || decision?.kind === "yields") {
       // What does not answer may hold something, and may never answer: nothing is to wait for it.
-      const use = await lookForUse().catch((error) => `that cannot be told: ${describeError(error)}`);
+      const use = await lookForUse().catch((error) => `usage is unknown: ${describeError(error)}`);
       this.#looked = { use, at: clock.now() };
     }
     return this.#looked?.use;
@@ -140,7 +142,7 @@ export class Merger {
     const { object, rng, logger } = this.#options;
     const next = decisionOf(step, toHex(rng.bytes(8)));
     if (!(await object.decide(next))) return stored.decision;
-    logger.warn("decided about another cluster", { ...step });
+    logger.warn("made a merge decision about another cluster", { ...step });
     return next;
   }
 
@@ -148,7 +150,7 @@ export class Merger {
   async #forgetWord(decision: MergerDecision | undefined): Promise<void> {
     const { object, logger } = this.#options;
     if (await object.decide(decision))
-      logger.warn("given up while no other cluster said how it stands: it stays");
+      logger.warn("not dissolving this cluster, because no other cluster has reported its state");
   }
 
   async #judge(verdict: MergerVerdict): Promise<void> {

@@ -34,7 +34,7 @@ export class MergerObject {
       await createOnce(this.#kube, toObject(undefined, {}));
       found = await this.#kube.find(RESOURCES.configMap, NAME);
     }
-    if (!found) throw new Error(`${MERGER_OBJECT} was made and is not there`);
+    if (!found) throw new Error(`${MERGER_OBJECT} is missing although it was just created`);
     this.#read = found;
     return {
       decision: MergerDecision.safeParse(found.data).data,

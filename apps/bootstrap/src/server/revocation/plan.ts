@@ -19,15 +19,15 @@ export function planRevocation({ name, isServer, etcdMembers }: RevocationReques
   const staying = voters.filter((voter) => voter.name !== name);
   const living = staying.filter(({ healthy }) => healthy);
   if (staying.length === 0) {
-    return `${name} is the only control-plane server: the cluster would end with it. Add another server first`;
+    return `${name} is the only server, so the cluster cannot run without it. Add another server first`;
   }
   if (living.length * 2 > staying.length) return undefined;
   const dead = staying
     .filter(({ healthy }) => !healthy)
-    .map((voter) => voter.name || "one that never started");
+    .map((voter) => voter.name || "a server that never started");
   return (
-    `without ${name} only ${living.length} of ${staying.length} control-plane servers would answer, which is no majority. ` +
-    `Bring ${dead.join(" and ")} back, or revoke what is gone for good first`
+    `without ${name}, only ${living.length} of ${staying.length} servers would respond, which is not a quorum. Bring ` +
+    `${dead.join(" and ")} back, or first revoke the servers that are permanently lost`
   );
 }
 

@@ -107,7 +107,7 @@ export class Revocations {
     if (missing.length === 0) return listed;
     for (const { nodeId, revokedAt, retiredJoinKeys } of missing) {
       const name = nodeName(nodeId);
-      logger.warn("a revocation is entered anew", { node: name });
+      logger.warn("recreated a missing revocation in the API", { node: name });
       // Whether it was a server is known no more: then its keys count as exposed.
       const known = { nodeName: name, nodeId, revokedAt, retiredJoinKeys: [...retiredJoinKeys] };
       await createOnce(
@@ -125,7 +125,7 @@ export class Revocations {
     if (found) return found;
     throw new PeerApiError(
       409,
-      `no member is called ${node}; see \`cluster-os members\`, or name the public key of one that never was a member`,
+      `no member is named ${node}; see \`cluster-os members\`, or give a public key to revoke a node that never joined`,
     );
   }
 
@@ -178,7 +178,7 @@ export class Revocations {
       const { message } = error;
       if (this.#refused.get(name) === message) return;
       this.#refused.set(name, message);
-      logger.warn("node is not revoked", { node: name, reason: message });
+      logger.warn("could not revoke the node", { node: name, reason: message });
       await events.tell(name, { kind: "not-revoked", reason: message });
     }
   }
@@ -198,7 +198,7 @@ export class Revocations {
     if (this.#cleaned.has(name) || nodeId === self) return;
     await events.tell(name, { kind: "revoked" });
     await removeTraces({ kube, name, removeMember, nowIso });
-    logger.info("revoked node has no objects any more", { node: name });
+    logger.info("deleted the revoked node's Kubernetes objects", { node: name });
     this.#cleaned.add(name);
   }
 }
