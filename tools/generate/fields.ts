@@ -28,7 +28,7 @@ export function fieldTable(fields: readonly Field[]): string {
     isRequired ? "yes" : "",
     description,
   ]);
-  return table(["field", "type", "always there", "meaning"], rows);
+  return table(["field", "type", "always present", "meaning"], rows);
 }
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -19,7 +19,10 @@ function opening(resource: ResourceDefinition): string {
   const { plural, shortNames, categories, description, scope } = resource;
   const where = scope === "Cluster" ? "cluster-wide" : "in a namespace";
   const short = shortNames.map((name) => `\`kubectl get ${name}\``).join(", ");
-  return `${description} API version \`${apiVersionOf(resource)}\`, ${where}. \`kubectl get ${plural}\`, for short ${short}; with everything else of Cluster-OS, \`kubectl get ${categories.join("`, `")}\`.`;
+  return (
+    `${description} API version \`${apiVersionOf(resource)}\`, ${where}. List with \`kubectl get ${plural}\` or ` +
+    `${short}, or together with the other Cluster-OS resources with \`kubectl get ${categories.join("`, `")}\`.`
+  );
 }
 
 function columnTable(columns: readonly PrinterColumn[]): string {
@@ -48,20 +51,20 @@ export function clusterConfigurationPage(): string {
       ["[file](config-file.md)", "here"],
       Object.entries(SEEDING_FIELDS).map(([name, path]) => [`\`${name}\``, `\`spec.${path}\``]),
     ),
-    "All other fields of the file are the machine's own, and stay there.",
+    "All other fields of the config file apply to one node and are always read from the file.",
     "## Columns",
     columnTable(columns),
     "## Conditions",
     table(
       ["type", "writer", "True means"],
       [
-        ["Ready", "servers' bootstrap", "the servers follow the present spec"],
+        ["Ready", "servers' bootstrap", "the servers have applied the current spec"],
         [
           "ServersSettled",
           "servers' bootstrap",
-          "autopilot wants no other servers; where it does, the message says what it wants or waits for",
+          "autopilot plans no change to the servers; otherwise the message gives the change or what it is waiting for",
         ],
-        ["OnlyCluster", "servers' bootstrap", "no other cluster with the same join key is heard"],
+        ["OnlyCluster", "servers' bootstrap", "no other cluster with the same join key is discovered"],
       ],
     ),
     "## spec",
@@ -77,7 +80,8 @@ export function clusterNodePage(): string {
   return page(
     kind,
     opening(ClusterNode),
-    "The servers' bootstrap creates it when a node is admitted. node-agent on that machine keeps its status, and may touch no other node's.",
+    "bootstrap on the servers creates it when a node is admitted. node-agent on that node updates its status, and " +
+      "cannot change any other node's.",
     "## Columns",
     columnTable(columns),
     "## Conditions",
@@ -89,12 +93,8 @@ export function clusterNodePage(): string {
           "clusternode-operator",
           "node-agent renews its Lease, the mesh is connected, and the Kubernetes Node is Ready in the current boot (otherwise the reason is KubernetesNodeMissing, KubernetesNodeNotReady or KubernetesNodeStale). Unknown once the Lease has expired",
         ],
-        [
-          "Member",
-          "servers' bootstrap",
-          "the node takes part: it has not left, and does not wait for approval",
-        ],
-        ["IdentityVerified", "servers' bootstrap", "the node proved to have the admitted key"],
+        ["Member", "servers' bootstrap", "the node has not left and is not waiting for approval"],
+        ["IdentityVerified", "servers' bootstrap", "the node proved that it has the admitted key"],
         [
           "RootKeysExposed",
           "servers' bootstrap",
@@ -103,28 +103,31 @@ export function clusterNodePage(): string {
         [
           "MeshConnected",
           "node-agent",
-          "a handshake within three minutes with at least half of the living peers; an interface that is gone is told at the second look in a row",
+          "at least half of the live peers had a handshake within three minutes; a missing interface is reported after two " +
+            "consecutive checks",
         ],
-        ["KubernetesReady", "node-agent", "the kubelet answers its health check"],
+        ["KubernetesReady", "node-agent", "the kubelet passes its health check"],
         [
           "ClockSynchronized",
           "node-agent",
-          "the clock is within half a second of what the cluster follows; in a container, that of its host",
+          "the clock (in a container, the host's) is within half a second of the cluster's time source",
         ],
         [
           "SlurmRegistered",
           "node-agent",
-          "SLURM knows the machine and gives it jobs, or would if nobody had drained it (`Drained`, with the reason); Unknown, `NoAnswer`, where it has not answered for a minute",
+          "the node is registered in SLURM and accepts jobs, or is only drained (`Drained`, with the reason); Unknown with " +
+            "`NoAnswer` after a minute without a response",
         ],
       ],
     ),
-    "There is no `phase`. Each condition has `observedGeneration`, and `lastTransitionTime` stands still while the status does.",
+    "There is no `phase`. Each condition has `observedGeneration`, and `lastTransitionTime` changes only when the status does.",
     "## spec",
     fieldTable(fieldsOf(kubernetesSchema(spec))),
     "## status",
     fieldTable(fieldsOf(statusSchema)),
-    "Rules beyond types: `nodeID` never changes and never goes away once it is set.",
-    "Ages of handshakes and byte counts are not here but in the [local API](local-api.md): they change without end, and each change would be a write to etcd.",
+    "Validation: `nodeID` cannot be changed or removed once it is set.",
+    "Handshake ages and byte counts are in the [local API](local-api.md) instead, because they change constantly and " +
+      "each change would be a write to etcd.",
   );
 }
 
@@ -133,29 +136,30 @@ export function slurmClusterPage(): string {
   return page(
     kind,
     opening(SlurmCluster),
-    `${rules.map(({ message }) => message).join("; ")}. Without one, slurm-operator makes it, of every node. [An example](../examples/slurmcluster.yaml).`,
+    `${rules.map(({ message }) => message).join("; ")}. If none exists, slurm-operator creates one that includes ` +
+      "every node. See the [example](../examples/slurmcluster.yaml).",
     "## Columns",
     columnTable(columns),
     "## Conditions",
     table(
       ["type", "True means"],
       [
-        ["Ready", "a controller runs with the present configuration, and a node takes jobs"],
-        ["ControllerAvailable", "slurmctld runs on the machine that was chosen for it"],
-        ["StateReplicated", "a majority of the replicas has all that the controller saved"],
-        ["FailoverReady", "another machine could take over now without losing what was saved"],
+        ["Ready", "a controller runs with the current configuration, and at least one node accepts jobs"],
+        ["ControllerAvailable", "slurmctld runs on the node that was chosen for it"],
+        ["StateReplicated", "a quorum of the replicas has all of the controller's saved state"],
+        ["FailoverReady", "another node could take over now without losing saved state"],
         [
           "ConfigApplied",
-          "slurmctld runs with the configuration as rendered; where it refuses it, its own words stand here",
+          "slurmctld runs with the rendered configuration; if it rejects the configuration, the message has its error",
         ],
-        ["KeysSynced", "every node that answers has the keys that it is to have"],
+        ["KeysSynced", "every responding node has the current keys"],
       ],
     ),
     "All are written by slurm-operator. There is no `phase`.",
     "## Annotations",
     table(
       ["annotation", "meaning"],
-      [[`\`${ROTATE_KEYS_ANNOTATION}\``, "any other value than before: the keys are replaced now"]],
+      [[`\`${ROTATE_KEYS_ANNOTATION}\``, "any new value rotates the keys immediately"]],
     ),
     "## spec",
     fieldTable(fieldsOf(kubernetesSchema(spec))),
@@ -169,8 +173,10 @@ export function slurmTokenPage(): string {
   return page(
     kind,
     opening(SlurmToken),
-    "slurm-operator keeps the Secret, of type `cluster-os.dev/slurm-token`; it goes with the SlurmToken. [How it is used](../guides/slurm.md#the-rest-api).",
-    "Who may make SlurmTokens may act in SLURM as any of its users: of Kubernetes' own roles only cluster-admin gives that right.",
+    "slurm-operator manages the Secret, of type `cluster-os.dev/slurm-token`, which is deleted with the SlurmToken. " +
+      "See [how to use it](../guides/slurm.md#the-rest-api).",
+    "Anyone who can create SlurmTokens can act as any SLURM user. Of the built-in Kubernetes roles, only " +
+      "cluster-admin has that permission.",
     "## Columns",
     columnTable(columns),
     "## The Secret",
@@ -178,30 +184,34 @@ export function slurmTokenPage(): string {
       ["entry", "what"],
       [
         ["`SLURM_JWT`", "the token, for header `X-SLURM-USER-TOKEN`"],
-        ["`SLURM_USER_NAME`", "whose it is, for header `X-SLURM-USER-NAME`"],
-        ["`SLURMRESTD_URL`", "where pods find the REST API"],
+        ["`SLURM_USER_NAME`", "the token's user, for header `X-SLURM-USER-NAME`"],
+        ["`SLURMRESTD_URL`", "the address of the REST API for pods"],
       ],
     ),
-    "Where there is to be no token, a Secret that was there is empty.",
+    "If a token must not be issued, an existing Secret is emptied.",
     "## Condition Ready",
     table(
       ["reason", "meaning"],
       [
-        ["`Issuing`", "a token is being made"],
+        ["`Issuing`", "a token is being created"],
         [
           "`KeyPending`",
-          "the Secret has a token, and slurmctld is yet to take the key that it is signed with: some seconds after a rotation; or none runs",
+          "the Secret has a token, but slurmctld is not running or has not loaded its signing key yet, as for a few " +
+            "seconds after a rotation",
         ],
-        ["`Issued`", "the Secret has a token, and slurmctld takes it"],
+        ["`Issued`", "the Secret has a token, and slurmctld accepts it"],
         ["`RestDisabled`", "`spec.rest.enabled` of the SlurmCluster is false"],
         ["`UserUnknown`", "the SlurmCluster has no such user"],
-        ["`UserOfSystem`", "the user's number is below 1000, which a SlurmCluster refuses, too"],
+        ["`UserOfSystem`", "the user's UID is below 1000, which a SlurmCluster also rejects"],
         [
           "`NoSlurmCluster`, `NoKeys`",
-          "there is none that can be read, or no keys; the Secret stays as it is",
+          "there is no readable SlurmCluster, or it has no keys; the Secret is unchanged",
         ],
         ["`SpecInvalid`", "the message names the field"],
-        ["`SecretRefused`", "the API server's words say why; a Secret of another type has the name"],
+        [
+          "`SecretRefused`",
+          "the message has the API server's error, for example that a Secret of another type has the same name",
+        ],
       ],
     ),
     "## spec",

@@ -10,21 +10,18 @@ export type MemberListStatus = z.infer<typeof MemberListStatus>;
 
 /** One member, as `cluster-os members -o json` prints it. */
 export const MemberListEntry = z.object({
-  name: z.string().describe("Short name that follows from the node's key; also its host name."),
+  name: z.string().describe("The node name, derived from the node's key. Also its host name."),
   node_id: z.string().describe("`ed25519:` and the 64 hexadecimal digits of its public key."),
-  roles: z.array(z.string()).describe("What it does, `server` (runs the control plane) or `worker`."),
+  roles: z.array(z.string()).describe("The node's role: `server` (runs the control plane) or `worker`."),
   capabilities: z
     .object({
-      cpu: z
-        .int()
-        .min(0)
-        .describe("Logical processors; 0 where that is not known, as of a node that was removed."),
+      cpu: z.int().min(0).describe("Number of logical CPUs, or 0 if unknown, as for a removed node."),
       ram: z.string().describe("Memory, for example `64GB`."),
-      gpu: z.boolean().describe("Whether it has a graphics processor that computes."),
+      gpu: z.boolean().describe("Whether the node has a compute GPU."),
     })
-    .describe("What the machine has."),
+    .describe("The node's hardware."),
   status: MemberListStatus.describe(
-    "`healthy`, `suspect` (did not answer; may still), `failed`, `left` (on purpose) or `removed` (revoked, for ever).",
+    "`healthy`, `suspect` (missed a probe), `failed`, `left` (on purpose) or `removed` (permanently revoked).",
   ),
 });
 export type MemberListEntry = z.infer<typeof MemberListEntry>;
@@ -43,48 +40,54 @@ export function ramText(bytes: number): string {
 export const ControlPlaneMember = z.object({
   index: z.int().min(1).describe("The node's index."),
   name: z.string().describe("The node's name."),
-  healthy: z.boolean().describe("Whether it is alive and says that its API server answers."),
+  healthy: z.boolean().describe("Whether the node is alive and reports a responding API server."),
 });
 export type ControlPlaneMember = z.infer<typeof ControlPlaneMember>;
 
 /** What autopilot sees and wants, as a ready server tells it. */
 export const AutopilotStatus = z.object({
-  epoch: z.int().min(0).describe("Counts the decisions about who serves; 0 is what was founded."),
-  servers: z.array(z.string()).describe("Names of the nodes that are to run the control plane."),
-  wanted: z.int().min(0).describe("How many voters a cluster of this size wants."),
-  action: z
-    .string()
-    .describe("What is to be done next, for example `replace n-b by n-d`; `nothing` while nothing is."),
-  reason: z.string().describe("Why that, or why nothing."),
+  epoch: z
+    .int()
+    .min(0)
+    .describe("The roles epoch. It starts at 0 and increases with each change to the set of servers."),
+  servers: z.array(z.string()).describe("Names of the nodes elected to run the control plane."),
+  wanted: z.int().min(0).describe("Desired number of voters for a cluster of this size."),
+  action: z.string().describe("The next action, for example `replace n-b by n-d`, or `nothing`."),
+  reason: z.string().describe("The reason for that action, or for taking none."),
   waitMs: z
     .int()
     .min(0)
     .optional()
-    .describe("For how much longer it waits, where it waits for time to pass."),
-  pause: z.string().optional().describe("Why a person stopped it; absent while it acts by itself."),
-  isLeader: z.boolean().describe("Whether the answering server carries it out."),
+    .describe("The remaining time, if autopilot is waiting for a delay to pass."),
+  pause: z
+    .string()
+    .optional()
+    .describe("The reason an administrator gave for pausing autopilot. Absent unless it is paused."),
+  isLeader: z.boolean().describe("Whether autopilot runs on the responding server."),
   held: z
     .string()
     .optional()
-    .describe("Name of a server that is to serve no more, and has to, since nobody could take its place."),
+    .describe("Name of a server that cannot be demoted because no node can replace it."),
 });
 export type AutopilotStatus = z.infer<typeof AutopilotStatus>;
 
 export const ControlPlaneStatus = z.object({
-  voters: z.array(ControlPlaneMember).describe("Members whose agreement every change needs a majority of."),
-  learners: z.array(ControlPlaneMember).describe("Members on their way to become voters."),
-  leader: z.string().optional().describe("Name of the voter that leads; absent while none is known."),
-  autopilot: AutopilotStatus.optional().describe("Who is to serve; only a ready server knows."),
+  voters: z.array(ControlPlaneMember).describe("The etcd voters. Every write needs a majority of them."),
+  learners: z
+    .array(ControlPlaneMember)
+    .describe("The etcd learners, which become voters once they have caught up."),
+  leader: z.string().optional().describe("Name of the etcd leader. Absent if unknown."),
+  autopilot: AutopilotStatus.optional().describe("Autopilot's state. Only a ready server reports it."),
 });
 export type ControlPlaneStatus = z.infer<typeof ControlPlaneStatus>;
 
 export const ClusterStatusNode = z.object({
-  index: z.int().min(1).describe("The node's number, for ever; its addresses follow from it."),
+  index: z.int().min(1).describe("The node's permanent index, which determines its addresses."),
   name: z.string().describe("The node's name."),
   nodeId: z.string().describe("The node's public key."),
-  address: z.string().describe("Its address in the mesh."),
-  roles: z.array(z.string()).describe("What it does."),
-  status: MemberHealth.describe("How the answering machine sees it."),
+  address: z.string().describe("The node's mesh address."),
+  roles: z.array(z.string()).describe("The node's roles."),
+  status: MemberHealth.describe("The node's state, as seen by the responding node."),
 });
 export type ClusterStatusNode = z.infer<typeof ClusterStatusNode>;
 
@@ -93,31 +96,31 @@ export const ClusterStatus = z.object({
   clusterId: z
     .string()
     .optional()
-    .describe("Hash of the genesis record; absent while there is no cluster yet."),
+    .describe("The cluster ID, which is the hash of the genesis record. Absent until a cluster exists."),
   nodes: z.array(ClusterStatusNode).describe("Every admitted node, lowest index first."),
-  controlPlane: ControlPlaneStatus.describe("Who serves the Kubernetes API."),
+  controlPlane: ControlPlaneStatus.describe("The state of the control plane."),
 });
 export type ClusterStatus = z.infer<typeof ClusterStatus>;
 
 /** One thing that `cluster-os doctor` found. */
 export const DoctorFinding = z.object({
-  kind: z.string().describe("One word for programs; each is explained in the guide to troubleshooting."),
+  kind: z.string().describe("A machine-readable code. The troubleshooting guide explains each one."),
   severity: z
     .enum(["error", "warning"])
-    .describe("`error`: it does not work. `warning`: it will not, or not as well."),
-  what: z.string().describe("What is so on this machine."),
+    .describe("`error`: something does not work. `warning`: something is degraded or will fail."),
+  what: z.string().describe("What was observed on this node."),
   why: z.string().describe("What it means."),
   remedy: z.string().describe("What to do."),
 });
 export type DoctorFinding = z.infer<typeof DoctorFinding>;
 
 export const DoctorReportEntry = z.object({
-  machine: z.string().describe("The machine: `this machine` on a node, `m1` in a lab."),
-  node: z.string().optional().describe("Its node name; absent while its bootstrap does not answer."),
+  machine: z.string().describe("The machine that was checked: `this machine` on a node, `m1` in a lab."),
+  node: z.string().optional().describe("The node name. Absent if bootstrap does not respond."),
   findings: z
     .array(DoctorFinding)
-    .describe("Errors first; among them, causes before effects. Empty when all is well."),
-  unread: z.array(z.string()).describe("What could not be looked at."),
+    .describe("Errors first, and causes before their effects. Empty if the node is healthy."),
+  unread: z.array(z.string()).describe("What could not be checked."),
 });
 
 /** `cluster-os doctor -o json`: one entry per machine. */

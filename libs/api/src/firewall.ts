@@ -7,8 +7,8 @@ export type FirewallMode = z.infer<typeof FirewallMode>;
 const FirewallRule = z.object({
   chain: z
     .enum(["input", "forward"])
-    .describe("`input`: what is for this machine; `forward`: what goes through it."),
-  rule: z.string().describe("What it looks at and does, in nftables' words, shortened."),
+    .describe("`input` for traffic to this node, `forward` for traffic through it."),
+  rule: z.string().describe("The rule's match and action, in shortened nftables syntax."),
 });
 
 /** `GET /v1/firewall`: what comes into this machine from the local network. */
@@ -16,20 +16,24 @@ export const FirewallReport = z.object({
   mode: FirewallMode.describe(
     "The mode in the config file: `on`, `off`, or `observe` to count and drop nothing.",
   ),
-  isInPlace: z.boolean().describe("Whether the table `inet cluster_os` is there."),
+  isInPlace: z.boolean().describe("Whether the table `inet cluster_os` exists."),
   rules: z
     .array(
       FirewallRule.extend({
-        packets: z.int().min(0).optional().describe("How many packets it met, where that is counted."),
+        packets: z.int().min(0).optional().describe("Number of matched packets, if the rule has a counter."),
       }),
     )
-    .describe("The rules that are there, in the order in which they are tried."),
+    .describe("The active rules, in evaluation order."),
   changes: z
-    .array(FirewallRule.extend({ change: z.enum(["add", "remove"]).describe("What would be done with it.") }))
+    .array(
+      FirewallRule.extend({
+        change: z.enum(["add", "remove"]).describe("The change that would be made to the rule."),
+      }),
+    )
     .describe(
       "What would change if bootstrap were restarted with the current config file; empty when nothing would.",
     ),
-  sshPorts: z.array(z.int()).describe("Where SSH listens, as far as can be found out: always open."),
+  sshPorts: z.array(z.int()).describe("The detected SSH ports, which are always open."),
   openPorts: z
     .array(
       z.object({
@@ -43,6 +47,6 @@ export const FirewallReport = z.object({
     )
     .optional()
     .describe("The declared ports that the running bootstrap opens. Older versions omit this field."),
-  error: z.string().optional().describe("Why the rules could not be put in place, and the way out."),
+  error: z.string().optional().describe("Why the rules could not be applied, and how to fix it."),
 });
 export type FirewallReport = z.infer<typeof FirewallReport>;

@@ -13,12 +13,12 @@ export type AgentCertificateRequest = z.infer<typeof AgentCertificateRequest>;
 
 export const AgentCertificateAnswer = z.object({
   certificatePem: z.string().describe("The client certificate in PEM."),
-  caPem: z.string().describe("The authority that signed the API servers' certificates, in PEM."),
+  caPem: z.string().describe("The CA certificate of the API servers, in PEM."),
   server: z
     .string()
     .describe("URL of the Kubernetes API, for example `https://kubernetes.cluster-os.internal:7443`."),
-  nodeName: z.string().describe("Name of this machine's ClusterNode."),
-  expiresAt: z.int().min(0).describe("When the certificate ends, Unix milliseconds."),
+  nodeName: z.string().describe("Name of this node's ClusterNode."),
+  expiresAt: z.int().min(0).describe("When the certificate expires, in Unix milliseconds."),
 });
 export type AgentCertificateAnswer = z.infer<typeof AgentCertificateAnswer>;
 
@@ -27,23 +27,26 @@ export const RecoverRequest = z.object({
   confirmed: z
     .boolean()
     .optional()
-    .describe("Whether to do it: without this the answer only says what would be done."),
-  source: z.string().optional().describe("`own`, or a snapshot's name; absent: `own`."),
+    .describe("Whether to perform the recovery. Otherwise the request is a dry run."),
+  source: z.string().optional().describe("`own`, or a snapshot name. Default: `own`."),
 });
 export type RecoverRequest = z.infer<typeof RecoverRequest>;
 
 /** `POST /v1/recover`: how things stand, and what is done about it. */
 export const RecoverAnswer = z.object({
-  state: z.string().describe("What is the matter, in a sentence."),
-  lost: z.array(z.string()).describe("Names of the voters that do not answer."),
-  refusal: z.string().optional().describe("Why nothing can be recovered; absent where it can."),
-  source: z.string().optional().describe("What etcd is made anew from: `own` data, or a snapshot's name."),
+  state: z.string().describe("A one-sentence summary of etcd's state."),
+  lost: z.array(z.string()).describe("Names of the voters that do not respond."),
+  refusal: z.string().optional().describe("Why recovery is not possible. Absent if it is."),
+  source: z
+    .string()
+    .optional()
+    .describe("The source from which etcd is restored: `own` data, or a snapshot name."),
   takenAtMs: z.int().optional().describe("When the snapshot was taken, Unix milliseconds."),
   holders: z
     .array(z.string())
     .optional()
-    .describe("Names of the machines that keep the snapshot, where this one does not."),
-  isDone: z.boolean().describe("Whether it was done."),
+    .describe("Names of the nodes that store the snapshot, if this node does not."),
+  isDone: z.boolean().describe("Whether the recovery was performed."),
 });
 export type RecoverAnswer = z.infer<typeof RecoverAnswer>;
 
@@ -53,45 +56,39 @@ export const UpgradeRequest = z.object({
     .string()
     .max(4096)
     .startsWith("/")
-    .describe("Path on this machine of the package `cluster-os-kubernetes` that brings the wanted version."),
+    .describe("Path on this node of the `cluster-os-kubernetes` package with the target version."),
   confirmed: z
     .boolean()
     .optional()
-    .describe("Whether to do it: without this the answer only says what would be done."),
+    .describe("Whether to start the upgrade. Otherwise the request is a dry run."),
 });
 export type UpgradeRequest = z.infer<typeof UpgradeRequest>;
 
 /** `GET` and `POST /v1/kubernetes-upgrade`: what runs, and what is to run. */
 export const UpgradeReport = z.object({
-  wanted: z
-    .string()
-    .optional()
-    .describe("The version that is to run everywhere; absent if none was asked for."),
-  machine: z.string().optional().describe("Name of the machine whose turn it is."),
+  wanted: z.string().optional().describe("The target version. Absent if no upgrade was requested."),
+  machine: z.string().optional().describe("Name of the node that is being upgraded."),
   state: z
     .enum(["none", "planned", "upgrading", "waiting", "stopped", "done"])
-    .describe("`stopped` once a machine failed: ask again for the same when its trouble is over."),
-  what: z.string().describe("What is being done, or waited for, or why it stopped."),
+    .describe("`stopped` if a node failed to upgrade. Fix the node, then repeat the request."),
+  what: z.string().describe("The current step, what the upgrade is waiting for, or why it stopped."),
   nodes: z
     .array(
       z.object({
         name: z.string().describe("Node name."),
         role: z.enum(["server", "worker"]).describe("Whether it runs the control plane."),
-        version: z.string().describe("What its kubelet says that it runs."),
-        isReady: z.boolean().describe("Whether Kubernetes says that it is well."),
-        isAway: z.boolean().describe("Whether it is away: then it has its turn when it is back."),
+        version: z.string().describe("The version that the node's kubelet reports."),
+        isReady: z.boolean().describe("Whether the Kubernetes Node is Ready."),
+        isAway: z.boolean().describe("Whether the node is unreachable. It is upgraded when it returns."),
       }),
     )
-    .describe("The machines in the order of their turns."),
+    .describe("The nodes, in upgrade order."),
 });
 export type UpgradeReport = z.infer<typeof UpgradeReport>;
 
 /** `POST /v1/leave`. */
 export const LeaveRequest = z.object({
-  anyway: z
-    .boolean()
-    .optional()
-    .describe("Whether a control-plane server goes although no other machine could take its place."),
+  anyway: z.boolean().optional().describe("Whether a server leaves even if no other node can replace it."),
 });
 export type LeaveRequest = z.infer<typeof LeaveRequest>;
 
@@ -100,7 +97,7 @@ export const LeaveAnswer = z.object({
   name: z.string().describe("Name of the node that left."),
   clusterId: z
     .string()
-    .describe("The cluster it left. It keeps its place there: its index and its admission."),
+    .describe("The cluster that the node left. The node keeps its index and its admission."),
 });
 export type LeaveAnswer = z.infer<typeof LeaveAnswer>;
 
@@ -116,20 +113,20 @@ export type RevokeRequest = z.infer<typeof RevokeRequest>;
 export const RevokeAnswer = z.object({
   name: z.string().describe("Name of the node that is revoked."),
   nodeId: z.string().describe("Its public key, which is never admitted again."),
-  revokedAt: z.iso.datetime().describe("Since when; an earlier time if it was revoked before."),
-  wasServer: z.boolean().describe("Whether it held the cluster's own keys, so that they must be replaced."),
+  revokedAt: z.iso.datetime().describe("When the node was first revoked."),
+  wasServer: z.boolean().describe("Whether the node held the cluster's keys, which must then be replaced."),
   retiredJoinKeys: z
     .array(z.string())
-    .describe("IDs of the join keys that it knew: whoever comes with one of them waits for approval."),
+    .describe("IDs of the join keys that the node knew. New nodes that use one of them need approval."),
 });
 export type RevokeAnswer = z.infer<typeof RevokeAnswer>;
 
 /** A machine that waits for a person. */
 export const PendingNodeEntry = z.object({
   name: z.string().describe("Its node name."),
-  nodeId: z.string().describe("Its public key: what is approved."),
-  appliedAt: z.iso.datetime().describe("When it last asked, within ten minutes."),
-  isApproved: z.boolean().describe("Whether it was approved, and is about to be let in."),
+  nodeId: z.string().describe("The node's public key, to which the approval applies."),
+  appliedAt: z.iso.datetime().describe("When the node last requested to join, at most ten minutes ago."),
+  isApproved: z.boolean().describe("Whether the node is approved and about to be admitted."),
 });
 export type PendingNodeEntry = z.infer<typeof PendingNodeEntry>;
 
@@ -138,27 +135,27 @@ export const PendingNodeList = z.array(PendingNodeEntry);
 
 /** `POST /v1/approve`: on a server, a person lets a machine in that waits, or is yet to come. */
 export const ApproveRequest = z.object({
-  node: z.string().max(80).describe("The machine's node name, or its public key."),
+  node: z.string().max(80).describe("The node name or the node's public key."),
 });
 export type ApproveRequest = z.infer<typeof ApproveRequest>;
 
 /** `GET /v1/join-keys`: the join keys this machine knows, newest first. */
 export const JoinKeyList = z.array(
   z.object({
-    id: z.string().describe("16 hexadecimal digits that name the key and say nothing about it."),
-    joinKey: z.string().describe("The key itself, as `joinKey` of the given file has it: a secret."),
-    isRetired: z.boolean().describe("Whether its holders wait for approval instead of being let in."),
-    isGiven: z.boolean().describe("Whether it is the one of this machine's own given file."),
+    id: z.string().describe("16 hexadecimal digits that identify the key without revealing it."),
+    joinKey: z.string().describe("The secret key, as written in `joinKey` in the config file."),
+    isRetired: z.boolean().describe("Whether nodes with this key need approval."),
+    isGiven: z.boolean().describe("Whether this is the key in this node's config file."),
   }),
 );
 export type JoinKeyList = z.infer<typeof JoinKeyList>;
 
 /** `GET /v1/audit`: the audit log, for `cluster-os audit`, which examines it itself. */
 export const AuditAnswer = z.object({
-  genesis: z.base64().describe("The genesis record, as it is signed."),
+  genesis: z.base64().describe("The signed genesis record."),
   entries: z
     .array(z.base64().nullable())
-    .describe("The signed entries, from the first; null for one that is missing."),
-  head: z.base64().optional().describe("The newest entry that this machine heard of from the other members."),
+    .describe("The signed entries, oldest first. A missing entry is null."),
+  head: z.base64().optional().describe("The newest entry that this node has learned of from other members."),
 });
 export type AuditAnswer = z.infer<typeof AuditAnswer>;

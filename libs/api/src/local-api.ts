@@ -35,8 +35,8 @@ export const LOCAL_API_VERSION = "v1";
 
 /** The body of every answer that is not 200. 503 means "not yet, ask again"; 4xx is final. */
 export const LocalApiProblem = z.object({
-  error: z.string().describe("What was refused, why, and the way out."),
-  endpoints: z.array(z.string()).optional().describe("What there is, where something else was asked for."),
+  error: z.string().describe("What failed, why, and how to fix it."),
+  endpoints: z.array(z.string()).optional().describe("The available paths, if the requested one is unknown."),
 });
 export type LocalApiProblem = z.infer<typeof LocalApiProblem>;
 
@@ -58,21 +58,21 @@ export const LOCAL_API = {
     method: "GET",
     path: "/v1/status",
     access: "group",
-    description: "This machine.",
+    description: "The status of this node.",
     answer: NodeStatus,
   },
   cluster: {
     method: "GET",
     path: "/v1/cluster",
     access: "group",
-    description: "The cluster as this machine sees it: what `cluster-os status -o json` prints.",
+    description: "The cluster as seen by this node, as printed by `cluster-os status -o json`.",
     answer: ClusterStatus,
   },
   members: {
     method: "GET",
     path: "/v1/members",
     access: "group",
-    description: "Every admitted member: what `cluster-os members -o json` prints.",
+    description: "All admitted members, as printed by `cluster-os members -o json`.",
     answer: MemberList,
   },
   firewall: {
@@ -80,7 +80,7 @@ export const LOCAL_API = {
     path: "/v1/firewall",
     access: "group",
     description:
-      "What comes into this machine from the local network, and what the given file would change: what `cluster-os firewall -o json` prints.",
+      "This node's firewall rules and the changes that the config file would make, as printed by `cluster-os firewall -o json`.",
     answer: FirewallReport,
   },
   ringKeys: {
@@ -88,7 +88,7 @@ export const LOCAL_API = {
     path: "/v1/ring-keys",
     access: "group",
     description:
-      "The ring key that seals gossip, and which members hold the newest: what `cluster-os key status -o json` prints.",
+      "The ring key that encrypts gossip and which members have the newest one, as printed by `cluster-os key status -o json`.",
     answer: RingKeyReport,
   },
   rotateRingKey: {
@@ -96,15 +96,15 @@ export const LOCAL_API = {
     path: "/v1/rotate-ring-key",
     access: "root",
     description:
-      "On a server: makes a new ring key and hands it to every admitted member. While one is being handed out, no other is made. Refused with 409 elsewhere.",
+      "Creates a new ring key and distributes it to all admitted members, unless a rotation is already in progress. " +
+      "Returns 409 on a node that is not a server.",
     answer: RingKeyReport,
   },
   agentCertificate: {
     method: "POST",
     path: "/v1/agent-certificate",
     access: "root",
-    description:
-      "A client certificate for this machine's node-agent, signed by the cluster at a server's request.",
+    description: "Issues a client certificate for this node's node-agent. A server has the cluster sign it.",
     request: AgentCertificateRequest,
     answer: AgentCertificateAnswer,
   },
@@ -113,7 +113,9 @@ export const LOCAL_API = {
     path: "/v1/leave",
     access: "root",
     description:
-      "This machine leaves the cluster: a control-plane server hands its place over first, work ends, the others are told, and it stays out until it is asked to join again. Refused with 409 while nobody could take a server's place, unless `anyway` is true; called off when the request is.",
+      "Makes this node leave the cluster. A server first hands over its control-plane role. The node then stops its " +
+      "workloads, notifies the other members and stays out until it is told to join again. Returns 409 if no node can " +
+      "replace a server, unless `anyway` is true. Canceling the request cancels the departure.",
     request: LeaveRequest,
     answer: LeaveAnswer,
   },
@@ -122,7 +124,9 @@ export const LOCAL_API = {
     path: "/v1/recover",
     access: "root",
     description:
-      "After the loss of etcd's majority for good: etcd begins anew on this control-plane server alone, from its own data or a snapshot, and the others become workers when they return. What this machine never heard of is given up. Nothing is done unless it is confirmed.",
+      "Recovers from a permanent loss of etcd quorum. Restarts etcd on this server alone, from its own data or a " +
+      "snapshot. The other servers become workers when they return. Writes that this node never received are lost. " +
+      "Without confirmation, this is a dry run.",
     request: RecoverRequest,
     answer: RecoverAnswer,
   },
@@ -131,7 +135,8 @@ export const LOCAL_API = {
     path: "/v1/kubernetes-upgrade",
     access: "group",
     description:
-      "Which Kubernetes each machine runs, and how far an upgrade is: what `cluster-os upgrade status -o json` prints. Only on a ready control-plane server, as with `revoke`.",
+      "Each node's Kubernetes version and the progress of an upgrade, as printed by `cluster-os upgrade status -o " +
+      "json`. Requires a ready server, like `revoke`.",
     answer: UpgradeReport,
   },
   upgradeKubernetes: {
@@ -139,7 +144,8 @@ export const LOCAL_API = {
     path: "/v1/kubernetes-upgrade",
     access: "root",
     description:
-      "Has every machine upgraded to the Kubernetes that a package brings, one after the other, servers first, as long as all others are well. Only on a ready control-plane server, as with `revoke`. Nothing is done unless it is confirmed.",
+      "Upgrades all nodes to the Kubernetes version of a package, one at a time and servers first, while all other " +
+      "nodes are healthy. Requires a ready server, like `revoke`. Without confirmation, this is a dry run.",
     request: UpgradeRequest,
     answer: UpgradeReport,
   },
@@ -148,7 +154,7 @@ export const LOCAL_API = {
     path: "/v1/revoke",
     access: "root",
     description:
-      "Takes a node out of the cluster for ever. Only on a ready control-plane server; elsewhere it is refused with 409, naming the servers.",
+      "Permanently removes a node from the cluster. Requires a ready server; other nodes return 409 and name the servers.",
     request: RevokeRequest,
     answer: RevokeAnswer,
   },
@@ -156,7 +162,7 @@ export const LOCAL_API = {
     method: "GET",
     path: "/v1/pending",
     access: "group",
-    description: "Machines that wait for a person. Only on a ready control-plane server, as with `revoke`.",
+    description: "The nodes that are waiting for approval. Requires a ready server, like `revoke`.",
     answer: PendingNodeList,
   },
   approve: {
@@ -164,7 +170,7 @@ export const LOCAL_API = {
     path: "/v1/approve",
     access: "root",
     description:
-      "Lets a machine in that waits, or is yet to come. Only on a ready control-plane server, as with `revoke`.",
+      "Approves a waiting node, or a node that has not requested to join yet. Requires a ready server, like `revoke`.",
     request: ApproveRequest,
     answer: PendingNodeEntry,
   },
@@ -172,22 +178,21 @@ export const LOCAL_API = {
     method: "GET",
     path: "/v1/join-keys",
     access: "root",
-    description: "The join keys that this machine knows, newest first.",
+    description: "The join keys that this node knows, newest first.",
     answer: JoinKeyList,
   },
   rotateJoinKey: {
     method: "POST",
     path: "/v1/join-key",
     access: "root",
-    description:
-      "Gives the cluster a new join key and retires all others. Only on a ready control-plane server, as with `revoke`.",
+    description: "Creates a new join key and retires all others. Requires a ready server, like `revoke`.",
     answer: JoinKeyList,
   },
   audit: {
     method: "GET",
     path: "/v1/audit",
     access: "group",
-    description: "The audit log as it is signed. Only on a ready control-plane server, as with `revoke`.",
+    description: "The signed audit log. Requires a ready server, like `revoke`.",
     answer: AuditAnswer,
   },
 } as const satisfies Readonly<Record<string, LocalApiEndpoint>>;
@@ -219,13 +224,13 @@ export function findEndpoint(
   if (found) {
     const [name, endpoint] = found;
     if (mayAsk(endpoint, access)) return name;
-    return refuse(403, `${method} ${path} is for root, on ${LOCAL_API_ROOT_SOCKET}`);
+    return refuse(403, `${method} ${path} requires root and the socket ${LOCAL_API_ROOT_SOCKET}`);
   }
   const [other] = here;
-  if (other) return refuse(405, `${path} is asked for with ${other[1].method}, not with ${method}`);
+  if (other) return refuse(405, `${path} requires ${other[1].method}, not ${method}`);
   const version = /^\/(v[0-9]+)\//.exec(path)?.[1];
   if (version !== undefined && version !== LOCAL_API_VERSION)
-    return refuse(404, `this bootstrap speaks ${LOCAL_API_VERSION} of the local API, not ${version}`);
+    return refuse(404, `this bootstrap supports ${LOCAL_API_VERSION} of the local API, not ${version}`);
   return refuse(404, `this version of bootstrap has no ${method} ${path}`);
 }
 

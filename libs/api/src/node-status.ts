@@ -12,8 +12,8 @@ export type KubernetesState = z.infer<typeof KubernetesState>;
 const MeshPeerStatus = z.object({
   name: z.string().describe("The peer's node name."),
   address: z.string().describe("Its mesh address."),
-  isAlive: z.boolean().describe("Whether it is a living member: a dead one is not expected to answer."),
-  endpoint: z.string().optional().describe("Where its packets come from at present."),
+  isAlive: z.boolean().describe("Whether the peer is alive. A dead peer is not expected to respond."),
+  endpoint: z.string().optional().describe("The peer's current endpoint."),
   lastHandshakeMs: z
     .int()
     .min(0)
@@ -32,9 +32,9 @@ export const MeshStatus = z.object({
   network: z
     .string()
     .optional()
-    .describe("The network of all members' mesh addresses, as a CIDR; absent of an older bootstrap."),
+    .describe("The mesh network, in CIDR notation. Older versions omit this field."),
   implementation: MeshImplementation.describe(
-    "What carries it: the `kernel`, or a program (`userspace`) where the kernel has no WireGuard.",
+    "The WireGuard implementation: `kernel`, or `userspace` if the kernel has no WireGuard.",
   ),
   peers: z.array(MeshPeerStatus).describe("One entry per peer."),
 });
@@ -42,8 +42,8 @@ export type MeshStatus = z.infer<typeof MeshStatus>;
 
 /** Something a person should know of this machine. */
 export const Problem = z.object({
-  kind: z.string().describe("One word for programs."),
-  message: z.string().describe("What is wrong, and the way out."),
+  kind: z.string().describe("A machine-readable code."),
+  message: z.string().describe("What is wrong and how to fix it."),
 });
 export type Problem = z.infer<typeof Problem>;
 
@@ -51,42 +51,44 @@ export const Discovery = z.object({
   stage: z
     .enum(["searching", "founding", "applying", "pending"])
     .optional()
-    .describe("What it does to become a member; absent once it is one."),
-  interfaces: z.array(z.string()).describe("Network interfaces on which it looks for others."),
+    .describe("The current step toward joining a cluster. Absent once the node is a member."),
+  interfaces: z.array(z.string()).describe("The network interfaces used for discovery."),
   candidates: z
     .int()
     .min(0)
-    .describe("Machines without a cluster and with the same join key that it hears, itself included."),
-  expect: z.int().min(1).optional().describe("How many it waits for, by the given file."),
-  beaconsSent: z.int().min(0).describe("Beacons it sent since bootstrap started."),
-  beaconsHeard: z.int().min(0).describe("Genuine beacons of other machines that it heard."),
+    .describe("Discovered nodes that have the same join key and no cluster, including this one."),
+  expect: z.int().min(1).optional().describe("The number of founders to wait for, from the config file."),
+  beaconsSent: z.int().min(0).describe("Beacons sent since bootstrap started."),
+  beaconsHeard: z.int().min(0).describe("Valid beacons received from other nodes."),
   silentForMs: z
     .int()
     .min(0)
     .optional()
-    .describe("Time since it last heard another machine's beacon; absent if it never did."),
-  unheardBy: z.int().min(0).describe("Machines that it hears, and that say they hear nobody."),
+    .describe("Time since the last beacon from another node. Absent if none was received."),
+  unheardBy: z.int().min(0).describe("Discovered nodes that report receiving no beacons."),
 });
 export type Discovery = z.infer<typeof Discovery>;
 
 /** `GET /v1/status`: this machine, as its bootstrap sees it. */
 export const NodeStatus = z.object({
-  name: z.string().describe("Short name that follows from the key."),
-  nodeId: z.string().describe("This machine's public key: its identity."),
-  label: z.string().optional().describe("The site's own name for it, from the given file."),
+  name: z.string().describe("The node name, derived from the node's key."),
+  nodeId: z.string().describe("This node's public key, which is its identity."),
+  label: z.string().optional().describe("The administrator's name for the node, from the config file."),
   version: z.string().describe("Version of Cluster-OS."),
-  lifecycle: Lifecycle.describe("Where it is on its way."),
-  clusterId: z.string().optional().describe("The cluster it belongs to; absent before."),
-  index: z.int().min(1).optional().describe("Its number in the cluster; absent before admission."),
+  lifecycle: Lifecycle.describe("The node's current phase."),
+  clusterId: z.string().optional().describe("The node's cluster. Absent until it has one."),
+  index: z.int().min(1).optional().describe("The node's index. Absent before admission."),
   role: z
     .enum(["server", "worker"])
     .optional()
-    .describe("Whether it runs the control plane; absent while undecided."),
-  roles: z.array(z.string()).describe("Everything it does, as other members and the ClusterNode show it."),
-  address: z.string().optional().describe("Its address in the mesh; absent before admission."),
-  underlayAddresses: z.array(z.string()).describe("Its addresses in the local network."),
-  discovery: Discovery.describe("How it looks for other machines, and what it hears."),
-  epoch: z.int().min(0).describe("The epoch under which Kubernetes is or was being made."),
+    .describe("Whether the node runs the control plane. Absent until this is decided."),
+  roles: z
+    .array(z.string())
+    .describe("All roles of the node, as shown by other members and its ClusterNode."),
+  address: z.string().optional().describe("The node's mesh address. Absent before admission."),
+  underlayAddresses: z.array(z.string()).describe("The node's addresses on the local network."),
+  discovery: Discovery.describe("The state of node discovery."),
+  epoch: z.int().min(0).describe("The bootstrap epoch in which Kubernetes is or was initialized."),
   kubernetes: z
     .object({
       state: KubernetesState.describe(
@@ -94,45 +96,45 @@ export const NodeStatus = z.object({
       ),
       epoch: z.int().min(0).describe("The epoch the state belongs to."),
     })
-    .describe("How far Kubernetes is on this machine."),
+    .describe("The state of Kubernetes on this node."),
   members: z
     .object({
-      alive: z.int().min(0).describe("They answer."),
-      suspect: z.int().min(0).describe("They did not answer, and have a moment to say that they are there."),
-      failed: z.int().min(0).describe("They do not answer."),
-      left: z.int().min(0).describe("They said goodbye."),
+      alive: z.int().min(0).describe("Members that respond."),
+      suspect: z.int().min(0).describe("Members that missed a probe and still have time to respond."),
+      failed: z.int().min(0).describe("Members that do not respond."),
+      left: z.int().min(0).describe("Members that left on purpose."),
     })
-    .describe("How many members this machine sees in which state; itself included."),
-  controlPlane: ControlPlaneStatus.describe("Who serves, as known here."),
+    .describe("Number of members in each state, as seen by this node and including it."),
+  controlPlane: ControlPlaneStatus.describe("The set of servers, as known to this node."),
   mesh: MeshStatus.optional().describe("The mesh interface; absent before it is up."),
   clockOffsets: z
     .array(
       z.object({
-        name: z.string().describe("A living server's node name."),
+        name: z.string().describe("The node name of a live server."),
         offsetMs: z.int().describe("How far this clock is ahead of that server's, in milliseconds."),
       }),
     )
-    .describe("This machine's clock beside those of the servers that answered when it last asked."),
-  problems: z.array(Problem).describe("What a person should know; empty when all is well."),
+    .describe("This node's clock compared with each server that responded to the last check."),
+  problems: z.array(Problem).describe("Current problems. Empty if the node is healthy."),
   leaving: z
     .string()
     .optional()
-    .describe("What this machine waits for before it leaves the cluster; absent unless it is about to."),
+    .describe("What this node is waiting for before it leaves the cluster. Absent unless it is leaving."),
   patience: z
     .number()
     .min(1)
     .optional()
-    .describe("How many times slower than usual the machine is, by its given file; absent of usual ones."),
+    .describe("The `timeoutScale` from the config file. Absent at the default."),
   steps: z
     .array(
       z.object({
-        name: z.string().describe("What was reached, for example `kubernetes ready`."),
+        name: z.string().describe("The step that was reached, for example `kubernetes ready`."),
         atMs: z.int().min(0).describe("When, in milliseconds since bootstrap started."),
       }),
     )
-    .describe("Steps of the way into the cluster, in the order they were reached."),
+    .describe("The startup steps, in the order they were reached."),
   counters: z
     .record(z.string(), z.number())
-    .describe("Counts since bootstrap started: messages acted on, and refused by reason."),
+    .describe("Counters since bootstrap started: processed messages, and rejected messages by reason."),
 });
 export type NodeStatus = z.infer<typeof NodeStatus>;

@@ -99,14 +99,14 @@ describe("LocalApiClient", () => {
       status: 200,
       body: `{"nodes":3}`,
       reason: "other-version",
-      message: /in a shape that is not known/,
+      message: /has an unknown format/,
     },
     {
       name: "no JSON",
       status: 200,
       body: "hello",
       reason: "other-version",
-      message: /in a shape that is not known/,
+      message: /has an unknown format/,
     },
     { name: "an error without a body", status: 500, body: "", reason: "refused", message: /with 500/ },
   ];

@@ -19,7 +19,7 @@ describe("findEndpoint", () => {
       expect(findEndpoint(method, path, access)).to.equal(name));
 
   const refused: readonly [string, string, LocalApiAccess, number, RegExp, readonly string[]][] = [
-    ["POST", "/v1/agent-certificate", "group", 403, /for root, on .*root\.sock/, GROUP],
+    ["POST", "/v1/agent-certificate", "group", 403, /requires root and the socket .*root\.sock/, GROUP],
     ["DELETE", "/v1/status", "root", 405, /asked for with GET, not with DELETE/, ROOT],
     ["GET", "/v2/status", "group", 404, /speaks v1 of the local API, not v2/, GROUP],
     ["GET", "/v1/weather", "group", 404, /has no GET \/v1\/weather/, GROUP],

@@ -184,7 +184,7 @@ export class LocalApiClient {
     if (parsed.success) return parsed.data;
     throw new LocalApiError(
       "other-version",
-      `bootstrap answered ${endpoint.path} in a shape that is not known here; ${RESTART}`,
+      `bootstrap's response to ${endpoint.path} has an unknown format; ${RESTART}`,
       {
         cause: parsed.error,
       },
@@ -221,7 +221,7 @@ export class LocalApiClient {
 
 function explain(cause: unknown, path: string, timedOutAfterMs: number | undefined): LocalApiError {
   if (timedOutAfterMs !== undefined) {
-    const message = `bootstrap did not answer on ${path} within ${timedOutAfterMs / 1000} s; ${LOOK}`;
+    const message = `bootstrap did not respond on ${path} within ${timedOutAfterMs / 1000} s; ${LOOK}`;
     return new LocalApiError("no-answer", message, { cause });
   }
   switch ((cause as NodeJS.ErrnoException).code) {
@@ -237,10 +237,10 @@ function explain(cause: unknown, path: string, timedOutAfterMs: number | undefin
       const who = path.endsWith(basename(LOCAL_API_ROOT_SOCKET))
         ? "root only; use sudo"
         : `root and the group ${LOCAL_API_GROUP} only; use sudo, or have an administrator run \`adduser $USER ${LOCAL_API_GROUP}\``;
-      return new LocalApiError("no-permission", `${path} may be opened by ${who}`, { cause });
+      return new LocalApiError("no-permission", `permission denied: ${path} is for ${who}`, { cause });
     }
     default:
-      return new LocalApiError("no-answer", `bootstrap broke the connection on ${path}; ${LOOK}`, { cause });
+      return new LocalApiError("no-answer", `bootstrap closed the connection on ${path}; ${LOOK}`, { cause });
   }
 }
 
@@ -260,12 +260,12 @@ function refusal(endpoint: { readonly path: string }, status: number, value: unk
   if (status === 404) {
     return new LocalApiError(
       "other-version",
-      `bootstrap does not know ${endpoint.path}: it is of another version; ${RESTART}`,
+      `bootstrap does not support ${endpoint.path} because it runs a different version; ${RESTART}`,
     );
   }
   const reason = status === 503 ? "not-yet" : "refused";
   return new LocalApiError(
     reason,
-    problem.success ? problem.data.error : `bootstrap answered ${endpoint.path} with ${status}`,
+    problem.success ? problem.data.error : `bootstrap responded to ${endpoint.path} with ${status}`,
   );
 }
