@@ -39,7 +39,7 @@ export function describeLaterMachine(lab: Lab): void {
 
   it("leaves the control plane as it is, which the ClusterConfiguration says", async () => {
     const show = ["kubectl", "get", "clusterconfiguration", "--output=wide"];
-    const settled = /^cluster +Open +3 +3 +True .*the right machines serve/m;
+    const settled = /^cluster +Open +3 +3 +True .*the control plane needs no changes/m;
     await timed("settled", async () => settled.test(await must(show)));
   });
 }

@@ -53,14 +53,14 @@ const cases: readonly Case[] = [
     nodes: [1],
     servers: [1],
     action: "none",
-    reason: "the right machines serve",
+    reason: "the control plane needs no changes",
   },
   {
     name: "two machines keep one voter, and it is said",
     nodes: [1, 2],
     servers: [1],
     action: "none",
-    reason: "two machines keep one voter: its loss stops the API, as it would with two",
+    reason: "a cluster of two nodes has one voter, because two voters would not survive a failure either",
   },
   {
     name: "a third machine makes two voters for a step",
@@ -100,7 +100,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 3: 900 },
     action: "none",
-    reason: `${nodeName(id(3))} does not answer; it has time to come back`,
+    reason: `${nodeName(id(3))} is not responding; waiting for it to return`,
     waitUntil: 1_200,
   },
   {
@@ -132,7 +132,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 3: 100 },
     action: "none",
-    reason: `${nodeName(id(3))} is lost, and there is no other machine: it stays listed, for it may return`,
+    reason: `${nodeName(id(3))} has failed, and there is no other machine: it remains an etcd member in case it returns`,
   },
   {
     name: "a worker whose Kubernetes is older than the servers' takes nobody's place",
@@ -149,7 +149,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 3: 100 },
     action: "none",
-    reason: `${nodeName(id(3))} is lost, and no worker that is well runs the servers' Kubernetes yet: it stays listed, for it may return`,
+    reason: `${nodeName(id(3))} has failed, and no worker that is well runs the servers' Kubernetes yet: it remains an etcd member in case it returns`,
   },
   {
     name: "a candidate that is not stable yet is waited for",
@@ -168,7 +168,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 2: 100, 3: 100 },
     action: "none",
-    reason: "only 1 of 3 voters are healthy: no majority to change anything",
+    reason: "only 1 of 3 voters are healthy: no changes are possible without quorum",
   },
   {
     name: "two of five lost, one candidate: the first is dropped",
@@ -297,7 +297,7 @@ const cases: readonly Case[] = [
     retiring: [1],
     servers: [1],
     action: "none",
-    reason: `${nodeName(id(1))} is to serve no more, but there is no other machine`,
+    reason: `${nodeName(id(1))} should be demoted, but there is no other machine`,
     held: 1,
   },
   {
@@ -316,7 +316,7 @@ const cases: readonly Case[] = [
     retiring: [1],
     servers: [1, 2, 3],
     action: "none",
-    reason: `${nodeName(id(1))} is to serve no more, but no worker is well`,
+    reason: `${nodeName(id(1))} should be demoted, but no worker is well`,
     held: 1,
   },
   {
@@ -365,7 +365,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 3: 900 },
     action: "none",
-    reason: `${nodeName(id(3))} does not answer; it has time to come back`,
+    reason: `${nodeName(id(3))} is not responding; waiting for it to return`,
   },
   {
     name: "of two machines the server retires: the other one takes its place",

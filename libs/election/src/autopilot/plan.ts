@@ -53,12 +53,12 @@ function inOrder(observed: AutopilotObserved): AutopilotObserved {
 function planChange(observed: AutopilotObserved, wanted: number, now: Instant): Plan {
   const { pause, voters, servers } = observed;
   if (pause !== undefined) return nothing(`paused: ${pause}`);
-  if (voters === undefined || voters.length === 0) return nothing("etcd does not say who its members are");
+  if (voters === undefined || voters.length === 0) return nothing("etcd does not report its members");
   const full = voters.filter(({ isLearner }) => !isLearner);
   const healthy = full.filter(({ isHealthy }) => isHealthy);
   if (healthy.length * 2 <= full.length) {
     return nothing(
-      `only ${healthy.length} of ${full.length} voters are healthy: no majority to change anything`,
+      `only ${healthy.length} of ${full.length} voters are healthy: no changes are possible without quorum`,
     );
   }
   const underway = planUnderway(observed, full, now);
@@ -123,7 +123,7 @@ function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant)
   if (!first) {
     const [next] = unwell.toSorted((left, right) => left.since - right.since) as [AutopilotVoter];
     return nothing(
-      `${name(next.nodeId)} does not answer; it has time to come back`,
+      `${name(next.nodeId)} is not responding; waiting for it to return`,
       next.since + policy.graceMs,
     );
   }
@@ -133,7 +133,10 @@ function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant)
   }
   const [best] = found.ready;
   if (!best)
-    return nothing(`${who} is lost, and ${found.none}: it stays listed, for it may return`, found.readyAt);
+    return nothing(
+      `${who} has failed, and ${found.none}: it remains an etcd member in case it returns`,
+      found.readyAt,
+    );
   // While two are lost, nobody can join: the other would be asked for its health.
   const isOnlyOne = lost.length === 1 && unwell.length === 1;
   if (isOnlyOne && largestOdd(live + found.ready.length) > live) {
@@ -199,8 +202,8 @@ function planPlacement(observed: AutopilotObserved, ids: readonly NodeId[], foun
   }
   const isPair = observed.nodes.length === 2 && ids.length === 1;
   const reason = isPair
-    ? "two machines keep one voter: its loss stops the API, as it would with two"
-    : "the right machines serve";
+    ? "a cluster of two nodes has one voter, because two voters would not survive a failure either"
+    : "the control plane needs no changes";
   return { ...nothing(reason), isSettled: true };
 }
 
@@ -219,7 +222,7 @@ function planRetirement(
   if (mayReduce && readyAt === undefined && live > 1) {
     return act({ kind: "demote", nodeId: retiring }, `it is to go although ${none}`);
   }
-  const waiting = nothing(`${who} is to serve no more, but ${none}`, readyAt);
+  const waiting = nothing(`${who} should be demoted, but ${none}`, readyAt);
   return waiting.waitUntil === undefined ? { ...waiting, held: retiring } : waiting;
 }
 
