@@ -7,7 +7,7 @@ import { deedsBetween, PHASE_HEADERS, phaseRow, writesOf } from "../src/operator
 import { parseQuantity } from "../src/operator/quantity.ts";
 import { parseSamples, total } from "../src/operator/samples.ts";
 
-const METRICS = `# HELP rest_client_requests_total Requests to the API by their answer.
+const METRICS = `# HELP rest_client_requests_total Number of API requests, by response.
 # TYPE rest_client_requests_total counter
 rest_client_requests_total{method="PATCH",host="127.0.0.1:6443",code="200"} 7
 rest_client_requests_total{method="PATCH",host="127.0.0.1:6443",code="409"} 1

@@ -109,7 +109,7 @@ describe("what the operator keeps in order", function () {
       await timed("it has ended", async () => (await machine.exec(["kill", "-0", pid])).exitCode !== 0);
       const pod = holder.split("_")[0] ?? "";
       await timed("it said why", async () =>
-        (await inNamespace(["logs", pod, "--previous"])).includes("leads no more"),
+        (await inNamespace(["logs", pod, "--previous"])).includes("lost leadership"),
       );
       expect((await leaderLease()).spec.holderIdentity).to.not.equal(holder);
     });

@@ -135,12 +135,12 @@ describe("client", () => {
     const broken = [
       { name: "an ERROR of the API", text: event("ERROR", { code: 410, reason: "Expired" }), status: 410 },
       { name: "a line cut short", text: event("ADDED").slice(0, -3), says: "in the middle of a line" },
-      { name: "a line that is no event", text: "<html>\n", says: "a line is no event" },
+      { name: "a line that is no event", text: "<html>\n", says: "invalid watch event" },
       {
         name: "a connection that breaks",
         text: event("ADDED"),
         end: "destroy" as const,
-        says: "not reached",
+        says: "is unreachable",
       },
     ];
     for (const { name, text, status, says, end } of broken)

@@ -59,7 +59,7 @@ describe("connections", () => {
   });
 
   const refused = [
-    { name: "a plugin", user: { exec: { command: "aws" } }, says: "known by a plugin" },
+    { name: "a plugin", user: { exec: { command: "aws" } }, says: "authenticates with a plugin" },
     { name: "nothing", user: {}, says: "neither a certificate with its key nor a token" },
   ];
   for (const { name, user, says } of refused)

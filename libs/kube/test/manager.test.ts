@@ -107,7 +107,7 @@ describe("manager", () => {
     await until("a server", () => manager.port !== undefined);
     expect(await ask("/readyz")).to.deep.equal({
       status: 503,
-      text: "the cache of configmaps is not filled\n",
+      text: "the cache of configmaps is not synced\n",
     });
     expect(await ask("/healthz")).to.deep.equal({ status: 200, text: "ok\n" });
     expect(steps).to.deep.equal([]);

@@ -260,10 +260,10 @@ export class KubeClient implements Disposable {
     if (signal?.aborted) return signal.reason;
     if (cause instanceof KubeError) return cause;
     if (deadline.isOver) {
-      const message = `cannot ${doing}: ${this.#transport.server} went silent`;
+      const message = `cannot ${doing}: ${this.#transport.server} stopped responding`;
       return new KubeError(message, { reason: "Timeout" }, { cause });
     }
-    return new KubeError(`cannot ${doing}: ${this.#transport.server} was not reached`, {}, { cause });
+    return new KubeError(`cannot ${doing}: ${this.#transport.server} is unreachable`, {}, { cause });
   }
 }
 
@@ -279,7 +279,7 @@ function what(resource: Resource<KubeObject>, ref: ObjectName, options: WriteOpt
 function eventOf<T>(doing: string, line: string): WatchEvent<T> {
   const event = parseJson(line) as WatchEvent<T> | { readonly type: "ERROR"; readonly object: unknown };
   if (typeof event?.type !== "string")
-    throw new KubeError(`cannot ${doing}: a line is no event: ${line.slice(0, 200)}`, {});
+    throw new KubeError(`cannot ${doing}: invalid watch event: ${line.slice(0, 200)}`, {});
   if (event.type === "ERROR") throw errorOfStatus(doing, event.object);
   return event;
 }

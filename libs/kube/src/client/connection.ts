@@ -98,7 +98,7 @@ export async function connectionFromKubeconfig(path: string, context?: string): 
   const text = (fields: Fields, name: string): Promise<string | undefined> => pemOf(path, fields, name);
   if (person["exec"] !== undefined || person["auth-provider"] !== undefined)
     throw new Error(
-      `${path}: user "${user}" is known by a plugin; only certificates and tokens are read here`,
+      `${path}: user "${user}" authenticates with a plugin; only certificates and tokens are supported`,
     );
   const server = place["server"] as string;
   const serverName = place["tls-server-name"] as string | undefined;

@@ -240,7 +240,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#options.metrics?.failed(this.resource.plural, error);
     const { failures, afterMs } = next;
     const fields = { act, failures, afterMs, error: describeError(error) };
-    if (error.isExpired) this.#logger.info("too far behind, taking everything anew", fields);
+    if (error.isExpired) this.#logger.info("the watch is too far behind; listing again", fields);
     else this.#logger.warn("the API failed, trying again", fields);
   }
 }

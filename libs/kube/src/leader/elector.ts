@@ -143,7 +143,7 @@ export class LeaderElector {
       if (!(error instanceof KubeError && (error.isConflict || error.isNotFound))) throw error;
       return await this.#outrun(error, call);
     }
-    if (act.kind === "offer") return this.#logger.info("offers to lead", { identity });
+    if (act.kind === "offer") return this.#logger.info("joined the leader election", { identity });
     this.#renewed(begun);
     if (act.successor) this.#relieved.resolve();
   }
@@ -154,9 +154,7 @@ export class LeaderElector {
     this.#see(await client.find(RESOURCES.lease, { namespace, name }, call));
     const holder = this.#seen?.lease.spec?.holderIdentity;
     if (this.#renewedAt !== undefined && holder !== identity)
-      this.#lose(
-        new Error(`the lease ${name} is ${holder ? `${holder}'s` : "nobody's"} now`, { cause: error }),
-      );
+      this.#lose(new Error(`the lease ${name} is now held by ${holder || "no candidate"}`, { cause: error }));
   }
 
   #see(lease: Lease | undefined, seenAt = this.#options.clock.now()): void {
@@ -190,7 +188,7 @@ export class LeaderElector {
     this.#isOver = true;
     clearTimeout(this.#watchdog);
     this.#stop.abort(error);
-    this.#logger.error("leads no more", { error: describeError(error) });
+    this.#logger.error("lost leadership", { error: describeError(error) });
     this.#options.onLost(error);
   }
 
@@ -200,8 +198,10 @@ export class LeaderElector {
     const left = planRelease(lease, clock.wallTime(), this.#times.leaseMs);
     await client
       .replace(RESOURCES.lease, withContent(lease, left), { timeoutMs: 3000 })
-      .then(() => this.#logger.info("gave the lease away", { to: successorOf(lease) ?? "" }))
-      .catch((error: unknown) => this.#logger.warn("lease not given back", { error: describeError(error) }));
+      .then(() => this.#logger.info("released the lease", { to: successorOf(lease) ?? "" }))
+      .catch((error: unknown) =>
+        this.#logger.warn("could not release the lease", { error: describeError(error) }),
+      );
   }
 
   #ageMs(): number {

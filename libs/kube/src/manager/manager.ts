@@ -100,13 +100,13 @@ export class Manager {
   missing(): readonly string[] {
     return this.#informers
       .filter(({ hasSynced }) => !hasSynced)
-      .map(({ resource }) => `the cache of ${resource.plural} is not filled`);
+      .map(({ resource }) => `the cache of ${resource.plural} is not synced`);
   }
 
   async #begin(signal: AbortSignal): Promise<void> {
     const { logger, elector, metrics } = this.#options;
     await Promise.all(this.#informers.map((informer) => informer.synced()));
-    logger.info("caches are filled", { count: this.#informers.length });
+    logger.info("caches are synced", { count: this.#informers.length });
     if (elector !== undefined) {
       elector.start();
       await elector.elected();
@@ -118,7 +118,7 @@ export class Manager {
       this.#running.push(controller);
       controller.start();
     }
-    logger.info("controllers run", { names: this.#running.map(({ name }) => name) });
+    logger.info("controllers started", { names: this.#running.map(({ name }) => name) });
   }
 
   /** Resolves once the port is free for who comes next. */

@@ -28,54 +28,61 @@ export class KubeMetrics {
   readonly registry = new Registry();
   readonly #reconciles = this.#counter(
     "controller_runtime_reconcile_total",
-    "Reconciles by how they ended.",
+    "Number of reconciles, by result.",
     ["controller", "result"],
   );
-  readonly #errors = this.#counter("controller_runtime_reconcile_errors_total", "Reconciles that failed.", [
-    "controller",
-  ]);
+  readonly #errors = this.#counter(
+    "controller_runtime_reconcile_errors_total",
+    "Number of failed reconciles.",
+    ["controller"],
+  );
   readonly #terminal = this.#counter(
     "controller_runtime_terminal_reconcile_errors_total",
-    "Reconciles that failed for good.",
+    "Number of reconciles that failed and are not retried.",
     ["controller"],
   );
   readonly #reconcileTime = this.#histogram(
     "controller_runtime_reconcile_time_seconds",
-    "How long reconciles took.",
+    "Duration of reconciles.",
     "controller",
   );
-  readonly #depth = this.#gauge("workqueue_depth", "Keys that wait for a worker.", ["name"]);
-  readonly #adds = this.#counter("workqueue_adds_total", "Keys that became ready.", ["name"]);
-  readonly #retries = this.#counter("workqueue_retries_total", "Keys put back after a failure.", ["name"]);
+  readonly #depth = this.#gauge("workqueue_depth", "Number of keys in the work queue.", ["name"]);
+  readonly #adds = this.#counter("workqueue_adds_total", "Number of keys added to the work queue.", ["name"]);
+  readonly #retries = this.#counter("workqueue_retries_total", "Number of keys requeued after a failure.", [
+    "name",
+  ]);
   readonly #waited = this.#histogram(
     "workqueue_queue_duration_seconds",
-    "How long keys waited for a worker.",
+    "Time that keys spent in the work queue.",
     "name",
   );
   readonly #worked = this.#histogram(
     "workqueue_work_duration_seconds",
-    "How long keys were worked on.",
+    "Time spent processing keys.",
     "name",
   );
-  readonly #requests = this.#counter("rest_client_requests_total", "Requests to the API by their answer.", [
+  readonly #requests = this.#counter("rest_client_requests_total", "Number of API requests, by response.", [
     "code",
     "method",
     "host",
   ]);
   readonly #requestTime = this.#histogram(
     "rest_client_request_duration_seconds",
-    "How long answers took.",
+    "Duration of API requests.",
     "verb",
   );
-  readonly #leader = this.#gauge("leader_election_master_status", "1 in the process that leads.", ["name"]);
-  readonly #lists = this.#counter("cluster_os_informer_lists_total", "Complete lists taken.", ["resource"]);
-  readonly #failures = this.#counter("cluster_os_informer_failures_total", "Lists and watches that failed.", [
-    "resource",
-    "reason",
+  readonly #leader = this.#gauge("leader_election_master_status", "1 if this process is the leader.", [
+    "name",
   ]);
+  readonly #lists = this.#counter("cluster_os_informer_lists_total", "Number of full lists.", ["resource"]);
+  readonly #failures = this.#counter(
+    "cluster_os_informer_failures_total",
+    "Number of failed lists and watches.",
+    ["resource", "reason"],
+  );
   readonly #missed = this.#counter(
     "cluster_os_informer_missed_events_total",
-    "Events that an audit found lost.",
+    "Number of missed events found by a cache audit.",
     ["resource"],
   );
 

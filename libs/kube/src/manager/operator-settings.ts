@@ -18,10 +18,13 @@ export interface OperatorSettings {
 const LOG_LEVELS = ["debug", "info", "warn", "error"];
 
 export function operatorUsage(name: string): string {
-  return `usage: ${name} [--kubeconfig FILE] [--port PORT] [--log-level LEVEL]
-Without a kubeconfig it is a pod's service account. PORT (default 8080) serves /healthz, /readyz and /metrics.
-LEVEL is ${LOG_LEVELS.join(", ")} (default info).
-The variable CLUSTER_OS_PATIENCE says how many times slower than usual the machines are (default 1).`;
+  return (
+    `usage: ${name} [--kubeconfig FILE] [--port PORT] [--log-level LEVEL]\n` +
+    "Without a kubeconfig, the pod's service account is used. PORT (default 8080) serves /healthz, /readyz and " +
+    "/metrics.\n" +
+    `LEVEL is ${LOG_LEVELS.join(", ")} (default info).\n` +
+    "The variable CLUSTER_OS_PATIENCE multiplies timeouts, for slow hardware (default 1)."
+  );
 }
 
 /** Settings of the operator of this name, from its arguments and its environment; "help" if it is only asked how to use it. */

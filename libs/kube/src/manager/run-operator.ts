@@ -74,7 +74,7 @@ export async function runOperator({ name, create }: OperatorProgram): Promise<vo
       await operator.run(stopping.signal);
     }
   } catch (error) {
-    logger.error("the operator ends", { error: describeError(error) });
+    logger.error("the operator is exiting", { error: describeError(error) });
     process.exitCode = 1;
   }
 }
