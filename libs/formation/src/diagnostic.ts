@@ -33,23 +33,47 @@ export type Diagnostic =
 export function describeDiagnostic(diagnostic: Diagnostic): string {
   switch (diagnostic.kind) {
     case "foreign-tag":
-      return `${diagnostic.nodeId} is on this network with another join key. If it should be in this cluster, give it the same stick.`;
+      return `${diagnostic.nodeId} is on this network with another join key. If it should be in this cluster, give it the same join key.`;
     case "duplicate-identity":
-      return `${diagnostic.nodeId} is live on two machines, one at ${diagnostic.address}: a cloned disk. Remove the identity folder of one of them and restart it.`;
+      return (
+        `${diagnostic.nodeId} is running on two machines, one at ${diagnostic.address}, because a disk was cloned. ` +
+        "Remove the identity directory on one of them and restart it."
+      );
     case "identity-yielded":
-      return `the machine at ${diagnostic.address} runs with this machine's identity and started last: a cloned disk. This one has ended its work, and its data is left as it is. To make it a node of its own, stop cluster-os-bootstrap, remove /var/lib/cluster-os and start it.`;
+      return (
+        `the machine at ${diagnostic.address} has this node's identity and started more recently, because a disk was ` +
+        "cloned. This node has stopped its workloads and kept its data. To make it a separate node, stop " +
+        "cluster-os-bootstrap, remove /var/lib/cluster-os and start the service again."
+      );
     case "expect-mismatch":
-      return `this machine expects ${diagnostic.own} founders, another one ${diagnostic.other}. The larger number counts; set the same one everywhere.`;
+      return (
+        `this node expects ${diagnostic.own} founders, but another node expects ${diagnostic.other}. The larger number ` +
+        "is used; set the same expect on every node."
+      );
     case "no-join-key":
-      return "this machine has no join key, so it waits until a member's user approves it. Give it the cluster's stick to join unattended.";
+      return (
+        "this node has no join key, so it is waiting for an administrator to approve it. To join without approval, add " +
+        "the cluster's joinKey to the config file."
+      );
     case "other-cluster":
-      return `cluster ${diagnostic.clusterId} on this network has the same join key: two were founded while they did not hear each other. One that nobody uses dissolves into the other by itself. If both are in use, or the other lets no machine in without a person's approval, both stay until a person gives one up: cluster-os dissolve, on a server of that one.`;
+      return (
+        `cluster ${diagnostic.clusterId} on this network has the same join key: the two clusters were founded while they ` +
+        "could not reach each other. An unused cluster merges into the other automatically. If both are in use, or the " +
+        "other requires approval for new nodes, both remain until you run cluster-os dissolve on a server of the cluster " +
+        "to give up."
+      );
     case "secrets-do-not-open":
-      return "the genesis record's secrets do not open with this machine's sealing key, which was replaced; it asks the other members for the ring key.";
+      return (
+        "this node cannot decrypt the genesis record's secrets because its sealing key was replaced; it is requesting " +
+        "the ring key from the other members."
+      );
     case "initialiser-lost":
-      return `${diagnostic.initialiser} began Kubernetes in epoch ${diagnostic.epoch} and is gone, after another server had joined it. Bring it back; if it is lost for good, run cluster-os recover.`;
+      return (
+        `${diagnostic.initialiser} initialized Kubernetes in bootstrap epoch ${diagnostic.epoch} and became unreachable ` +
+        "after another server had joined it. Bring it back, or run cluster-os recover if it is permanently lost."
+      );
     case "no-address-plan":
-      return `no cluster is founded: ${diagnostic.reason}. Alternatively, set addressPlan in the config file.`;
+      return `cannot found a cluster: ${diagnostic.reason}. Alternatively, set addressPlan in the config file.`;
     case "address-plan-conflict":
       return `the founders' config files have different address plans: (${diagnostic.plans.join("), (")}). The first one is used. Set the same addressPlan on every node.`;
     case "no-eligible-server":
@@ -57,9 +81,16 @@ export function describeDiagnostic(diagnostic: Diagnostic): string {
         ? "waiting for a node that can run the control plane: this node has controlPlane: never in its config file. Start another node with the same join key, or remove that setting and restart this node."
         : "waiting for a node that can run the control plane: this node has less than the 1,700 MiB of memory that kubeadm requires. Start a node with more memory and the same join key, and this node joins it as a worker.";
     case "revoked":
-      return "this node was revoked: its work here has ended, and its data is left as it is. To have the machine in a cluster again, remove /var/lib/cluster-os (it becomes a new node) and restart cluster-os-bootstrap; someone must then approve it, or give it a newer join key.";
+      return (
+        "this node was revoked: it has stopped its workloads and kept its data. To rejoin as a new node, remove " +
+        "/var/lib/cluster-os and restart cluster-os-bootstrap, then approve the node or give it a newer join key."
+      );
     case "dissolved":
-      return `this machine's cluster has dissolved into cluster ${diagnostic.into}: its work here ends, what it had is set aside, and it joins that one. Nobody has to do anything, unless that one lets no machine in without a person's approval: cluster-os approve, there.`;
+      return (
+        `this node's cluster has merged into cluster ${diagnostic.into}: the node stops its workloads, archives its ` +
+        "state and joins that cluster. No action is needed, unless that cluster requires approval for new nodes; in that " +
+        "case, run cluster-os approve there."
+      );
     default:
       return diagnostic satisfies never;
   }

@@ -86,8 +86,8 @@ export function decodeNodeState(bytes: Uint8Array | undefined): NodeState {
     return NodeState.parse(decodeCbor(bytes));
   } catch (cause) {
     throw new NodeStateError(
-      "the remembered state of formation is damaged. What it promised to others is lost with it, so it is not replaced " +
-        "silently. Restore it from a backup; or move the identity and state folders away to join as a new node",
+      "the saved formation state is damaged. It records this node's commitments to other nodes, so it is not replaced " +
+        "automatically. Restore it from a backup, or move the identity and state directories away to join as a new node",
       { cause },
     );
   }
