@@ -150,9 +150,9 @@ export function verifyAudit(
     if (!bytes) return broken("it is missing");
     const payload = open(bytes, authority);
     if (typeof payload === "string") return broken(payload);
-    if (payload.sequence !== read.length + 1) return broken(`it says that it is entry ${payload.sequence}`);
+    if (payload.sequence !== read.length + 1) return broken(`it claims to be entry ${payload.sequence}`);
     if (!equalBytes(payload.previous, auditHash(previous)))
-      return broken("it follows another entry than the one before it");
+      return broken("it does not link to the previous entry");
     read.push(payload);
     previous = bytes;
   }
@@ -184,7 +184,7 @@ function beyond(
     const held = entries[newest.sequence - 1];
     if (!held) return broken(`the log ends here, but the members know of entry ${newest.sequence}`);
     if (!equalBytes(held, head)) {
-      const reason = "the members know another entry of this number";
+      const reason = "the members have a different entry with this number";
       return {
         isWhole: false,
         entries: read.slice(0, newest.sequence - 1),
@@ -202,6 +202,6 @@ function open(bytes: Uint8Array, authority: Authority): AuditPayload | string {
   } catch (error) {
     const isRefusal = [RecordError, CodecError, AdmissionError].some((type) => error instanceof type);
     if (!isRefusal) throw error;
-    return `it is not genuine: ${(error as Error).message}`;
+    return `it failed verification: ${(error as Error).message}`;
   }
 }

@@ -16,7 +16,7 @@ export function openFor<Payload extends { readonly clusterId: string }>(
   const record = openRecord(type, bytes, authority.authorityKey);
   if (record.payload.clusterId !== authority.clusterId) {
     throw new AdmissionError(
-      `record ${type.name} is of cluster ${record.payload.clusterId}, not of ${authority.clusterId}`,
+      `record ${type.name} belongs to cluster ${record.payload.clusterId}, not ${authority.clusterId}`,
     );
   }
   return record;

@@ -40,6 +40,7 @@ export function openFounderSecrets(
   sealing: AgreementKey,
 ): FounderSecrets {
   const box = genesis.payload.secrets[nodeId];
-  if (!box) throw new AdmissionError(`the genesis record holds no secrets for ${nodeId}: it is no founder`);
+  if (!box)
+    throw new AdmissionError(`the genesis record holds no secrets for ${nodeId}: it is not a founder`);
   return FounderSecrets.parse(decodeCbor(openSealed(sealing, box, PURPOSE)));
 }

@@ -85,7 +85,7 @@ export function openGenesis(bytes: Uint8Array): Genesis {
     Buffer.compare(signer, payload.authorityKey) === 0,
     "it is not signed by the authority key it names",
   );
-  refuseUnless(isSafePublicKey(payload.authorityKey), "its authority key is of small order or no key at all");
+  refuseUnless(isSafePublicKey(payload.authorityKey), "its authority key is invalid or of small order");
   const nodeIds = payload.founders.map(({ nodeId }) => nodeId);
   const indexes = payload.founders.map(({ index }) => index);
   refuseUnless(new Set(nodeIds).size === nodeIds.length, "it names a founder twice");
@@ -93,14 +93,14 @@ export function openGenesis(bytes: Uint8Array): Genesis {
   for (const nodeId of nodeIds) {
     refuseUnless(
       isSafePublicKey(publicKeyOf(nodeId)),
-      `the key of founder ${nodeId} is of small order or no key at all`,
+      `the key of founder ${nodeId} is invalid or of small order`,
     );
     refuseUnless(payload.secrets[nodeId] !== undefined, `it holds no secrets for founder ${nodeId}`);
   }
   refuseUnless(new Set(payload.servers).size === payload.servers.length, "it names a server twice");
   refuseUnless(
     payload.servers.every((nodeId) => nodeIds.includes(nodeId)),
-    "it names a server that is no founder",
+    "it names a server that is not a founder",
   );
   return { clusterId: clusterIdOf(bytes), payload, bytes };
 }

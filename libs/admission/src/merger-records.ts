@@ -84,6 +84,6 @@ function openOwnWord<Payload extends { readonly clusterId: string; readonly gene
   const { genesis: genesisBytes, ...said } = payload;
   const { clusterId, payload: founding } = openGenesis(genesisBytes);
   if (clusterId !== said.clusterId || Buffer.compare(signer, founding.authorityKey) !== 0)
-    throw new AdmissionError(`record ${type.name} is not the word of cluster ${said.clusterId}`);
+    throw new AdmissionError(`record ${type.name} was not issued by cluster ${said.clusterId}`);
   return said;
 }

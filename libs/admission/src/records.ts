@@ -84,6 +84,6 @@ export function openEstablished(bytes: Uint8Array, authority: Authority): OpenRe
 /** A key of small order would let anyone sign as that node. */
 function refuseUnsafeKey(nodeId: NodeId): void {
   if (!isSafePublicKey(publicKeyOf(nodeId))) {
-    throw new AdmissionError(`the key of ${nodeId} is of small order or no key at all: it is not admitted`);
+    throw new AdmissionError(`cannot admit ${nodeId}: its key is invalid or of small order`);
   }
 }

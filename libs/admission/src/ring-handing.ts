@@ -32,7 +32,9 @@ export function handRingKeys(recipient: Uint8Array, handing: RingHanding, rng: R
  */
 export function receiveRingKeys(own: AgreementKey, box: Uint8Array, clusterId: string): RingHanding {
   const handing = RingHanding.safeParse(decodeCbor(openSealed(own, box, PURPOSE)));
-  if (!handing.success) throw new AdmissionError("handed ring keys are malformed", { cause: handing.error });
-  if (handing.data.clusterId !== clusterId) throw new AdmissionError("ring keys of another cluster");
+  if (!handing.success)
+    throw new AdmissionError("the received ring keys are malformed", { cause: handing.error });
+  if (handing.data.clusterId !== clusterId)
+    throw new AdmissionError("the received ring keys belong to another cluster");
   return handing.data;
 }

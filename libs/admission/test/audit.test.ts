@@ -93,13 +93,13 @@ describe("the audit log", () => {
       name: "an entry that was taken out",
       entries: log.toSpliced(2, 1),
       at: 3,
-      reason: "says that it is entry 4",
+      reason: "claims to be entry 4",
     },
     {
       name: "an entry that was put in twice",
       entries: log.toSpliced(2, 0, log[1]!),
       at: 3,
-      reason: "says that it is entry 2",
+      reason: "claims to be entry 2",
     },
     {
       name: "two that changed places",
@@ -111,17 +111,22 @@ describe("the audit log", () => {
       name: "an entry that was written anew",
       entries: log.with(2, other[2]!),
       at: 4,
-      reason: "follows another entry",
+      reason: "does not link to the previous entry",
     },
-    { name: "an entry by somebody else", entries: log.with(1, forged[1]!), at: 2, reason: "not genuine" },
-    { name: "a bit that flipped", entries: log.with(3, flipped), at: 4, reason: "not genuine" },
-    { name: "rubbish", entries: log.with(0, Uint8Array.of(1, 2, 3)), at: 1, reason: "not genuine" },
+    {
+      name: "an entry by somebody else",
+      entries: log.with(1, forged[1]!),
+      at: 2,
+      reason: "failed verification",
+    },
+    { name: "a bit that flipped", entries: log.with(3, flipped), at: 4, reason: "failed verification" },
+    { name: "rubbish", entries: log.with(0, Uint8Array.of(1, 2, 3)), at: 1, reason: "failed verification" },
     { name: "an end that was cut off", entries: log.slice(0, 4), at: 5, reason: "members know of entry 6" },
     {
       name: "an end that was written anew",
       entries: [...log.slice(0, 2), ...other.slice(2)],
       at: 6,
-      reason: "another entry of this number",
+      reason: "a different entry with this number",
     },
   ];
   for (const { name, entries, at, reason } of table) {

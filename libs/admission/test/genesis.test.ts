@@ -39,7 +39,7 @@ describe("genesis record", () => {
     expect(() => openFounderSecrets(genesis, alice.identity.nodeId, bob.sealing)).to.throw(SealError);
     expect(() => openFounderSecrets(genesis, carol.identity.nodeId, carol.sealing)).to.throw(
       AdmissionError,
-      "no founder",
+      "not a founder",
     );
   });
 
@@ -63,7 +63,7 @@ describe("genesis record", () => {
     {
       name: "a server that is no founder",
       payload: { ...good, servers: [carol.founder.nodeId] },
-      reason: "no founder",
+      reason: "not a founder",
     },
     { name: "a founder without secrets", payload: { ...good, secrets: {} }, reason: "no secrets" },
     {

@@ -67,10 +67,10 @@ describe("key ring", () => {
 
   it("refuses a record by another than the authority, and of another cluster", () => {
     const foreign = record(key(300), "active", generateSigningKey(seededRng(8)));
-    expect(() => ringOf([GENESIS]).with({ records: [foreign] })).to.throw("another key");
+    expect(() => ringOf([GENESIS]).with({ records: [foreign] })).to.throw("an unexpected key");
     expect(() => openRingKey(record(key(300), "active"), { ...trust, clusterId: "0".repeat(32) })).to.throw(
       AdmissionError,
-      "is of cluster",
+      "belongs to cluster",
     );
     expect(() => ringOf([])).to.throw(AdmissionError, "none of the ring keys");
   });

@@ -34,9 +34,9 @@ describe("records signed by the authority", () => {
 
   it("count only when the authority of this cluster signed them", () => {
     const forged = signAdmission(admission, alice.identity);
-    expect(() => openAdmission(forged, source)).to.throw(RecordError, "another key");
+    expect(() => openAdmission(forged, source)).to.throw(RecordError, "an unexpected key");
     const foreign = signAdmission({ ...admission, clusterId: "0".repeat(32) }, authority);
-    expect(() => openAdmission(foreign, source)).to.throw(AdmissionError, "of cluster 0000");
+    expect(() => openAdmission(foreign, source)).to.throw(AdmissionError, "belongs to cluster 0000");
   });
 
   it("do not pass for each other", () => {

@@ -25,7 +25,7 @@ describe("roles record", () => {
 
   it("of another cluster is refused", () => {
     const bytes = signRoles({ ...payload, clusterId: "0".repeat(32) }, authority);
-    expect(() => openRoles(bytes, trusted)).to.throw(AdmissionError, "is of cluster");
+    expect(() => openRoles(bytes, trusted)).to.throw(AdmissionError, "belongs to cluster");
   });
 
   for (const [what, change] of [
