@@ -60,9 +60,9 @@ export function openRecord<Payload>(
   const [name, version, signer, body, signature] = parseEnvelope(bytes);
   if (name !== type.name) throw new RecordError(`a record of type ${name} where ${type.name} is expected`);
   if (version !== type.version)
-    throw new RecordError(`version ${version} of record ${name} is not known here`);
+    throw new RecordError(`version ${version} of record ${name} is not supported`);
   if (expectedSigner && Buffer.compare(signer, expectedSigner) !== 0) {
-    throw new RecordError(`record ${name} is signed by another key than it must be`);
+    throw new RecordError(`record ${name} is signed by an unexpected key`);
   }
   if (!verifyBytes(signer, signedBytes(type, body), signature)) {
     throw new RecordError(`record ${name} has a wrong signature`);

@@ -30,7 +30,7 @@ describe("signed record", () => {
     const bytes = signRecord(Greeting, { text: "hello" }, alice);
     expect(() => openRecord(Farewell, bytes)).to.throw(RecordError, "type greeting");
     expect(() => openRecord({ ...Greeting, version: 2 }, bytes)).to.throw(RecordError, "version 1");
-    expect(() => openRecord(Greeting, bytes, bob.publicKey)).to.throw(RecordError, "another key");
+    expect(() => openRecord(Greeting, bytes, bob.publicKey)).to.throw(RecordError, "an unexpected key");
   });
 
   it("refuses every change of a byte, and any garbage, with a RecordError", () => {

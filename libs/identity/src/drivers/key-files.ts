@@ -60,8 +60,9 @@ function parseIdentity(path: string, content: Buffer): Identity {
     return identityFromSeed(new Uint8Array(der.subarray(der.length - 32)));
   } catch (cause) {
     throw new KeyFileError(
-      `the identity ${path} is damaged (not an Ed25519 private key in PEM). It is this machine's name, so it is left ` +
-        `as it is. Restore it from a backup; or, to make this machine a new node, move the file away and start again`,
+      `the identity ${path} is damaged (not an Ed25519 private key in PEM). It identifies this node, so it is not ` +
+        "replaced automatically. Restore it from a backup, or move the file away and restart to make this machine a new " +
+        "node",
       { cause },
     );
   }
@@ -74,8 +75,8 @@ async function loadOrCreateAgreementKey(path: string, rng: Rng): Promise<Agreeme
     const raw = Buffer.from(text, "base64");
     if (raw.length !== 32 || raw.toString("base64") !== text) {
       throw new KeyFileError(
-        `the key ${path} is damaged (not 32 bytes in base64). Move the file away and start again: a new one is made ` +
-          `and announced to the cluster`,
+        `the key ${path} is damaged (not 32 bytes in base64). Move the file away and restart: bootstrap generates a new ` +
+          "key and announces it to the cluster",
       );
     }
     return agreementKeyFromPrivate(new Uint8Array(raw));
