@@ -189,21 +189,18 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
         .machine(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("is not wiped");
+      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("its data is kept");
       expect(await voters(3)).to.include(nodeNames(3)[0]);
     });
 
-    it("keeps its vote while the others would be no majority without it", async () => {
+    it("keeps its vote while the others would have no quorum without it", async () => {
       await threeServers();
       await fixture.kill(1);
       const refusal = await fixture
         .machine(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
-      expect(refusal)
-        .to.be.instanceOf(Error)
-        .with.property("message")
-        .that.includes("no majority without it");
+      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("no quorum without it");
       expect(await voters(2)).to.have.members(nodeNames(1, 2, 3));
     });
 

@@ -46,9 +46,9 @@ describe("etcd's log, all of which is to be agreed on", () => {
   });
 
   it("is refused if it is none", () => {
-    expect(() => agreeOnAll(new Uint8Array(64), 0n)).to.throw("does not say what was agreed on");
+    expect(() => agreeOnAll(new Uint8Array(64), 0n)).to.throw("does not record which entries were committed");
     expect(() => agreeOnAll(utf8("a file of something else"), 0n)).to.throw(
-      "does not say what was agreed on",
+      "does not record which entries were committed",
     );
   });
 });

@@ -64,7 +64,7 @@ describe("HTTPS requests of a machine", () => {
   it("fail where a new connection ends without an answer", async () => {
     const { ask, connections } = await serve((_before, request) => request.socket.destroy());
     const message = await ask(true).then(String, (error: Error) => error.message);
-    expect(message).to.include("got no answer");
+    expect(message).to.include("got no response");
     expect(connections()).to.equal(1);
   });
 });

@@ -179,7 +179,7 @@ describe("a failure of kubeadm", () => {
     host(1).failing.push("kubeadm init --config");
     const failure = await failureOf(on(1).initServer(placement(1), signal));
     expect(failure.message).to.equal(
-      "kubeadm failed (1) at init: error: it broke (all of it: /var/log/cluster-os/kubeadm-init.log)",
+      "kubeadm failed (1) at init: error: it broke (full log: /var/log/cluster-os/kubeadm-init.log)",
     );
   });
 
@@ -197,10 +197,10 @@ describe("a failure of kubeadm", () => {
     host(1).lastWords = checks("Port-6443]: in use") + checks("Mem]: too little", "Swap]: on");
     host(1).failing.push("kubeadm init --config");
     const failure = await failureOf(on(1).initServer(placement(1), signal));
-    expect(failure.message).to.include("at init: [ERROR Mem]: too little; [ERROR Swap]: on (all of it");
+    expect(failure.message).to.include("at init: [ERROR Mem]: too little; [ERROR Swap]: on (full log");
     host(1).lastWords = checks("Mem]: too little") + "error execution phase preflight: unable to ask\n";
     const later = await failureOf(on(1).initServer(placement(1), signal));
-    expect(later.message).to.include("at init: error execution phase preflight: unable to ask (all of it");
+    expect(later.message).to.include("at init: error execution phase preflight: unable to ask (full log");
   });
 
   it("takes a learner that did not get through out of etcd", async () => {
@@ -238,7 +238,7 @@ describe("a failure of kubeadm", () => {
       const isLabels = request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`);
       if (isLabels && silences > 0) {
         silences -= 1;
-        throw new Error("got no answer");
+        throw new Error("got no response");
       }
       return answer(from, request);
     };
@@ -301,9 +301,7 @@ describe("a refusal", () => {
 
   it("of credentials on a machine that is no server", async () => {
     const { on } = setUp([1]);
-    expect((await failureOf(on(1).credentials("worker", signal))).message).to.include(
-      "no control-plane server",
-    );
+    expect((await failureOf(on(1).credentials("worker", signal))).message).to.include("not a server");
   });
 
   it("of systemd names the unit's log", async () => {
@@ -470,7 +468,7 @@ describe("certificates of a server that kubeadm made", () => {
   it("that end too soon all the same are told of", async () => {
     const { host, on } = await oldServer();
     host(1).issueCertificates = () => undefined;
-    expect((await failureOf(on(1).renewCertificates(signal))).message).to.include("due all the same");
+    expect((await failureOf(on(1).renewCertificates(signal))).message).to.include("still due");
   });
 
   it("are the kubelet's own affair on a worker", async () => {
@@ -548,7 +546,7 @@ describe("a kubelet's certificate, with kubeadm's driver", () => {
     const said = await on(2)
       .readmit(placement(2, [1]), signal)
       .then(() => "nothing", String);
-    expect(said).to.include("only a control-plane server");
+    expect(said).to.include("only a server");
   });
 
   it("that cannot be read is out of the kubelet's way when it asks", async () => {

@@ -195,7 +195,7 @@ describe("an upgrade by kubeadm's driver", () => {
         .open()
         .upgrade(part, signal)
         .then(() => "nothing", String);
-      expect(said).to.include("v1.35.4 runs here, and the package brings v1.34.9");
+      expect(said).to.include("this node runs v1.35.4 and the package contains v1.34.9");
     }
     expect(first.host.commands).to.deep.equal([]);
   });

@@ -64,9 +64,9 @@ export async function kubeadm(
     { file: "kubeadm", args: [...args, "--v=1"], timeoutMs, logPath },
     signal,
   );
-  logger.debug("kubeadm ended", { act, exitCode, ms: Math.round(clock.now() - begun) });
+  logger.debug("kubeadm exited", { act, exitCode, ms: Math.round(clock.now() - begun) });
   if (exitCode === 0) return;
   const how = exitCode === undefined ? `was stopped after ${timeoutMs / 1000} s` : `failed (${exitCode})`;
   const said = lastError((await host.readFile(logPath)) ?? "");
-  throw new KubernetesError(`kubeadm ${how} at ${act}: ${said} (all of it: ${logPath})`);
+  throw new KubernetesError(`kubeadm ${how} at ${act}: ${said} (full log: ${logPath})`);
 }

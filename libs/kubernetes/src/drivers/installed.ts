@@ -28,7 +28,7 @@ export async function openDistribution(
   const installed = await installedDistributions();
   const name = chooseDistribution(wanted, installed);
   if (!installed.has(name))
-    options.logger.warn("nothing here runs Kubernetes", { install: PROVIDERS[name].package });
+    options.logger.warn("no Kubernetes distribution is installed", { install: PROVIDERS[name].package });
   const own = { ...options, logger: options.logger.child({ part: name }) };
   return name === "k3s" ? k3sDistribution(own) : kubeadmDistribution(own);
 }

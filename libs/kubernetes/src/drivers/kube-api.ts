@@ -57,9 +57,7 @@ export class KubeApi {
   static async open(host: Host, kubeconfigPath: string): Promise<KubeApi> {
     const content = await host.readFile(kubeconfigPath);
     if (content === undefined) {
-      throw new KubernetesError(
-        `there is no ${kubeconfigPath} on this machine: it is no control-plane server`,
-      );
+      throw new KubernetesError(`${kubeconfigPath} does not exist: this node is not a server`);
     }
     const {
       clusters: [{ cluster }],

@@ -27,7 +27,7 @@ export function chooseDistribution(
     if (installed.has(wanted)) return wanted;
     const { package: name, program } = PROVIDERS[wanted];
     throw new NoDistributionError(
-      `cluster-os.yaml says "kubernetes: ${wanted}", but there is no ${program} here: install the package ${name}`,
+      `cluster-os.yaml sets "kubernetes: ${wanted}", but ${program} is not installed: install the package ${name}`,
     );
   }
   return DISTRIBUTIONS.find((name) => installed.has(name)) ?? DISTRIBUTIONS[0];

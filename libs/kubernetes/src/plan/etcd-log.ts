@@ -19,7 +19,7 @@ export interface FilePatch {
  */
 export function agreeOnAll(file: Uint8Array, firstIndex: bigint): FilePatch {
   const { end, checksum, state, lastIndex } = readLog(file);
-  if (!state) throw new Error("etcd's log does not say what was agreed on");
+  if (!state) throw new Error("etcd's log does not record which entries were committed");
   const { 1: term = 0n, 2: vote = 0n } = readFields(state).numbers;
   const data = writeFields({ 1: term, 2: vote, 3: lastIndex ?? firstIndex - 1n });
   const record = frame(RECORD.state, data, updateChecksum(checksum, data));

@@ -39,7 +39,7 @@ export async function saveSnapshot(
   signal: AbortSignal,
 ): Promise<void> {
   const etcd = await Etcd.open(host, access);
-  if (!etcd) throw new KubernetesError("only a control-plane server has something to take a snapshot of");
+  if (!etcd) throw new KubernetesError("only a server can take an etcd snapshot");
   await etcd.save(path, signal);
 }
 

@@ -44,7 +44,8 @@ export async function giveVoteBack(
   // etcd refuses it as well (--strict-reconfig-check), in words that name nobody.
   if (!heir || !isMajorityWithout(members, healthy, own)) {
     throw new KubernetesError(
-      `${nodeName} has a vote in etcd, and the other voters that answer would be no majority without it: its data is not wiped before another one answers, or is revoked`,
+      `${nodeName} is an etcd voter, and the other reachable voters would have no quorum without it: its data is kept ` +
+        "until another voter responds or is revoked",
     );
   }
   await leaveEtcd(etcd, own, heir, signal);
@@ -64,7 +65,7 @@ async function agreed(
     return undefined;
   };
   return waitFor(ask, {
-    what: "an answer of etcd's majority, which may count on this machine's vote,",
+    what: "a response from an etcd quorum, which may depend on this node's vote",
     timeoutMs: ANSWER_MS * host.patience,
     everyMs: 200 * host.patience,
     signal,

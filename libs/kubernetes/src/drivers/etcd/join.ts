@@ -33,7 +33,7 @@ export async function joinEtcd(
   const old = memberOf(members, self);
   if (old && !old.isLearner) {
     throw new KubernetesError(
-      `${self.nodeName} is still listed in etcd from an earlier life; it has to be removed first`,
+      `${self.nodeName} is still an etcd member from an earlier installation; it has to be removed first`,
     );
   }
   await allHealthy(context, etcd, members, old, signal);
@@ -79,7 +79,7 @@ async function firstAnswer(
       return undefined;
     },
     {
-      what: "keys from kubeadm, and an answer of another server's etcd,",
+      what: "keys from kubeadm and a response from another server's etcd",
       timeoutMs: TIMEOUT_MS * context.host.patience,
       everyMs: 50 * context.host.patience,
       signal,
@@ -103,7 +103,7 @@ async function allHealthy(
   for (const member of members) {
     if (member.ID === except?.ID) continue;
     await waitFor(async () => (await etcd.statusOf(member, signal)) !== undefined, {
-      what: `an answer of etcd's member ${member.name} (if it is gone for good it has to be removed first), which`,
+      what: `a response from etcd member ${member.name} (if it is permanently lost, it has to be removed first)`,
       timeoutMs: 15_000 * host.patience,
       everyMs: 200 * host.patience,
       signal,
@@ -131,7 +131,7 @@ async function announce(
       return true;
     },
     {
-      what: "the consent of etcd to a new member",
+      what: "etcd to accept a new member",
       timeoutMs: 15_000 * host.patience,
       everyMs: 200 * host.patience,
       signal,
@@ -152,7 +152,7 @@ async function fill(
   const args = etcdArguments(request, cluster, context.host.patience);
   // A log short enough to come without a snapshot ends with the second.
   const said = /"msg":"(applied snapshot|ready to serve client requests)"/;
-  await runEtcdUntil(context, { args, logPath, said, what: "the others' data" }, signal);
+  await runEtcdUntil(context, { args, logPath, said, what: "the other members' data" }, signal);
 }
 
 async function becomeVoter(
@@ -168,7 +168,7 @@ async function becomeVoter(
       return member !== undefined;
     },
     {
-      what: "the consent of etcd to a new voter",
+      what: "etcd to promote the learner",
       timeoutMs: TIMEOUT_MS * host.patience,
       everyMs: 100 * host.patience,
       signal,

@@ -17,7 +17,7 @@ export async function makeRoom(etcd: Etcd, logger: Logger, signal: AbortSignal):
     const compacted = await etcd.status(signal);
     if (!compacted || !hasRoom(compacted, "dbSizeInUse")) return;
     await etcd.defragment(signal);
-    logger.warn("etcd was full: its file is made anew without what is outdated", { bytes: own.dbSize });
+    logger.warn("etcd was full; compacted and defragmented it", { bytes: own.dbSize });
   }
   const members = await etcd.members(signal);
   const answers = await Promise.all(members.map((member) => etcd.statusOf(member, signal)));

@@ -11,7 +11,7 @@ export async function ownEtcd({ host }: Context, nodeName: string, signal: Abort
     return own !== undefined && (await etcd?.statusOf(own, signal)) !== undefined;
   };
   await waitFor(isWell, {
-    what: "this machine's member of etcd",
+    what: "this node's etcd member",
     timeoutMs: 120_000 * host.patience,
     everyMs: 500 * host.patience,
     signal,

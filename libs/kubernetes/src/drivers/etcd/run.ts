@@ -27,7 +27,7 @@ export async function runEtcdUntil(
   const process = host.run({ file: "etcd", args, timeoutMs: TIMEOUT_MS, logPath }, until);
   const ended = process.then(
     ({ exitCode }) => {
-      throw new KubernetesError(`etcd ended (${exitCode}) before it had ${what}: see ${logPath}`);
+      throw new KubernetesError(`etcd exited (${exitCode}) before it had loaded ${what}: see ${logPath}`);
     },
     (error: unknown) => {
       if (!enough.signal.aborted) throw error;

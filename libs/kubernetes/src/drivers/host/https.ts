@@ -43,7 +43,7 @@ export async function saveLines(incoming: IncomingMessage, { path, decode }: Dow
       async function* () {
         for await (const line of lines) if (line !== "") yield decode(line);
         // readline ends quietly where its input broke off.
-        if (!incoming.complete) throw new Error("the answer broke off");
+        if (!incoming.complete) throw new Error("the response was cut off");
       },
       createWriteStream(draft, { mode: 0o600, flush: true }),
     );
@@ -80,7 +80,7 @@ function exchange(options: HttpsRequest, signal: AbortSignal): Promise<IncomingM
     outgoing.on("error", (cause) => {
       // The server had closed it, or is another one since: that says nothing of how it is now.
       if (outgoing.reusedSocket && isReset(cause)) resolve(exchange(options, signal));
-      else reject(new Error(`${options.method} ${options.url} got no answer: ${cause.message}`, { cause }));
+      else reject(new Error(`${options.method} ${options.url} got no response: ${cause.message}`, { cause }));
     });
     outgoing.end(options.body);
   });

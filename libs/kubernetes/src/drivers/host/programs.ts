@@ -13,7 +13,7 @@ export async function execute(
   if (result.exitCode === 0) return result.stdout;
   const how =
     result.exitCode === undefined
-      ? `did not end within ${timeoutMs / 1000} s`
+      ? `did not finish within ${timeoutMs / 1000} s`
       : `failed (${result.exitCode})`;
   throw new KubernetesError(`"${file} ${args.join(" ")}" ${how}: ${lastError(result.stderr)}`);
 }
@@ -28,7 +28,7 @@ export async function systemctl(
   try {
     await execute(context, "systemctl", [verb, unit], signal, timeoutMs);
   } catch (cause) {
-    throw new KubernetesError(`systemd could not ${verb} ${unit}; "journalctl -u ${unit}" says why`, {
+    throw new KubernetesError(`systemd could not ${verb} ${unit}; see "journalctl -u ${unit}"`, {
       cause,
     });
   }
@@ -39,7 +39,7 @@ export function lastError(text: string): string {
   const lines = text.split("\n").map((line) => line.trim());
   const at = lines.findLastIndex((line) => /^error(:| execution)/.test(line));
   const last = at < 0 ? lines.findLast((line) => line !== "") : lines[at];
-  if (last?.endsWith("preflight checks failed") !== true) return last ?? "it said nothing";
+  if (last?.endsWith("preflight checks failed") !== true) return last ?? "no output";
   // What the checks before the act found is told before it, line by line, below a heading.
   const heading = lines.findLastIndex(
     (line, index) => index < at && line.startsWith("[preflight] Some fatal"),

@@ -37,5 +37,5 @@ export async function renewCertificates(context: Context, signal: AbortSignal): 
   }
   const state = await certificateState(context);
   if (state !== "current")
-    throw new KubernetesError(`k3s started anew, and its certificates are ${state} all the same`);
+    throw new KubernetesError(`k3s restarted, but its certificates are still ${state}`);
 }

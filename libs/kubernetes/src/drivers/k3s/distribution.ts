@@ -51,7 +51,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     setAside: (signal) => setAside(context, signal),
     makeRoom: async (signal) =>
       makeRoom(await openEtcd(context, await knownPlacement(context)), context.logger, signal),
-    snapshot: () => Promise.reject(new KubernetesError(`snapshots of k3s are its own: ${K3S_GUIDE}`)),
+    snapshot: () => Promise.reject(new KubernetesError(`k3s manages its own snapshots: ${K3S_GUIDE}`)),
     restore: () => Promise.reject(new KubernetesError(`k3s restores its etcd itself: ${K3S_GUIDE}`)),
     setServers: (placement) =>
       context.balancer.point(placement, AbortSignal.timeout(30_000 * options.host.patience)),
@@ -60,7 +60,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     renewCertificates: (signal) => renewCertificates(context, signal),
     // k3s makes its certificates anew whenever it starts, and has ended ones.
     kubeletAccess: () => Promise.resolve("good"),
-    readmit: () => Promise.reject(new KubernetesError("k3s makes its own certificates when it starts")),
+    readmit: () => Promise.reject(new KubernetesError("k3s generates its own certificates when it starts")),
     endReadmission: () => Promise.resolve(),
     flush: () => flush(context),
     removeShutdownPods: (signal) => shutdownPods.round(signal),
@@ -88,7 +88,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
 async function resume(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   const { kind } = await lookAtK3s(context);
   if (kind === "none") {
-    throw new KubernetesError("nothing to resume: no Kubernetes was set up on this machine, or it was reset");
+    throw new KubernetesError("nothing to resume: Kubernetes was not set up on this node, or was reset");
   }
   await context.prepare(signal);
   await placeK3s(context, placement, signal);

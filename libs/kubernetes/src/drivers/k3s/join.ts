@@ -120,7 +120,7 @@ async function becomeVoter(context: Context, placement: NodePlacement, signal: A
       return memberOf(members, self)?.isLearner === false;
     },
     {
-      what: `this machine's vote in etcd (see journalctl -u ${K3S_UNITS.server})`,
+      what: `this node to become an etcd voter (see journalctl -u ${K3S_UNITS.server})`,
       timeoutMs: VOTER_TIMEOUT_MS * context.host.patience,
       everyMs: 200,
       signal,

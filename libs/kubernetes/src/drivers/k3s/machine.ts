@@ -51,7 +51,7 @@ export async function adoptAccess({ host }: Context): Promise<void> {
   const [kubeconfig, ca] = await Promise.all([host.readFile(K3S.kubeconfig), host.readFile(K3S.serverCa)]);
   if (kubeconfig === undefined || ca === undefined) {
     throw new KubernetesError(
-      `k3s serves, but has not written ${kubeconfig === undefined ? K3S.kubeconfig : K3S.serverCa}`,
+      `k3s is running, but has not written ${kubeconfig === undefined ? K3S.kubeconfig : K3S.serverCa}`,
     );
   }
   await host.writeFile(
@@ -80,7 +80,7 @@ export async function openEtcd(
 ): Promise<Etcd> {
   const etcd = await Etcd.open(host, etcdAccess(placement));
   if (etcd) return etcd;
-  throw new KubernetesError("only a control-plane server can do this: this machine has no etcd");
+  throw new KubernetesError("only a server can do this: this node has no etcd");
 }
 
 /** A server has the token that servers share, a worker the one it joined by. */

@@ -59,7 +59,7 @@ export async function agentAdmitted({ host }: Context, signal: AbortSignal): Pro
   } catch (cause) {
     signal.throwIfAborted();
     throw new KubernetesError(
-      `k3s' agent was not let into the cluster; "journalctl -u ${K3S_UNITS.worker}" says why`,
+      `the k3s agent could not join the cluster; see "journalctl -u ${K3S_UNITS.worker}"`,
       { cause },
     );
   }

@@ -88,9 +88,7 @@ export async function renewCertificates(context: Context, signal: AbortSignal): 
   await host.remove(UNDER_WAY);
   const state = await certificateState(context);
   if (state !== "current") {
-    throw new KubernetesError(
-      `kubeadm renewed the certificates of this server, and they are ${state} all the same`,
-    );
+    throw new KubernetesError(`kubeadm renewed this server's certificates, but they are still ${state}`);
   }
 }
 

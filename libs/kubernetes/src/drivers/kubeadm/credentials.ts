@@ -89,7 +89,6 @@ export async function issueKubeconfig(
 /** A file that every server has. */
 export async function readOwn({ host }: Context, path: string): Promise<string> {
   const content = await host.readFile(path);
-  if (content === undefined)
-    throw new KubernetesError(`there is no ${path}: this machine is no control-plane server`);
+  if (content === undefined) throw new KubernetesError(`${path} does not exist: this node is not a server`);
   return content;
 }

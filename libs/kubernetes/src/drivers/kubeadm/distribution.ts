@@ -80,9 +80,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     issueKubeconfig: (request, signal) => issueKubeconfig(context, request, signal),
     resume: async (placement, signal) => {
       if ((await lookAtMachine(context)).kind === "none") {
-        throw new KubernetesError(
-          "nothing to resume: no Kubernetes was set up on this machine, or it was reset",
-        );
+        throw new KubernetesError("nothing to resume: Kubernetes was not set up on this node, or was reset");
       }
       await prepare(signal);
       await placeKubeadm(context, placement, signal);

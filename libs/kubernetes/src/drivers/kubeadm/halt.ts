@@ -29,7 +29,7 @@ async function endTasks(context: Context, kind: "SIGTERM" | "SIGKILL", signal: A
 
 async function allEnded(context: Context, timeoutMs: number, signal: AbortSignal): Promise<void> {
   await waitFor(async () => (await runningTasks(context, signal)).length === 0, {
-    what: "the end of all containers on this machine",
+    what: "all containers on this node to stop",
     timeoutMs,
     everyMs: 200,
     signal,

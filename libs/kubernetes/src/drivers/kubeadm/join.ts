@@ -130,7 +130,7 @@ async function becomeServer(
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, ""]));
   // This machine has a vote now, which it would have to give back to begin again: an API that is slow is waited for.
   await waitFor(() => api.patchNode(request.nodeName, { metadata: { labels } }, signal).then(() => true), {
-    what: "the API's consent to this server's labels",
+    what: "the API to accept this server's labels",
     timeoutMs: LABELS_TIMEOUT_MS * host.patience,
     everyMs: 500 * host.patience,
     signal,

@@ -40,7 +40,7 @@ export async function readmit(
     await host.writeFile(BOOTSTRAP, renderBootstrapKubeconfig(caCertificate, token), 0o600);
   } else {
     if ((await host.readFile(`${PATHS.kubernetes}/pki/ca.key`)) === undefined)
-      throw new KubernetesError("only a control-plane server gets its kubelet a certificate by itself");
+      throw new KubernetesError("only a server can issue its own kubelet certificate");
     const name = { commonName: `system:bootstrap:${nodeName}`, organizations: [BOOTSTRAP_GROUP] };
     await issueKubeconfig(context, { ...name, validityHours: OWN_HOURS, path: BOOTSTRAP }, signal);
   }

@@ -80,7 +80,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
 
 async function openServer({ host }: Context): Promise<readonly [KubeApi, Etcd]> {
   const etcd = await Etcd.open(host, KUBEADM_ETCD);
-  if (!etcd) throw new KubernetesError("only a control-plane server can do this: this machine has no etcd");
+  if (!etcd) throw new KubernetesError("only a server can do this: this node has no etcd");
   return [await KubeApi.open(host, PATHS.adminKubeconfig), etcd];
 }
 

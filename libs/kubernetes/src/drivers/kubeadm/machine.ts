@@ -77,7 +77,7 @@ async function openForwarding(
 ): Promise<void> {
   const { host } = context;
   if (!(await host.setKernelParameter("net.ipv4.ip_forward", "1"))) {
-    throw new KubernetesError("this kernel has no net.ipv4.ip_forward: pods could not reach other machines");
+    throw new KubernetesError("this kernel has no net.ipv4.ip_forward, so pods cannot reach other nodes");
   }
   // Needed where pods of one machine talk through a Service. Built in or absent in some kernels, hence no error.
   await attempt(context, "modprobe", ["br_netfilter"], signal);
@@ -103,9 +103,7 @@ export async function closeForwarding(
 export async function knownPlacement(context: Context): Promise<MachinePlacement> {
   const content = await context.host.readFile(PATHS.placement);
   if (content === undefined) {
-    throw new KubernetesError(
-      `nothing of Kubernetes was begun on this machine (there is no ${PATHS.placement})`,
-    );
+    throw new KubernetesError(`Kubernetes was not set up on this node (${PATHS.placement} does not exist)`);
   }
   return StoredPlacement.parse(JSON.parse(content));
 }

@@ -71,7 +71,7 @@ async function stopPods(context: Context, signal: AbortSignal): Promise<void> {
     await kubeadm(context, "reset", args, signal, 50_000);
   } catch (error) {
     signal.throwIfAborted();
-    context.logger.warn("kubeadm's reset did not get through, wiping on", { reason: describeError(error) });
+    context.logger.warn("kubeadm reset failed; continuing the cleanup", { reason: describeError(error) });
   }
 }
 
@@ -86,7 +86,7 @@ export async function unmountBelow(context: Context, folder: string, signal: Abo
   const [left] = await mounted();
   if (left !== undefined) {
     throw new KubernetesError(
-      `${left} is still mounted, and wiping would reach into it. Unmount it; reset goes on then`,
+      `${left} is still mounted, and the reset would delete its contents. Unmount it to let the reset continue`,
     );
   }
 }

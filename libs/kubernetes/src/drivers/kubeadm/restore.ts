@@ -35,10 +35,10 @@ export async function restore(
   await begin(context, id, source, signal);
   for (;;) {
     const { kind } = planRestore(await look(context));
-    context.logger.info("restores etcd", { step: kind });
+    context.logger.info("restoring etcd", { step: kind });
     switch (kind) {
       case "refuse":
-        throw new KubernetesError("this machine has no control plane that could be restored");
+        throw new KubernetesError("this node has no control plane to restore");
       case "keep-manifests":
         await keepManifests(context);
         break;
@@ -123,7 +123,7 @@ async function requireReadable(context: Context, file: string, signal: AbortSign
   } catch (error) {
     signal.throwIfAborted();
     context.logger.warn("etcd's data cannot be read", { reason: describeError(error) });
-    throw new KubernetesError("what etcd has on this server's disk is damaged and cannot be read");
+    throw new KubernetesError("the etcd data on this server is damaged and cannot be read");
   }
 }
 
@@ -133,7 +133,7 @@ async function ownData(context: Context, signal: AbortSignal): Promise<string> {
     return await collectOwnData(context, OWN, signal);
   } catch (error) {
     signal.throwIfAborted();
-    context.logger.warn("etcd's log cannot be read: writes of its last moment may be lost", {
+    context.logger.warn("cannot read etcd's log; the most recent writes may be lost", {
       reason: describeError(error),
     });
     return `${PATHS.etcdFolder}/member/snap/db`;

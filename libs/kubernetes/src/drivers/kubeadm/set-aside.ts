@@ -45,5 +45,5 @@ export async function moveAside(
   await host.makeFolder(SET_ASIDE_FOLDER, 0o700);
   for (const [part, paths] of Object.entries(parts))
     for (const path of paths) await host.move(path, `${folder}/${part}/${basename(path)}`);
-  logger.info("set the control plane's state aside", { folder });
+  logger.info("archived the control plane's state", { folder });
 }

@@ -24,7 +24,7 @@ export async function stopPods(
 ): Promise<void> {
   for (const pod of pods) await context.host.remove(`${PATHS.manifests}/${pod}.yaml`);
   await waitFor(async () => (await runningContainers(context, pods, signal)).length === 0, {
-    what: `the end of ${pods.join(", ")} on this machine`,
+    what: `${pods.join(", ")} to stop on this node`,
     timeoutMs: 60_000 * context.host.patience,
     everyMs: 100,
     signal,

@@ -51,7 +51,7 @@ export async function upgrade(context: Context, part: UpgradePart, signal: Abort
   for (const running of [controlPlane, kubelet])
     if (running !== undefined && compareVersions(running, installed) > 0)
       throw new KubernetesError(
-        `${running} runs here, and the package brings ${installed}: Kubernetes does not go back`,
+        `this node runs ${running} and the package contains ${installed}: Kubernetes cannot be downgraded`,
       );
   if (part === "kubelet") {
     if (kubelet !== installed) await upgradeKubelet(context, installed, signal);

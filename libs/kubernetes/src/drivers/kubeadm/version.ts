@@ -9,7 +9,7 @@ export async function installedVersion(
 ): Promise<string> {
   const content = await host.readFile(path);
   if (content !== undefined) return content.trim();
-  throw new KubernetesError(`there is no ${path}: install cluster-os-kubernetes or cluster-os-k3s again`);
+  throw new KubernetesError(`${path} does not exist: reinstall cluster-os-kubernetes or cluster-os-k3s`);
 }
 
 /**
