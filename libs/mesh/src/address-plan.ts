@@ -56,8 +56,8 @@ export function chooseAddressPlan(
   );
   if (!plan) {
     throw new NoAddressPlanError(
-      `every address plan of Cluster-OS overlaps a local network (${[...lanSubnets].sort().join(", ")}). ` +
-        `Give the machines smaller networks, or number them outside of 10.0.0.0/8, 172.16.0.0/12 and 100.64.0.0/10`,
+      `every built-in address plan overlaps a local network (${[...lanSubnets].sort().join(", ")}). Use smaller local ` +
+        "networks, or networks outside 10.0.0.0/8, 172.16.0.0/12 and 100.64.0.0/10",
     );
   }
   return plan;

@@ -38,9 +38,9 @@ function encodePeer(peer: PeerChange): string[] {
 /** What the daemon's error numbers mean (errno(3)), and the way out of them. */
 const REFUSALS: Readonly<Record<string, string>> = {
   "5": "reading or writing failed",
-  "22": "it does not know a word of the request; its journal names it",
-  "71": "it does not know the protocol; only one program at a time may speak to it",
-  "98": "the UDP port is in use: end the program that has it, or set another wireguardPort",
+  "22": "the request has an unknown field; see its journal",
+  "71": "protocol error; only one client can be connected at a time",
+  "98": "the UDP port is in use: stop the process that uses it, or set another wireguardPort",
 };
 
 /** Throws unless the answer to a request says that all went well. */

@@ -63,12 +63,12 @@ function ask(name: string, path: string, request: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const fail = (reason: string, cause?: unknown): void => {
       socket.destroy();
-      reject(new WireGuardError(`the WireGuard interface ${name} does not answer: ${reason}`, { cause }));
+      reject(new WireGuardError(`the WireGuard interface ${name} is not responding: ${reason}`, { cause }));
     };
     const socket = connect(path, () => socket.write(request));
     let answer = "";
     socket.setEncoding("utf8");
-    socket.setTimeout(TIMEOUT_MS, () => fail(`nothing for ${TIMEOUT_MS / 1000} s`));
+    socket.setTimeout(TIMEOUT_MS, () => fail(`timed out after ${TIMEOUT_MS / 1000} s`));
     socket.on("error", (error) => fail(error.message, error));
     socket.on("close", () => fail("it closed the connection"));
     socket.on("data", (part: string) => {
@@ -93,6 +93,6 @@ async function socketsIn(folder: string): Promise<readonly string[]> {
 function socketOf(name: string): string {
   // The kernel's limits (15 bytes, no "/"): a name cannot lead to another folder.
   if (!/^[^\s/]{1,15}$/.test(name))
-    throw new WireGuardError(`${JSON.stringify(name)} cannot be the name of an interface`);
+    throw new WireGuardError(`${JSON.stringify(name)} is not a valid interface name`);
   return `${name}${SUFFIX}`;
 }
