@@ -62,7 +62,7 @@ export class Nftables implements FirewallDriver {
       const { exitCode, stderr } = await this.#run("--json", "--file", path);
       if (exitCode !== 0)
         throw new FirewallError(
-          `nft refused the rules, and nothing was changed: ${stderr.trim() || NOT_THERE}`,
+          `nft rejected the rules, and nothing was changed: ${stderr.trim() || NOT_THERE}`,
         );
     } finally {
       await rm(folder, { recursive: true, force: true });
@@ -75,4 +75,4 @@ export class Nftables implements FirewallDriver {
   }
 }
 
-const NOT_THERE = "there is no nft on this machine; install the package nftables";
+const NOT_THERE = "nft is not installed; install the package nftables";
