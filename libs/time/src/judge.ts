@@ -29,20 +29,22 @@ export function judgeClock({ tracking, canSetClock }: ClockObserved): ClockJudge
     reason,
     message,
   });
-  if (!tracking) return judge("Unknown", "TimeServiceSilent", "chrony does not answer on this machine");
+  if (!tracking) return judge("Unknown", "TimeServiceSilent", "chrony is not responding on this node");
   const { source, isOwnClock, offsetMs } = tracking;
   if (isOwnClock)
-    return judge("True", "ReferenceClock", "no outside source; the cluster follows this server's clock");
-  if (source === undefined) return judge("False", "NoSource", "none of the time sources is followed yet");
+    return judge(
+      "True",
+      "ReferenceClock",
+      "no external time source; the cluster synchronizes with this server's clock",
+    );
+  if (source === undefined) return judge("False", "NoSource", "not synchronized with any time source yet");
   const isClose = Math.abs(offsetMs) <= CLOSE_MS;
   if (!isClose) {
-    const way = canSetClock
-      ? "chrony is correcting it"
-      : "the host of this container sets it, and has to be mended";
+    const way = canSetClock ? "chrony is correcting it" : "correct the clock on this container's host";
     return judge("False", "ClockOff", `the clock is ${describeOffset(offsetMs)} of ${source}; ${way}`);
   }
   return canSetClock
-    ? judge("True", "Synchronized", "follows the time sources")
+    ? judge("True", "Synchronized", "synchronized with the time sources")
     : judge("True", "HostClockAgrees", "the host sets the clock, and the time sources agree with it");
 }
 

@@ -149,16 +149,22 @@ describe("judgeClock", () => {
       { tracking: { ...follows, source: undefined }, canSetClock: true },
       "False",
       "NoSource",
-      /none/,
+      /not synchronized with any/,
     ],
     [
       "the cluster's reference",
       { tracking: { ...follows, source: undefined, isOwnClock: true }, canSetClock: true },
       "True",
       "ReferenceClock",
-      /follows this server/,
+      /synchronizes with this server/,
     ],
-    ["close", { tracking: follows, canSetClock: true }, "True", "Synchronized", /^follows the time sources$/],
+    [
+      "close",
+      { tracking: follows, canSetClock: true },
+      "True",
+      "Synchronized",
+      /^synchronized with the time sources$/,
+    ],
     [
       "far",
       { tracking: { ...follows, offsetMs: -3_600_000 }, canSetClock: true },
@@ -172,7 +178,7 @@ describe("judgeClock", () => {
       { tracking: { ...follows, offsetMs: 7_200_000 }, canSetClock: false },
       "False",
       "ClockOff",
-      /2 h ahead of 10\.86\.0\.1; the host of this container/,
+      /2 h ahead of 10\.86\.0\.1; correct the clock on this container's host/,
     ],
   ];
   it("another source that agrees changes nothing", () => {
