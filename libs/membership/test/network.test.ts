@@ -118,7 +118,7 @@ describe("network", () => {
       await new Promise((resolve) => liar.on("close", resolve));
     }
     expect(lines).to.have.length(1);
-    expect(lines[0]).to.include(`${MEMBER} announces more than any message has`);
+    expect(lines[0]).to.include(`${MEMBER} announced a message that exceeds the size limit`);
   });
 
   it("throws nothing at addresses that are none, or where nobody is", async () => {

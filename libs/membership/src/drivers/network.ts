@@ -50,7 +50,7 @@ export async function openNetwork(options: NetworkOptions): Promise<Network> {
   const timer = setInterval(() => {
     scanning = scanning
       .then(rescan)
-      .catch((error: unknown) => complaints.hear("looking at the interfaces", error));
+      .catch((error: unknown) => complaints.hear("listing the network interfaces", error));
   }, RESCAN_MS);
   return {
     send: (to, bytes, { byStream = bytes.length > LARGEST_DATAGRAM_BYTES } = {}) => {

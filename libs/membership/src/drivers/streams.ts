@@ -58,7 +58,7 @@ export class Streams implements AsyncDisposable {
 
   send(to: Endpoint, bytes: Uint8Array): void {
     const socket = connect({ host: to.host, port: to.port });
-    this.#watch(socket, "sending by a stream");
+    this.#watch(socket, "sending over TCP");
     socket.write(frameHeader(bytes.length, this.#options.port));
     socket.end(bytes);
   }
@@ -74,7 +74,7 @@ export class Streams implements AsyncDisposable {
 
   #admit(socket: Socket): void {
     const { callers, complaints } = this.#options;
-    this.#watch(socket, "receiving by a stream");
+    this.#watch(socket, "receiving over TCP");
     const host = hostOf(formatAddress({ host: socket.remoteAddress ?? "", port: 0 }));
     const visit = (callers.isMemberAt(host) ? this.#members : this.#strangers).admit(host);
     if (visit) {
@@ -82,7 +82,7 @@ export class Streams implements AsyncDisposable {
       return this.#receive(socket, host, visit);
     }
     socket.destroy();
-    complaints.hear("accepting connections", new Error(`there are too many already, this one from ${host}`));
+    complaints.hear("accepting connections", new Error(`too many connections; rejected one from ${host}`));
   }
 
   #receive(socket: Socket, host: string, visit: Visit): void {
@@ -100,7 +100,10 @@ export class Streams implements AsyncDisposable {
       if (letter !== "too long") return onMessage(`${host}:${letter.port}`, letter.bytes);
       // A stranger's garbage begins with any number; a member's does not.
       if (callers.isMemberAt(host))
-        complaints.hear("receiving by a stream", new Error(`${host} announces more than any message has`));
+        complaints.hear(
+          "receiving over TCP",
+          new Error(`${host} announced a message that exceeds the size limit`),
+        );
     });
   }
 
