@@ -34,7 +34,7 @@ export class Candidate {
   readonly #loyal = new Set<ReplicaId>();
   #stage: "promising" | "asking" | "fetching" | "restoring" | "done" = "promising";
   #chosen: Outcome | undefined;
-  #waitingFor = "its own promise to be on disk";
+  #waitingFor = "its own promise to be written to disk";
   #askAt: Instant = Infinity;
 
   constructor(context: Context, nomination: Nomination) {
@@ -68,7 +68,7 @@ export class Candidate {
    * what they promise is asked for again.
    */
   postpone(ms: number, now: Instant): void {
-    this.#waitingFor = `${ms} ms, for which this machine holds to the last leader`;
+    this.#waitingFor = `the previous leader's lease to expire in ${ms} ms`;
     this.#askAt = now + Math.min(ms, this.#context.config.retryMs);
     this.#asked.clear();
     // Itself it asks when it is free to promise.
@@ -170,12 +170,14 @@ export class Candidate {
     if (choice.kind === "waiting") {
       const loyal = [...this.#loyal].join(", ");
       this.#waitingFor =
-        loyal === "" ? choice.reason : `${choice.reason}; the last leader is held to by ${loyal}`;
+        loyal === ""
+          ? choice.reason
+          : `${choice.reason}; the previous leader's lease is still honored by ${loyal}`;
       this.#askMore();
       return undefined;
     }
     if (!choice.replicas.includes(self)) {
-      this.#waitingFor = `a place in the replica set, which is ${choice.replicas.join(", ")}`;
+      this.#waitingFor = `membership in the replica set, which is ${choice.replicas.join(", ")}`;
       return undefined;
     }
     if (choice.kind === "empty") return this.#found(choice.replicas);
@@ -199,7 +201,7 @@ export class Candidate {
   #found(replicas: readonly ReplicaId[]): Outcome | undefined {
     if (!this.nomination.mayFound) {
       this.#waitingFor =
-        "a replica with a snapshot: none of a majority has one, and this is not to be a new directory";
+        "a replica with a snapshot: none in the quorum has one, and the directory is not new";
       return undefined;
     }
     this.#stage = "done";

@@ -56,7 +56,7 @@ export class Leader {
   get role(): ReplicationRole {
     const { epoch } = this;
     if (this.isLeading) return { kind: "leader", epoch };
-    return { kind: "candidate", epoch, waitingFor: "a majority to have its first snapshot" };
+    return { kind: "candidate", epoch, waitingFor: "a quorum to store its first snapshot" };
   }
 
   status(): Pick<ReplicationStatus, "acknowledged" | "heldUntil" | "isReleased" | "followers"> {

@@ -55,7 +55,7 @@ describe("a majority that holds to its leader", () => {
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.pass(until - cluster.now - MARGIN_MS);
     expect(leads(cluster, "b")).to.equal(false);
-    expect(cluster.of("b").replication.role).to.have.property("waitingFor").that.includes("last leader");
+    expect(cluster.of("b").replication.role).to.have.property("waitingFor").that.includes("previous leader");
     cluster.pass(500 + 2 * MARGIN_MS);
     expect(leads(cluster, "b")).to.equal(true);
   });

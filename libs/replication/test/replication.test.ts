@@ -138,6 +138,6 @@ describe("replication", () => {
     expect(cluster.effects("b", "leading")).to.have.length(0);
     expect(cluster.of("b").replication.role)
       .to.have.property("waitingFor")
-      .that.contains("none of a majority has one");
+      .that.contains("none in the quorum has one");
   });
 });

@@ -156,7 +156,7 @@ describe("TLS between replicas", () => {
     const check = (now: number) =>
       checkCertificate(certificate, { caPem: authority.caPem, now, graceMs: 1000 });
     expect(check(end + 500).commonName).to.equal("agent:a");
-    expect(() => check(end + 1500)).to.throw("ended");
+    expect(() => check(end + 1500)).to.throw("expired");
     expect(() => check(certificate.validFromDate.getTime() - 1)).to.throw("not valid yet");
   });
 });

@@ -31,14 +31,14 @@ export function checkCertificate(certificate: X509Certificate, check: Certificat
     (authority) =>
       authority.ca && certificate.checkIssued(authority) && certificate.verify(authority.publicKey),
   );
-  if (!isIssued) throw new CertificateError("the certificate is of no authority that counts here");
+  if (!isIssued) throw new CertificateError("the certificate is not signed by a trusted CA");
   if (check.now < certificate.validFromDate.getTime())
     throw new CertificateError("the certificate is not valid yet");
   if (check.now > certificate.validToDate.getTime() + check.graceMs) {
-    throw new CertificateError(`the certificate ended ${certificate.validTo}`);
+    throw new CertificateError(`the certificate expired ${certificate.validTo}`);
   }
   const { CN, O } = certificate.toLegacyObject().subject as Readonly<Record<string, string | string[]>>;
-  if (typeof CN !== "string") throw new CertificateError("the certificate names nobody");
+  if (typeof CN !== "string") throw new CertificateError("the certificate has no common name");
   return { commonName: CN, organizations: O === undefined ? [] : [O].flat() };
 }
 

@@ -138,7 +138,7 @@ function readBlock(path: string, logger: Logger): Buffer | undefined {
 /** A file that the disk does not give back is as one with nothing in it: it is lost, and other machines have the like. */
 function unreadable(path: string, logger: Logger): (error: unknown) => Buffer {
   return (error) => {
-    logger.warn("part of a copy not read", { path, error: describeError(error) });
+    logger.warn("could not read part of the replica", { path, error: describeError(error) });
     return Buffer.alloc(0);
   };
 }

@@ -181,7 +181,7 @@ export class Replica implements AsyncDisposable {
       const { name, message } = decodeMessage(bytes);
       if (name === this.#options.name) this.#step({ kind: "message", from, message });
     } catch (error) {
-      this.#options.logger.warn("message of a replica dropped", { from, error: describeError(error) });
+      this.#options.logger.warn("dropped a message from a replica", { from, error: describeError(error) });
     }
   }
 
@@ -205,7 +205,7 @@ export class Replica implements AsyncDisposable {
         this.#acknowledged = effect.position;
         return this.#settleFlushes();
       case "deposed":
-        logger.warn("does not lead", { name, epoch: effect.epoch, reason: effect.reason });
+        logger.warn("this replica is not the leader", { name, epoch: effect.epoch, reason: effect.reason });
         if (this.#nominated?.epoch === effect.epoch) this.#ended(effect.reason);
         else this.#endLeadership(new NotLeadingError(effect.reason));
         return;

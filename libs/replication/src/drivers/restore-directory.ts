@@ -65,7 +65,7 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
     await turns.next();
   }
   if (damaged.length > 0) {
-    throw new RestoreError(`snapshot ${showPosition(manifest)} is damaged on this machine`, damaged);
+    throw new RestoreError(`snapshot ${showPosition(manifest)} is damaged on this node`, damaged);
   }
   const inDraft = ({ path }: Entry): string => join(draft, path);
   await flush(manifest.entries.filter(({ kind }) => kind !== "link").map(inDraft));

@@ -64,7 +64,7 @@ export class Line {
       // After a pause of this process timers come before what was received meanwhile.
       setImmediate(() => {
         if (this.#silence !== silence) return;
-        logger.info("a replica is silent, connecting anew", { to: this.#to, silenceMs });
+        logger.info("a replica is not responding; reconnecting", { to: this.#to, silenceMs });
         socket.destroy();
       });
     }, silenceMs).unref();
@@ -107,7 +107,7 @@ export class Line {
     this.#socket = socket;
     const deadline = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
     socket.on("error", (error) => {
-      this.#options.logger.debug("replica not reached", { to: this.#to, error: describeError(error) });
+      this.#options.logger.debug("a replica is unreachable", { to: this.#to, error: describeError(error) });
     });
     socket.on("close", () => {
       clearTimeout(deadline);

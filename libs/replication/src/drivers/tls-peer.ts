@@ -26,7 +26,7 @@ export function peerOf(
   const replica = replicaOf(subject);
   const address = replica === undefined ? undefined : addressOf(replica);
   if (replica === undefined || !address)
-    throw new CertificateError(`${subject.commonName} is no replica here`);
+    throw new CertificateError(`${subject.commonName} is not in the replica set`);
   if (address.host !== remoteAddress) {
     throw new CertificateError(`${replica} came from ${remoteAddress}, not from its own mesh address`);
   }

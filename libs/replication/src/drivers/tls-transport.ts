@@ -89,7 +89,7 @@ class TlsTransport implements Transport, AsyncDisposable {
     const deadline = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
     secured.on("close", () => clearTimeout(deadline));
     secured.on("error", (error) => {
-      logger.debug("connection of a replica ended", { remoteAddress, error: describeError(error) });
+      logger.debug("a replica's connection closed", { remoteAddress, error: describeError(error) });
       socket.destroy();
     });
     secured.once("secure", () => {
