@@ -56,7 +56,7 @@ export class FencerClient {
       return FencerStatus.parse(JSON.parse(line));
     } catch (cause) {
       signal?.throwIfAborted();
-      throw new FencerError(`the fencer at ${this.#path} does not answer "${request}"`, { cause });
+      throw new FencerError(`the fencer at ${this.#path} did not respond to "${request}"`, { cause });
     }
   }
 }
@@ -82,7 +82,7 @@ function exchange(path: string, request: string, signal: AbortSignal): Promise<s
       const end = received.indexOf("\n");
       if (end >= 0) settle(() => resolve(received.slice(0, end)));
       else if (received.length > ANSWER_MAX_CHARACTERS)
-        settle(() => reject(new Error("its answer does not end")));
+        settle(() => reject(new Error("its response is too long")));
     });
   });
 }
