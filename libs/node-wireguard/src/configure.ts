@@ -86,7 +86,8 @@ function encodePeer(
 
 function encodeEndpoint(given: string, indexOf: ConfigureOptions["indexOf"]): readonly Uint8Array[] {
   const endpoint = readEndpoint(given);
-  if (!endpoint) throw new UnsayableError(`${JSON.stringify(given)} is no endpoint such as 10.0.0.7:51820`);
+  if (!endpoint)
+    throw new UnsayableError(`${JSON.stringify(given)} is not an endpoint such as 10.0.0.7:51820`);
   const { address, port, zone } = endpoint;
   const scopeId = zone === undefined ? 0 : indexOf(zone);
   if (scopeId === undefined) return [];
@@ -97,7 +98,7 @@ function encodeAllowedIp(cidr: string): Uint8Array {
   const [, network = "", prefix = ""] = /^([^/]+)\/(\d{1,3})$/.exec(cidr) ?? [];
   const address = parseAddress(network);
   if (!address || Number(prefix) > 8 * address.length)
-    throw new UnsayableError(`${JSON.stringify(cidr)} is no network such as 10.86.0.2/32`);
+    throw new UnsayableError(`${JSON.stringify(cidr)} is not a network such as 10.86.0.2/32`);
   return nested(
     0,
     u16(WGALLOWEDIP_A.FAMILY, address.length === 4 ? AF.INET : AF.INET6),

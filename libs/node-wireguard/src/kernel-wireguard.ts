@@ -99,8 +99,8 @@ export class KernelWireGuard implements WireGuardDevice {
     const family = await resolveFamily(connection, WG_GENL_NAME);
     if (family === undefined)
       throw new WireGuardError(
-        "this kernel has no WireGuard: install its module and load it (modprobe wireguard), " +
-          "or carry the mesh in a program (systemctl start cluster-os-wireguard)",
+        "this kernel has no WireGuard: install and load its module (modprobe wireguard), or use userspace WireGuard " +
+          "(systemctl start cluster-os-wireguard)",
       );
     return await act(connection, family);
   }

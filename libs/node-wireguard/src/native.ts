@@ -24,8 +24,8 @@ function load(): Addon {
   const path = places.find(existsSync);
   if (path === undefined) {
     throw new Error(
-      `the native part of node-wireguard is in none of ${places.join(", ")}; ` +
-        "build it with npx nx run @cluster-os/node-wireguard:build-native",
+      `the native addon of node-wireguard was not found in ${places.join(", ")}; build it with npx nx run ` +
+        "@cluster-os/node-wireguard:build-native",
     );
   }
   // What require() does with such a file; a bundle of modules has no require of its own.

@@ -8,11 +8,11 @@ const REFUSALS: Readonly<Record<number, (name: string) => string>> = {
   [ERRNO.EPERM]: (name) => `WireGuard interface ${name}: not permitted; run as root, or with CAP_NET_ADMIN`,
   [ERRNO.EACCES]: (name) => `WireGuard interface ${name}: not permitted; run as root, or with CAP_NET_ADMIN`,
   [ERRNO.ENODEV]: (name) =>
-    `there is no network interface ${name}; make it with ip link add ${name} type wireguard`,
+    `there is no network interface ${name}; create it with ip link add ${name} type wireguard`,
   [ERRNO.EOPNOTSUPP]: (name) =>
-    `the network interface ${name} is none of the kernel's WireGuard: something else has that name`,
+    `the network interface ${name} exists, but is not a kernel WireGuard interface`,
   [ERRNO.EADDRINUSE]: (name) =>
-    `WireGuard interface ${name}: the UDP port is in use: end the program that has it, or set another wireguardPort`,
+    `WireGuard interface ${name}: the UDP port is in use: stop the process that uses it, or set another wireguardPort`,
   [ERRNO.EAFNOSUPPORT]: (name) =>
     `WireGuard interface ${name}: this kernel has no sockets of a family that is needed (IPv6 switched off?)`,
 };
@@ -44,5 +44,5 @@ function requireName(name: string): void {
       `${JSON.stringify(name)} is too long for the name of an interface: at most ${NAME_BYTES_MAX} bytes`,
     );
   if (!/^[^\s/:\0]+$/.test(name) || name === "." || name === "..")
-    throw new WireGuardError(`${JSON.stringify(name)} cannot be the name of an interface`);
+    throw new WireGuardError(`${JSON.stringify(name)} is not a valid interface name`);
 }

@@ -45,7 +45,7 @@ describe("the kernel's refusals", () => {
       errno: 1,
       expected: "WireGuard interface cos0: not permitted; run as root, or with CAP_NET_ADMIN: EPERM",
     },
-    { errno: 98, expected: "the UDP port is in use: end the program that has it" },
+    { errno: 98, expected: "the UDP port is in use: stop the process that uses it" },
     { errno: 97, expected: "IPv6 switched off?" },
     {
       errno: 22,
@@ -68,11 +68,11 @@ describe("the kernel's refusals", () => {
   const names = [
     { name: "a-name-of-16-byt", expected: "too long for the name of an interface: at most 15 bytes" },
     { name: "ü".repeat(8), expected: "too long" },
-    { name: "", expected: "cannot be the name" },
-    { name: "../cos0", expected: "cannot be the name" },
-    { name: "a b", expected: "cannot be the name" },
+    { name: "", expected: "is not a valid interface name" },
+    { name: "../cos0", expected: "is not a valid interface name" },
+    { name: "a b", expected: "is not a valid interface name" },
     { name: "none0", expected: "there is no network interface none0" },
-    { name: "eth0", expected: "eth0 is none of the kernel's WireGuard" },
+    { name: "eth0", expected: "eth0 exists, but is not a kernel WireGuard interface" },
   ];
   for (const { name, expected } of names) {
     it(`the name ${JSON.stringify(name)}: ${expected}`, async () => {
@@ -85,7 +85,7 @@ describe("the kernel's refusals", () => {
   it("never removes what is none of WireGuard's", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     const device = new KernelWireGuard(kernel);
-    expect(await messageOf(device.remove("eth0"))).to.include("something else has that name");
+    expect(await messageOf(device.remove("eth0"))).to.include("is not a kernel WireGuard interface");
     expect(
       await messageOf(
         device.configure("cos0", {
@@ -111,7 +111,7 @@ describe("the kernel's refusals", () => {
     ...["10.0.0.0", "10.0.0.0/33", "fd86::/129", "x/1", "10.0.0.0/1x", "fe80::1%eth0/64"].map((network) => ({
       name: `the network ${network}`,
       change: { peers: [{ kind: "set-peer" as const, publicKey: key(2), allowedIps: [network] }] },
-      expected: `"${network}" is no network`,
+      expected: `"${network}" is not a network`,
     })),
   ];
   for (const { name, change, expected } of unsayable) {

@@ -78,8 +78,8 @@ describe("a socket to this machine's kernel", () => {
     const failure = await device.get("lo").catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(WireGuardError);
     if (await kernelHasWireGuard())
-      expect(String(failure)).to.include("lo is none of the kernel's WireGuard");
-    else expect(String(failure)).to.include("this kernel has no WireGuard: install its module");
+      expect(String(failure)).to.include("lo exists, but is not a kernel WireGuard interface");
+    else expect(String(failure)).to.include("this kernel has no WireGuard: install and load its module");
     expect(await device.list()).not.to.include("lo");
   });
 });
