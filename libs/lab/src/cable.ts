@@ -9,7 +9,7 @@ const ALONE = ["--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-ch
  * mounts is seen outside, and however it ends the kernel ends all that it started (unshare(1)). Gives its exit status.
  */
 export async function runAlone(argv: readonly string[]): Promise<number> {
-  if (process.geteuid?.() !== 0) throw new Error("it makes network namespaces: run it as root");
+  if (process.geteuid?.() !== 0) throw new Error("creating network namespaces requires root; run it as root");
   const { exitCode } = await execa("unshare", [...ALONE, ...argv], { stdio: "inherit", reject: false });
   return exitCode ?? 1;
 }

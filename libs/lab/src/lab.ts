@@ -126,7 +126,7 @@ export class Lab {
   /** Ends everything of the lab and removes it, also what a killed `up` left. Says whether there was anything. */
   async down(): Promise<boolean> {
     if (process.geteuid?.() !== 0)
-      throw new LabError("a lab needs root to end its machines", { hint: "run it with sudo" });
+      throw new LabError("stopping a lab's machines requires root", { hint: "run it with sudo" });
     await using _lock = await this.#lock();
     return this.#clean();
   }
@@ -257,7 +257,7 @@ export class Lab {
     if (lab?.phase !== "up" || lab.bootId !== (await readBootId())) return;
     const count = (await this.#store.machineNumbers()).length;
     throw new LabError(`lab "${this.name}" is already up, with ${count} machines`, {
-      hint: "look at it with cluster-os status, or end it with cluster-os down",
+      hint: "inspect it with cluster-os status, or stop it with cluster-os down",
     });
   }
 

@@ -124,7 +124,7 @@ export class Machine {
         return state === "running" || state === "degraded" ? state : undefined;
       },
       {
-        what: `the end of ${this.name}'s boot`,
+        what: `${this.name} to finish booting`,
         timeoutMs: options.timeoutMs ?? BOOT_TIMEOUT_MS * this.#driver.slowness,
         ...(options.signal === undefined ? {} : { signal: options.signal }),
       },
@@ -178,7 +178,7 @@ export class Machine {
     if (last !== undefined && (await isAlive(last))) {
       await this.#driver.requestStop(this.number);
       await waitFor(async () => !(await isAlive(last)), {
-        what: `the shutdown of ${this.name}`,
+        what: `${this.name} to shut down`,
         timeoutMs: STOP_TIMEOUT_MS * this.#driver.slowness,
       }).catch(() => undefined);
     }

@@ -17,7 +17,7 @@ export interface LabNames {
 /** Throws a LabError for a name that could be mistaken for another lab's, or not used as a file name. */
 export function labNames(lab: string): LabNames {
   if (!/^[a-z][a-z0-9]{0,15}$/.test(lab)) {
-    throw new LabError(`"${lab}" is no name for a lab`, {
+    throw new LabError(`"${lab}" is not a valid lab name`, {
       hint: "use up to 16 lower-case letters and digits, a letter first",
     });
   }

@@ -41,7 +41,9 @@ export function findProblems(facts: HostFacts, demand: Demand, stateFolder: stri
   const { driver, machines, memoryBytes = 0 } = demand;
   // Without root nothing else was worth finding out.
   if (!facts.isRoot)
-    return [{ what: "a lab needs root: it makes namespaces, mounts and cgroups", hint: "run it with sudo" }];
+    return [
+      { what: "a lab needs root: it creates namespaces, mounts and cgroups", hint: "run it with sudo" },
+    ];
   const problems: Problem[] = facts.missingPrograms.map((program) => ({
     what: `there is no ${program}`,
     hint: `install it (Debian: apt-get install ${PACKAGE_OF[program] ?? program})`,
@@ -58,18 +60,18 @@ export function findProblems(facts: HostFacts, demand: Demand, stateFolder: stri
     "load it: modprobe tun",
   );
   if (facts.canUnshare) {
-    refuse(!facts.canAddVeth, "the kernel makes no veth pairs", "load it: modprobe veth");
-    refuse(!facts.canAddBridge, "the kernel makes no bridges", "load it: modprobe bridge");
+    refuse(!facts.canAddVeth, "the kernel cannot create veth pairs", "load it: modprobe veth");
+    refuse(!facts.canAddBridge, "the kernel cannot create bridges", "load it: modprobe bridge");
   } else {
     refuse(
       true,
-      "this root may not make namespaces",
+      "root is not permitted to create namespaces here",
       "run it outside of a container, or in a privileged one",
     );
   }
   refuse(
     !facts.hasIpv6,
-    "IPv6 is switched off, and machines find each other by it",
+    "IPv6 is disabled, but nodes need it to discover each other",
     "boot without ipv6.disable=1 and set the sysctl net.ipv6.conf.all.disable_ipv6=0",
   );
   // What an emulated machine has of its own.

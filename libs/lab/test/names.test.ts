@@ -26,7 +26,7 @@ describe("labNames", () => {
 
   for (const name of ["", "Lab", "1lab", "a-m1", "a/b", "a b", "../x", "abcdefghijklmnopq"]) {
     it(`refuses ${JSON.stringify(name)}`, () => {
-      expect(() => labNames(name)).to.throw(LabError, "is no name for a lab");
+      expect(() => labNames(name)).to.throw(LabError, "is not a valid lab name");
     });
   }
 });

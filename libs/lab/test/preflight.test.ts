@@ -42,14 +42,14 @@ describe("findProblems", () => {
     {
       name: "no namespaces; what was tried in one says nothing",
       facts: { canUnshare: false, canAddVeth: false, canAddBridge: false },
-      expected: ["may not make namespaces"],
+      expected: ["not permitted to create namespaces"],
     },
     {
       name: "no veth and no bridge",
       facts: { canAddVeth: false, canAddBridge: false },
       expected: ["modprobe veth", "modprobe bridge"],
     },
-    { name: "no IPv6", facts: { hasIpv6: false }, expected: ["IPv6 is switched off"] },
+    { name: "no IPv6", facts: { hasIpv6: false }, expected: ["IPv6 is disabled"] },
     { name: "no controllers", facts: { cgroupMode: undefined }, expected: ["neither cgroup version"] },
     { name: "a spoilt /dev/null", facts: { nullMode: 0o600 }, expected: ["mode 0600"] },
     {

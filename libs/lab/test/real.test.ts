@@ -268,7 +268,7 @@ describe("a real lab", function () {
     await writeFile(join(broken, "etc/machine-id"), "");
     const error = await lab.up({ ...options, baseTree: broken, debs: [] }).catch((caught: unknown) => caught);
     expect(error).to.be.instanceOf(LabError);
-    expect(String(error)).to.match(/m[12] ended before it booted/);
+    expect(String(error)).to.match(/m[12] exited before it booted/);
     await expectNoTraces();
     expect(await hostFacts()).to.deep.equal(hostBefore);
   });

@@ -57,7 +57,7 @@ async function requireLayers(make: NspawnMake): Promise<void> {
   for (const layer of make.layers) {
     if ((await stat(layer).catch(() => undefined)) !== undefined) continue;
     throw new LabError(`the file system that the lab's machines run on is gone: ${layer}`, {
-      hint: "begin anew: cluster-os down, then cluster-os up",
+      hint: "recreate the lab: cluster-os down, then cluster-os up",
     });
   }
 }
@@ -134,5 +134,5 @@ async function awaitLeader(
 
 async function endedEarly(number: number, { log }: MachineFolders): Promise<LabError> {
   const said = (await readIfThere(log))?.trim().split("\n").at(-1) ?? "";
-  return new LabError(`machine m${number} ended before it booted: ${said}`, { log });
+  return new LabError(`machine m${number} exited before it booted: ${said}`, { log });
 }

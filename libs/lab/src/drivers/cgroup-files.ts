@@ -52,7 +52,7 @@ export async function membersOf(cgroups: readonly string[]): Promise<number[]> {
  */
 export async function removeCgroup(path: string): Promise<void> {
   await waitFor(async () => (await removeOnce(path)) || undefined, {
-    what: `the end of the last process in ${path}`,
+    what: `the last process in ${path} to exit`,
     timeoutMs: 10_000,
     everyMs: 20,
   });

@@ -46,7 +46,7 @@ async function cleanUntilNothing(observe: () => Promise<Leftovers>): Promise<boo
     for (const action of actions) await perform(action);
   }
   throw new LabError("new processes keep appearing while the lab is cleaned up", {
-    hint: "end whoever starts them, and run down again",
+    hint: "stop whatever starts them, and run down again",
   });
 }
 
@@ -136,13 +136,13 @@ async function killAll(pids: readonly number[]): Promise<void> {
   for (const { pid } of victims) signalProcess(pid, "SIGKILL");
   try {
     await waitFor(async () => (await remaining()).length === 0, {
-      what: "the end of the processes",
+      what: "the processes to exit",
       timeoutMs: DEATH_TIMEOUT_MS,
       everyMs: 20,
     });
   } catch (cause) {
     const names = (await remaining()).map(({ name, pid }) => `${name} (${pid})`);
-    throw new LabError(`the kernel does not end ${names.join(", ")}`, {
+    throw new LabError(`cannot kill ${names.join(", ")}`, {
       cause,
       hint: "look for a hanging disk or a debugger, and run down again",
     });

@@ -33,7 +33,7 @@ export function requireSuccess(where: string, argv: readonly string[], result: E
   const { exitCode, stdout, stderr } = result;
   if (exitCode === 0) return stdout;
   throw new LabError(
-    `"${argv.join(" ")}" in ${where} ended with ${exitCode}: ${stderr.trim() || stdout.trim()}`,
+    `"${argv.join(" ")}" in ${where} exited with ${exitCode}: ${stderr.trim() || stdout.trim()}`,
   );
 }
 

@@ -67,7 +67,7 @@ async function make({ tools, layers, cacheFolder }: ImageOptions, image: string)
       ],
       { reject: false, all: true, stdin: "ignore" },
     );
-    if (exitCode !== 0) throw new LabError(`could not make the machines' disk: ${all?.trim() ?? ""}`);
+    if (exitCode !== 0) throw new LabError(`could not create the machines' disk: ${all?.trim() ?? ""}`);
     await rename(join(draft, "out"), image);
   } finally {
     await removeFolder(draft);

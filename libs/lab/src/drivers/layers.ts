@@ -54,7 +54,7 @@ export async function prepareRoot(options: RootOptions): Promise<string[]> {
     key = await layerKey(`${key} ${FINISH_SCRIPT}`, options.finish);
     const layer = join(options.cacheFolder, key);
     if (!(await isThere(layer))) {
-      options.onInstall?.("what they do once");
+      options.onInstall?.("the packages' first-boot setup");
       await finish(options.finish, layers, layer, options.cacheFolder);
     }
     layers.unshift(layer);

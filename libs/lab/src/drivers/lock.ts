@@ -26,7 +26,7 @@ export async function acquireLock(name: string, options: LockOptions): Promise<A
     if (server !== undefined) return { [Symbol.asyncDispose]: () => close(server) };
     if (performance.now() >= deadline) {
       throw new LabError(`another command is working on ${options.what}`, {
-        hint: "wait until it is done, or end it, and try again",
+        hint: "wait for it to finish, or stop it, and try again",
       });
     }
     await delay(RETRY_MS);

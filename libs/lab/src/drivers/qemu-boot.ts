@@ -61,7 +61,7 @@ async function requireImage({ image, tools }: QemuMake): Promise<void> {
   for (const path of [join(image, IMAGE_FILES.disk), join(tools, "usr/bin")]) {
     if (await isThere(path)) continue;
     throw new LabError(`what the lab's machines run on is gone: ${path}`, {
-      hint: "begin anew: cluster-os down, then cluster-os up",
+      hint: "recreate the lab: cluster-os down, then cluster-os up",
     });
   }
   await touch(image);
@@ -135,5 +135,5 @@ async function awaitStart(leader: ProcessRef, folders: MachineFolders, number: n
 async function notStarted(folders: MachineFolders, number: number): Promise<LabError> {
   const log = join(folders.folder, "qemu.log");
   const said = (await readFileIfExists(log))?.toString("utf8").trim().split("\n").at(-1);
-  return new LabError(`QEMU of m${number} did not start: ${said ?? "it said nothing"}`, { log });
+  return new LabError(`QEMU of m${number} did not start: ${said ?? "no output"}`, { log });
 }

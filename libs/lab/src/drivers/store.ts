@@ -88,7 +88,7 @@ export class LabStore {
     const entries = await readdir(this.folder).catch((error: NodeJS.ErrnoException) => {
       // Not to be taken for a lab that is down.
       if (error.code === "EACCES")
-        throw new LabError("there are labs here that only root may look at", { hint: "run it with sudo" });
+        throw new LabError("some labs on this host are readable only by root", { hint: "run it with sudo" });
       return [];
     });
     return entries
