@@ -70,7 +70,7 @@ describe("waitFor", () => {
     })
       .then(() => undefined)
       .catch((error: Error) => error);
-    expect(failure?.message).to.equal("the API did not come within 0.005 s");
+    expect(failure?.message).to.equal("timed out after 0.005 s waiting for the API");
     expect((failure?.cause as Error).message).to.equal("refused");
   });
 });

@@ -42,7 +42,7 @@ export async function waitFor<T>(
       cause = error;
     }
     if (performance.now() >= deadline) {
-      throw new Error(`${options.what} did not come within ${options.timeoutMs / 1000} s`, { cause });
+      throw new Error(`timed out after ${options.timeoutMs / 1000} s waiting for ${options.what}`, { cause });
     }
     await delay(options.everyMs ?? 50, options.signal);
   }
