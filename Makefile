@@ -19,9 +19,9 @@ export CONFIG
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-deps: debian-packages node_modules go ## Install what is missing: Debian packages and npm (as root), the workspace's tools, Go
+deps: debian-packages node_modules go ## Install missing dependencies: Debian packages and npm (as root), the workspace's tools, Go
 
-node: deps ## Build the Debian packages that make a machine a node
+node: deps ## Build a node's Debian packages
 	@tools/deps/build.sh
 
 node-image: node ## Build the container image of a node, for docker and podman (as root)
@@ -48,13 +48,13 @@ verify-prereqs: ## Check that this host can build and test Cluster-OS
 install-prereqs: ## Install what verify-prereqs reports as missing (as root)
 	@tools/prereqs/install.sh
 
-cluster: node ## Boot NODES machines (default 3) on this host and let them form a cluster; an MPI job over all of them ends it
+cluster: node ## Boot NODES machines (default 3) on this host as a cluster, then run an MPI job on all of them
 	cluster-os up --nodes $(NODES) --mpi
 
-down: node_modules ## End that cluster and leave nothing behind
+down: node_modules ## Stop and delete that cluster
 	cluster-os down
 
-test: deps ## Run the checks of every change: format, lint, types, unit tests, simulation, one smoke cluster
+test: deps ## Run the checks for every change: format, lint, types, unit tests, simulation, one smoke cluster
 	node tools/run-tests/main.ts
 
 test-full: deps ## Run every test and every scenario, without cached results (several hours)
@@ -69,21 +69,21 @@ test-slurm: deps ## Run the SLURM scenarios
 test-compat: deps ## Upgrade a cluster of the last release to this checkout, node by node
 	node tools/run-tests/main.ts builds scenarios:compat
 
-test-long: deps ## Run the scenarios that take longest
+test-long: deps ## Run the long scenarios
 	node tools/run-tests/main.ts builds scenarios:long
 
 test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on real machines
 	node tools/run-tests/main.ts builds scenarios:upgrade
 
 test-chaos: NODES = 5
-test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then faults by chance for MINUTES on NODES machines; with SEED only those
+test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED, only the faults
 	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
 	  --nodes $(NODES) --report ../dist/chaos.md
 
-test-vm: deps ## Run the machine scenario on 3 emulated machines with kernels of their own
+test-vm: deps ## Run the machine scenario on 3 virtual machines
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/machines
 
-test-vm-5: deps ## The same with 5 machines, up to the mesh
+test-vm-5: deps ## Run the machine scenario on 5 virtual machines, until the mesh is up
 	CLUSTER_OS_LAB=vm CLUSTER_OS_VM_NODES=5 CLUSTER_OS_VM_PART=machines \
 	  node tools/run-tests/main.ts builds scenarios:vm/machines
 
@@ -93,58 +93,58 @@ test-vm-integration: image ## Boot dist/cluster-os-node.qcow2 in QEMU and check 
 test-usb: usb ## Install emulated PCs from the stick, by BIOS and by UEFI, and run a job on their cluster
 	node tools/run-tests/main.ts scenarios:usb
 
-test-vm-all: deps ## Run every scenario for the lab's emulated machines, SLURM included
+test-vm-all: deps ## Run every scenario for the lab's virtual machines, SLURM included
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm
 
-vm-status: node_modules ## Show the emulated machines' cluster
+vm-status: node_modules ## Show the status of the virtual machines' cluster
 	CLUSTER_OS_LAB=vm cluster-os status
 
-vm-info: node_modules ## Show how to reach the emulated machines: SSH, screens, consoles
+vm-info: node_modules ## Show how to reach the virtual machines: SSH, screens, consoles
 	CLUSTER_OS_LAB=vm cluster-os info
 
-vm-stop: node_modules ## End the emulated machines and leave nothing behind
+vm-stop: node_modules ## Stop and delete the virtual machines
 	CLUSTER_OS_LAB=vm cluster-os down
 
-vm-clean: vm-stop ## Remove the trees and disks of emulated machines from the cache, too
+vm-clean: vm-stop ## Also remove the virtual machines' root file systems and disks from the cache
 	tools/vm-image/clean.sh
 
 fmt: node_modules ## Format everything
 	prettier --write .
 
-lint: node_modules ## Look for mistakes: rules, layers, types
+lint: node_modules ## Check lint rules, layering and types
 	node tools/run-tests/main.ts lint typecheck
 
-bench: deps ## Measure a cluster's formation and its daemons at rest
+bench: deps ## Measure cluster formation and the idle daemons' resource use
 	node --conditions=@cluster-os/source bench/src/formation.ts
 
 bench-kube: deps ## Measure how soon informers see a change after each fault
 	node --conditions=@cluster-os/source bench/src/reflector.ts
 
-bench-mesh: deps ## Measure the mesh beside a plain cable, as root
+bench-mesh: deps ## Compare the mesh with an unencrypted link (as root)
 	node --conditions=@cluster-os/source bench/src/mesh.ts
 
-bench-mesh-vm: node ## The same in an emulated machine, whose kernel has WireGuard
+bench-mesh-vm: node ## Run the mesh benchmark in a virtual machine with kernel WireGuard
 	node --conditions=@cluster-os/source bench/src/mesh-emulated.ts
 
-bench-membership: node_modules ## Measure how rightly and how soon members know of each other, in virtual time
+bench-membership: node_modules ## Measure the accuracy and speed of membership, in simulated time
 	node --conditions=@cluster-os/source bench/src/membership.ts
 
-bench-gossip: deps ## Measure membership beside serf, as real processes, as root
+bench-gossip: deps ## Compare membership with serf, using real processes (as root)
 	node --conditions=@cluster-os/source bench/src/gossip.ts
 
-bench-operator: deps ## Measure the operator with 1,000 machines, as root
+bench-operator: deps ## Measure the operator with 1,000 nodes (as root)
 	node --conditions=@cluster-os/source bench/src/operator.ts
 
-bench-slurm-failover: node ## Measure how long SLURM takes no job after its controller's machine lost its power, as root
+bench-slurm-failover: node ## Measure SLURM's downtime after its controller node loses power (as root)
 	node --conditions=@cluster-os/source bench/src/slurm-failover.ts
 
-bench-slurm-throughput: node ## Measure what it costs SLURM that its controller's state is kept on three machines, as root
+bench-slurm-throughput: node ## Measure the effect of state replication on SLURM's throughput (as root)
 	node --conditions=@cluster-os/source bench/src/slurm-throughput.ts
 
-bench-control-plane: node ## Measure forming a cluster, losing servers and losing all power, beside kubeadm alone, as root
+bench-control-plane: node ## Compare formation, server failure and power loss with plain kubeadm (as root)
 	node --conditions=@cluster-os/source bench/src/control-plane.ts
 
-clean: ## Remove what builds and tests made here (caches in ~/.cache/cluster-os stay)
+clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 	rm -rf dist .nx */dist */*/dist
 
 # Reports a mistake in CONFIG before the long builds start.
