@@ -47,6 +47,13 @@ describe("ClockWatch", () => {
     expect(watch.isAwaited).to.equal(false);
   });
 
+  it("lets the clock be set before founding, and not before joining", async () => {
+    const { watch, offsets } = watchOver([3_600_000, 3_600_000]);
+    watch.onFounding(() => Promise.resolve(void offsets.fill(0)));
+    expect(await watch.mayBegin(never)).to.equal(false);
+    expect(await watch.mayBegin(never, true)).to.equal(true);
+  });
+
   it("waits for a server that does not answer yet, but not for ever", async () => {
     const { watch, time } = watchOver([5, "silent"]);
     expect(await watch.mayBegin(never)).to.equal(false);
@@ -115,6 +122,7 @@ describe("TimeController", () => {
     const chrony = Object.assign(new FakeChrony(), {
       offered: () => Promise.resolve(world.offered),
       fallbackPool: () => Promise.resolve("pool.example.org"),
+      isPoolTrusted: () => Promise.resolve(true),
       saveClock: () => Promise.resolve(void (world.saved += 1)),
     });
     const view = {

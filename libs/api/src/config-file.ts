@@ -81,7 +81,9 @@ export const ClusterConfigFile = z.strictObject({
   ),
   timeSources: field(
     z.array(z.string().regex(TIME_SOURCE)).max(16),
-    "External NTP servers, by name or address. They replace the servers offered by DHCP. Without any NTP server, the " +
+    "External NTP servers, by name or address. They replace the servers offered by DHCP, and may step the clock by " +
+      "any amount. Without either, new installations use a public pool, unless it would set a running cluster back " +
+      "by more than four minutes. `[]` turns off both DHCP's servers and the pool. While no NTP server answers, the " +
       "nodes synchronize their clocks with each other.",
     'a list of at most 16 names or addresses, for example ["ntp.example.org", "10.0.0.1"]',
   ),

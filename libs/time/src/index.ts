@@ -6,4 +6,5 @@ export { timeServersOfLease } from "./lease.ts";
 export { planTime, type TimeAction, type TimeObserved, type TimeWish } from "./plan.ts";
 export { mayServeTime, type ServingObserved } from "./serving.ts";
 export { renderSources } from "./sources.ts";
+export { stepBackProblem } from "./step-back.ts";
 export { parseTracking, type Tracking } from "./tracking.ts";

@@ -37,6 +37,7 @@ export class ClockWatch {
   #waitingSince: Instant | undefined;
   #isAwaited = false;
   #isIncomplete = false;
+  #beforeFounding: ((signal: AbortSignal) => Promise<void>) | undefined;
 
   constructor(options: ClockWatchOptions) {
     this.#options = options;
@@ -80,8 +81,14 @@ export class ClockWatch {
     return this.#isClose;
   }
 
+  /** Sets what `mayBegin` runs first when this node is about to found a cluster. */
+  onFounding(run: (signal: AbortSignal) => Promise<void>): void {
+    this.#beforeFounding = run;
+  }
+
   /** Whether this machine may begin what makes certificates. While it says no, chrony is at work. */
-  async mayBegin(signal: AbortSignal): Promise<boolean> {
+  async mayBegin(signal: AbortSignal, isFounding: boolean = false): Promise<boolean> {
+    if (isFounding) await this.#beforeFounding?.(signal);
     const silent = await this.look(signal);
     const now = this.#options.now();
     this.#waitingSince ??= now;

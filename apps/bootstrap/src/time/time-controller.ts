@@ -1,6 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "@cluster-os/identity";
 import { describeError, type Instant, type Logger } from "@cluster-os/std";
 import {
+  describeOffset,
+  LARGEST_SKEW_MS,
   mayServeTime,
   planTime,
   renderConfig,
@@ -11,9 +14,10 @@ import {
   type TimeWish,
 } from "@cluster-os/time";
 import type { View } from "../view.ts";
+import { PoolGuard, type PoolAccess } from "./pool-guard.ts";
 
 /** chrony, as far as bootstrap drives it. */
-export interface Chrony {
+export interface Chrony extends PoolAccess {
   observe(): Promise<TimeObserved>;
   /** Time servers that DHCP offers. */
   offered(): Promise<readonly string[]>;
@@ -38,15 +42,25 @@ export interface TimeControllerOptions {
   /** From the given file; instead of what DHCP offers. */
   readonly given: readonly string[] | undefined;
   readonly logger: Logger;
+  /** Replaces the real timer. */
+  readonly pause?: (ms: number, signal: AbortSignal) => Promise<void>;
 }
+
+/** chrony needs about five seconds to step a clock. The pauses keep within the rate limits of public servers. */
+const FOUNDING_PAUSE_MS = 5_000;
+const FOUNDING_PAUSES = 6;
 
 /** Keeps chrony following what this machine is to follow: outside sources, and the cluster's servers over the mesh. */
 export class TimeController {
   readonly #options: TimeControllerOptions;
+  readonly #guard: PoolGuard;
   #catchingUpSince: Instant | undefined;
+  #founding: "no" | "setting-clock" | "done" = "no";
+  #applying: Promise<unknown> = Promise.resolve();
 
   constructor(options: TimeControllerOptions) {
     this.#options = options;
+    this.#guard = new PoolGuard(options.chrony, options.logger);
   }
 
   /** Whether this server only follows the others so far. The next round should come soon. */
@@ -61,10 +75,79 @@ export class TimeController {
     });
     // Until its state is read, a server looks like a new node and would stop serving time.
     if (view.isLoaded === false) return;
-    const observed = await chrony.observe();
-    const actions = planTime(observed, await this.#desired(observed));
-    for (const action of actions) await chrony.act(action, signal);
-    if (actions.length > 0) logger.info("time service changed", { actions: actions.map(({ kind }) => kind) });
+    await this.#apply(signal);
+    if (await this.#checkPool(signal)) await this.#apply(signal);
+  }
+
+  /**
+   * Lets chrony correct a wrong clock before the cluster's first certificates are issued. Waits only if an outside
+   * source answers and disagrees, and then for less than a minute.
+   */
+  async beforeFounding(signal: AbortSignal): Promise<void> {
+    if (this.#founding !== "no") return;
+    const { chrony, given, logger } = this.#options;
+    const pause = this.#options.pause ?? ((ms: number) => sleep(ms, undefined, { signal }));
+    const pool = await this.#pool();
+    const sources = pool === undefined ? (given ?? (await chrony.offered())) : [pool];
+    const firstMs = sources.length > 0 ? await chrony.measure?.(sources, signal) : undefined;
+    if (firstMs !== undefined && Math.abs(firstMs) > LARGEST_SKEW_MS) {
+      logger.info(`the clock is ${describeOffset(firstMs)}; waiting for chrony before founding the cluster`);
+      this.#founding = "setting-clock";
+      try {
+        await this.#apply(signal);
+        for (let count = 0; count < FOUNDING_PAUSES; count += 1) {
+          await pause(FOUNDING_PAUSE_MS, signal);
+          const aheadMs = await chrony.measure?.(sources, signal);
+          if (aheadMs === undefined || Math.abs(aheadMs) > LARGEST_SKEW_MS) continue;
+          if (pool !== undefined) await chrony.setPoolTrusted?.(true);
+          break;
+        }
+      } finally {
+        this.#founding = "no";
+      }
+    }
+    // Removes a pool that is not trusted, so that it cannot step the clock after the certificates are issued.
+    await this.#apply(signal);
+    this.#founding = "done";
+  }
+
+  /** One at a time, because founding calls this from another loop. */
+  #apply(signal: AbortSignal): Promise<void> {
+    const { chrony, logger } = this.#options;
+    const applied = this.#applying.then(async () => {
+      const observed = await chrony.observe();
+      const actions = planTime(observed, await this.#desired(observed));
+      for (const action of actions) await chrony.act(action, signal);
+      if (actions.length > 0)
+        logger.info("time service changed", { actions: actions.map(({ kind }) => kind) });
+    });
+    this.#applying = applied.catch(() => undefined);
+    return applied;
+  }
+
+  /** The public pool, if no other outside source is configured or offered. */
+  async #pool(): Promise<string | undefined> {
+    const { chrony, given } = this.#options;
+    if (given !== undefined || (await chrony.offered()).length > 0) return undefined;
+    return chrony.fallbackPool?.();
+  }
+
+  /** Returns whether the pool has just become trusted. */
+  async #checkPool(signal: AbortSignal): Promise<boolean> {
+    const { chrony, clocks, view, self } = this.#options;
+    if (view.selfAddress === undefined || !view.isServer(self)) {
+      // The next cluster that this node serves may have another time.
+      await chrony.setPoolTrusted?.(false);
+      this.#founding = "no";
+      return false;
+    }
+    if (!clocks || this.isCatchingUp || this.#founding === "setting-clock") return false;
+    const pool = await this.#pool();
+    if (pool === undefined || (await chrony.isPoolTrusted?.())) return false;
+    const offsetsMs = clocks.offsetsMs();
+    // A server that does not answer may be the one whose clock is ahead.
+    if (offsetsMs.length < view.otherServers(self).length) return false;
+    return this.#guard.check(pool, offsetsMs, clocks.now(), signal);
   }
 
   async #desired(observed: TimeObserved): Promise<TimeWish | undefined> {
@@ -74,8 +157,10 @@ export class TimeController {
     const isMember = address !== undefined && addressPlan !== undefined;
     const isServer = isMember && view.isServer(self);
     // Workers leave the pool to the servers, so that they always have the cluster's time.
-    const usesPool = given === undefined && outside.length === 0 && (isServer || !isMember);
-    const pool = usesPool ? await chrony.fallbackPool?.() : undefined;
+    const usesPool = isServer
+      ? this.#founding === "setting-clock" || (await chrony.isPoolTrusted?.()) === true
+      : !isMember;
+    const pool = usesPool ? await this.#pool() : undefined;
     // Alone and without outside sources there is nothing to follow.
     if (!isMember && outside.length === 0 && pool === undefined) return undefined;
     const servers = view.otherServers(self);

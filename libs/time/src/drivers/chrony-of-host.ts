@@ -1,10 +1,12 @@
-import { readdir } from "node:fs/promises";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { timeServersOfLease } from "../lease.ts";
 import type { TimeAction, TimeObserved } from "../plan.ts";
+import { canSetClock } from "./can-set-clock.ts";
 import { readFallbackPool } from "./fallback-pool.ts";
+import { measureClock } from "./measure-clock.ts";
 import { saveClock } from "./save-clock.ts";
 
 // Where Debian's chrony and its AppArmor profile look.
@@ -13,6 +15,7 @@ const SOURCES = "/etc/chrony/sources.d/cluster-os.sources";
 const PID_FILE = "/run/chrony/chronyd.pid";
 const LEASES = "/run/systemd/netif/leases";
 const UNIT = "chrony.service";
+const POOL_TRUSTED = "/var/lib/cluster-os/time-pool-trusted";
 
 /** The chrony of this machine: Debian's unit, with our configuration. */
 export class ChronyOfHost {
@@ -35,6 +38,21 @@ export class ChronyOfHost {
   /** The public pool to use where no source is configured or offered; undefined if there is none. */
   fallbackPool(): Promise<string | undefined> {
     return readFallbackPool();
+  }
+
+  /** How far this clock is ahead of these sources, in milliseconds; undefined if none answers or it cannot be set. */
+  async measure(sources: readonly string[], signal: AbortSignal): Promise<number | undefined> {
+    return (await canSetClock()) ? measureClock(sources, signal) : undefined;
+  }
+
+  /** Whether this server has found that the pool does not set its cluster back. */
+  async isPoolTrusted(): Promise<boolean> {
+    return (await readText(POOL_TRUSTED)) !== undefined;
+  }
+
+  async setPoolTrusted(isTrusted: boolean): Promise<void> {
+    if (isTrusted) await writeFileIfChanged(POOL_TRUSTED, "yes\n", { mode: 0o644 });
+    else await rm(POOL_TRUSTED, { force: true });
   }
 
   /** Ensures that the next boot does not start earlier than now. */
