@@ -94,8 +94,10 @@ build_tree() {
     "$here/debian-layer.sh" "$packages" "$DRAFT/sources.list"
   LAYERS=$result
 
-  provisioning=$(hash_files "$recipe"/*.{sh,yaml} "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
+  provisioning=$(hash_files "$recipe"/*.sh "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
   add_layer node "Installing the node packages" "${node_debs[@]}"
+  # Each layer installs the template again, so only the top one depends on it.
+  provisioning+=$(hash_files "$recipe/cluster-os.yaml")
   add_layer image "Installing cluster-os-image" "$PWD/dist/cluster-os-image_${version}_amd64.deb"
 }
 

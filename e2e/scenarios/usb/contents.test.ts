@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { readFile, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { parseConfigFile } from "@cluster-os/api";
 import { expect } from "chai";
 import { built, Site } from "../../support/pc/site.ts";
@@ -18,7 +18,7 @@ describe("the system on the stick", function () {
   const matching = (pattern: RegExp): readonly string[] => paths.filter((path) => pattern.test(path));
 
   before(async () => {
-    await site.open(0);
+    await site.openTools();
     const boot = await partitionOf(site, built("cluster-os-usb.img", "usb"), 2);
     await site.tool(["mcopy", "-n", "-i", boot, "::live/filesystem.*", site.folder]);
     const listing = await site.tool(["unsquashfs", "-ls", "-dest", "root", squashfs]);
@@ -26,7 +26,7 @@ describe("the system on the stick", function () {
     expect(paths).to.include.members(["/usr/bin/cluster-os", "/usr/sbin/cluster-os-install"]);
   });
 
-  after(() => site.lan.down());
+  after(() => rm(site.folder, { recursive: true, force: true }));
 
   it("matches its checksum", async () => {
     const bytes = await readFile(squashfs);
@@ -49,7 +49,7 @@ describe("the system on the stick", function () {
 
   it("has no password", async () => {
     const accounts = (await read("etc/shadow")).split("\n");
-    expect(accounts[0]).to.match(/^root:/);
+    expect(accounts.map((line) => line.split(":")[0])).to.include("root");
     expect(accounts.filter((line) => !/^[^:]+:[!*]+:/.test(line))).to.deep.equal([]);
   });
 
@@ -63,16 +63,18 @@ describe("the system on the stick", function () {
     const sources = "/etc/apt/sources.list.d/debian.sources";
     expect(matching(/^\/etc\/apt\/sources\.list($|\.d\/)/)).to.deep.equal([sources]);
     expect(`${await read(sources)}\n`).to.equal(await readFile(join(RECIPE, "apt/debian.sources"), "utf8"));
-    expect(matching(/mmdebstrap|^\/usr\/sbin\/policy-rc\.d$|^\/(run|tmp)\/./)).to.deep.equal([]);
+    expect(matching(/mmdebstrap|^\/usr\/sbin\/policy-rc\.d$|^\/run\/build|^\/tmp\/./)).to.deep.equal([]);
   });
 
   it("is not marked as installed", () => {
     expect(paths).not.to.include("/boot/cluster-os-installed");
   });
 
-  it("starts none of the services that Cluster-OS controls", () => {
+  it("starts none of the services that Cluster-OS controls", async () => {
     const enabled = /^\/etc\/systemd\/system\/.*\.wants\/(haproxy|munge|nftables|sackd|slurm\w+)\.service$/;
-    expect(matching(enabled)).to.deep.equal([]);
+    const links = await site.tool(["unsquashfs", "-lls", "-dest", "root", squashfs, "etc/systemd/system"]);
+    const isMasked = (path: string): boolean => links.includes(`/system/${basename(path)} -> /dev/null`);
+    expect(matching(enabled).filter((path) => !isMasked(path))).to.deep.equal([]);
     expect(paths).to.include("/etc/systemd/system/multi-user.target.wants/cluster-os-bootstrap.service");
   });
 

@@ -86,7 +86,7 @@ describe("PCs that boot from one USB stick", function () {
   });
 
   it("A is Ready", async () => {
-    await untilReady(a);
+    await untilReady(a, [a, b]);
   });
 
   it("A runs a SLURM job", async () => {

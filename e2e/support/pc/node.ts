@@ -17,12 +17,14 @@ export function kubectl(pc: Pc, ...args: readonly string[]): Promise<string> {
   return pc.run("kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=60s", ...args);
 }
 
-/** Waits until the ClusterNode of a control-plane node is Ready. */
-export async function untilReady(pc: Pc): Promise<void> {
+/** Waits until a node's ClusterNode is Ready. `cluster` must include a control-plane node, because only those can run kubectl. */
+export async function untilReady(pc: Pc, cluster: readonly Pc[] = [pc]): Promise<void> {
   await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 45, SELDOM_MS);
   const { name } = await statusOf(pc);
+  const roles = await Promise.all(cluster.map(async (member) => (await statusOf(member)).role));
+  const server = cluster[roles.indexOf("server")] ?? pc;
   const clusterNode = async (): Promise<ClusterNodeObject> =>
-    JSON.parse(await kubectl(pc, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
+    JSON.parse(await kubectl(server, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
   await pc.until("Ready", async () => isReady(await clusterNode()), 30, SELDOM_MS);
 }
 

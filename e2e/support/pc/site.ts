@@ -31,16 +31,22 @@ export class Site {
 
   /** Starts from nothing, unless CLUSTER_OS_KEEP_LAB and --grep ask to continue with the PCs of an earlier run. */
   async open(ports: number): Promise<void> {
-    const { stdout } = await execa(join(REPOSITORY, "tools/vm-image/build.sh"), ["tools"]);
-    this.#tools = { ...this.#tools, tree: stdout };
     const isFiltered = process.argv.some((arg) => /^(--f?grep|-[gf]$)/.test(arg));
-    if (isKept() && isFiltered && existsSync(this.sshKey) && (await this.lan.isUp())) return;
+    if (isKept() && isFiltered && existsSync(this.sshKey) && (await this.lan.isUp())) return this.openTools();
     await this.lan.down();
     await rm(this.logs, { recursive: true, force: true });
     await mkdir(this.logs, { recursive: true });
     await this.lan.up(ports);
-    await writeFile(this.#tools.script, TOOLS_SCRIPT);
+    await this.openTools();
     await execa("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "test", "-f", this.sshKey]);
+  }
+
+  /** Creates only the folder and the tools, which is enough to read images. */
+  async openTools(): Promise<void> {
+    const { stdout } = await execa(join(REPOSITORY, "tools/vm-image/build.sh"), ["tools"]);
+    this.#tools = { ...this.#tools, tree: stdout };
+    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    await writeFile(this.#tools.script, TOOLS_SCRIPT);
   }
 
   async close(): Promise<void> {
