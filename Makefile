@@ -33,13 +33,13 @@ image: node ## Build a node's disk images: dist/cluster-os-node.qcow2, .raw and 
 usb: check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
 	@tools/disk-image/build.sh usb "$$CONFIG"
 
-release: ## Collect the packages, images and installer with checksums and an SBOM
+release: node_modules ## Collect the packages, images and installer with checksums and an SBOM; SIGNING_KEY=<file> signs them
 	node tools/release/main.ts
 
 packer-validate: ## Check the Packer templates
 	tools/packer/validate.sh
 
-packer-build: ## Build an image with Packer
+packer-build: ## Build an image with Packer: TEMPLATE=debian, gpu or ubuntu
 	tools/packer/build.sh
 
 verify-prereqs: ## Check that this host can build and test Cluster-OS

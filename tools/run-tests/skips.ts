@@ -15,6 +15,10 @@ const ALLOWED_SKIPS: readonly AllowedSkip[] = [
     reason: "k3s is not in a package registry; set K3S_BINARY to run this test",
   },
   {
+    title: /^Packer itself /,
+    reason: "Debian 13 has no Packer; `make install-prereqs` installs it on Debian 12",
+  },
+  {
     title: /this machine's kernel has no WireGuard$/,
     reason: "the vm stage tests kernel WireGuard in an emulated machine",
   },
