@@ -312,7 +312,7 @@ export class KubernetesPart implements AsyncDisposable {
           servers: [this.#self],
           decidedAt: Math.round(this.#options.clock.wallTime()),
         }),
-      mayBegin: (signal) => this.clocks.mayBegin(signal),
+      mayBegin: (signal, isFounding) => this.clocks.mayBegin(signal, isFounding),
       maintain: async (status, signal) => {
         const openPorts = await readOpenPorts(this.#options.config.openPorts, settings, view.clusterId);
         await distribution.repair(openPorts, signal);

@@ -52,6 +52,7 @@ export class Loops implements AsyncDisposable {
     const mesh = meshController(options, this.#pathWatch);
     const underlay = underlayWatch(options, () => this.mesh.poke());
     const time = timeController(options);
+    kubernetes.clocks.onFounding((signal) => time.beforeFounding(signal));
     const loop = (
       name: string,
       everyMs: number,

@@ -40,7 +40,7 @@ export interface KubernetesControllerOptions extends RoleHelp {
   /** etcd began anew here: from now on this machine serves alone, whatever was decided before. */
   readonly onRestored: (request: RestoreRequest) => Promise<void>;
   /** Whether what makes certificates may begin: not while this machine's clock is far from the servers'. */
-  readonly mayBegin: (signal: AbortSignal) => Promise<boolean>;
+  readonly mayBegin: (signal: AbortSignal, isFounding?: boolean) => Promise<boolean>;
   /** Runs after `initServer` with the administrator's access, before anybody may join. */
   readonly afterInit: (signal: AbortSignal) => Promise<void>;
   /** node-agent's unit on this machine: it reports to Kubernetes, so it runs while the machine is part of it. */
@@ -126,7 +126,7 @@ export class KubernetesController {
       case "serve":
         return this.#serve(stored as ActRecord, signal);
       case "init-server":
-        if (!(await this.#options.mayBegin(signal))) return this.#tell("waiting", observed.epoch);
+        if (!(await this.#options.mayBegin(signal, true))) return this.#tell("waiting", observed.epoch);
         return this.#carryThrough("init-server", action.epoch, "initialising", async () => {
           await distribution.initServer({ ...this.#options.placement() }, signal);
           await this.#options.afterInit(signal);
