@@ -1,8 +1,11 @@
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { realpath } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { InstallError } from "../error.ts";
 import { listDisks, probe, withParents, withPartitions, type DeviceScope } from "./block-devices.ts";
 import { tryRun } from "./run.ts";
 
+export const SETTINGS_FILE = "cluster-os.yaml";
 const SETTINGS_LABEL = "CLUSTER-OS";
 
 /** The stick or the ISO that the machine was started from. */
@@ -20,29 +23,13 @@ export async function findMedium(
   workFolder: string,
   scope: DeviceScope,
 ): Promise<Medium> {
-  const mount = await tryRun("findmnt", [
-    "--noheadings",
-    "--output",
-    "SOURCE,FSTYPE",
-    "--mountpoint",
-    mediumFolder,
-  ]);
-  const [source = "", type] = mount.stdout.trim().split(/\s+/);
-  if (!source.startsWith("/dev/")) {
-    throw new InstallError(
-      `no stick or ISO is mounted at ${mediumFolder}.`,
-      "Start this machine from the stick.",
-    );
-  }
-  const own = await withParents(source).catch(() => {
-    throw new InstallError("the stick was removed.", "Plug it in and restart this machine.");
-  });
-  const isIso = type === "iso9660";
+  const own = await devicesOf(mediumFolder);
   // A stick uses only its own settings, so that a second stick cannot put the machine into another cluster.
-  const searched = isIso
-    ? (await listDisks(scope)).map(({ path }) => path).filter((path) => !own.includes(path))
-    : own;
-  const [settingsDevice, ...others] = await settingsVolumes(searched);
+  let volumes = await settingsVolumes(own);
+  // Only the ISO has the settings next to /live. A volume on another device takes precedence over them.
+  const isIso = volumes.length === 0 && existsSync(join(mediumFolder, SETTINGS_FILE));
+  if (isIso) volumes = await settingsVolumes((await listDisks(scope)).map(({ path }) => path));
+  const [settingsDevice, ...others] = volumes;
   if (others.length > 0) {
     throw new InstallError(
       `${others.length + 1} volumes are labeled ${SETTINGS_LABEL}, so it is unclear which settings to use.`,
@@ -58,6 +45,25 @@ export async function findMedium(
     `the stick has no settings partition labeled ${SETTINGS_LABEL}.`,
     "If you renamed that volume, change its name back. Otherwise write the image to the stick again.",
   );
+}
+
+/** Goes by the device number: the source of the mount can be a link that two identical sticks share. */
+async function devicesOf(mediumFolder: string): Promise<string[]> {
+  const mount = await tryRun("findmnt", [
+    "--noheadings",
+    "--output",
+    "MAJ:MIN",
+    "--mountpoint",
+    mediumFolder,
+  ]);
+  const number = /\d+:\d+/.exec(mount.stdout)?.[0] ?? "none";
+  const folder = await realpath(`/sys/dev/block/${number}`).catch(() => {
+    throw new InstallError(
+      `the stick or ISO that this machine was started from is not available at ${mediumFolder}.`,
+      "Plug in the stick and restart this machine.",
+    );
+  });
+  return withParents(`/dev/${basename(folder)}`);
 }
 
 async function settingsVolumes(disks: readonly string[]): Promise<string[]> {

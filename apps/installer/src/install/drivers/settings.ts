@@ -11,10 +11,9 @@ import {
 import { systemRng } from "@cluster-os/std/drivers";
 import { InstallError, messageOf } from "../error.ts";
 import { MIB } from "../layout.ts";
-import type { Medium } from "./medium.ts";
+import { SETTINGS_FILE as FILE, type Medium } from "./medium.ts";
 import { run, withCleanUp } from "./run.ts";
 
-const FILE = "cluster-os.yaml";
 const EDIT = `Power off, correct ${FILE} on another computer, and start from the stick again.`;
 const NO_KEY = "Without a shared key, the machines would not form one cluster.";
 
