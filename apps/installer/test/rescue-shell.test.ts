@@ -25,19 +25,21 @@ describe("has-login", () => {
     "a key of root": [0, (tree) => tree.write("root/.ssh/authorized_keys", KEY)],
     "a key with options": [0, (tree) => tree.write("root/.ssh/authorized_keys", `no-pty ${KEY}\n`)],
     "a key in a comment": [3, (tree) => tree.write("root/.ssh/authorized_keys", `\n # ${KEY}\n`)],
-    "a key of a user": [
+    "a key of a user who may use sudo": [
       0,
       (tree) => addUser(tree, "!"),
+      (tree) => addSudo(tree, "user"),
       (tree) => tree.write("home/user/.ssh/authorized_keys", KEY),
     ],
-    "a key of a SLURM user": [
-      0,
+    "a key of a SLURM user, who cannot become root": [
+      3,
       (tree) => addUser(tree, "!"),
       (tree) => tree.write("etc/ssh/authorized_keys.d/user", KEY),
     ],
     "a key of an account without a shell": [
       3,
       (tree) => addUser(tree, "!", "/usr/sbin/nologin"),
+      (tree) => addSudo(tree, "user"),
       (tree) => tree.write("home/user/.ssh/authorized_keys", KEY),
     ],
     "a password without sudo": [3, (tree) => addUser(tree, HASH), (tree) => addSudo(tree, "user2")],
