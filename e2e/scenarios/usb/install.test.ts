@@ -2,6 +2,7 @@ import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { ACCESS_POINT, addWifi } from "../../support/pc/access-point.ts";
 import { runJob, statusOf, untilReady } from "../../support/pc/node.ts";
 import { Pc } from "../../support/pc/pc.ts";
 import { Site } from "../../support/pc/site.ts";
@@ -91,6 +92,24 @@ describe("PCs that boot from one USB stick", function () {
 
   it("A runs a SLURM job", async () => {
     expect(await runJob(a, "hostname")).to.equal((await statusOf(a)).name);
+  });
+
+  it("B joins the default WiFi network and gets an address there, but prefers its cable", async () => {
+    const { ssid, password = "" } =
+      (await stick.settings()).wifi ?? expect.fail("the stick names no WiFi network");
+    await addWifi(b, ssid, password);
+    await b.until(
+      "a lease over WiFi",
+      async () => / wl\S+ +inet .* dynamic /.test(await b.run("ip", "-oneline", "-4", "address")),
+      10,
+    );
+    await b.run("ping", "-c1", "-W20", ACCESS_POINT);
+    await b.untilSerial(ssid, 5);
+    const routes = await b.run("ip", "route", "show", "default");
+    expect(routes.match(/ dev (en|wl)/g), "default routes, the preferred one first").to.deep.equal([
+      " dev en",
+      " dev wl",
+    ]);
   });
 
   it("A boots without the stick after a power cut, as the same node", async () => {

@@ -1,0 +1,33 @@
+import type { Pc } from "./pc.ts";
+
+export const ACCESS_POINT = "192.168.88.1";
+
+/**
+ * Creates two simulated radios. The node keeps one. The other goes into a network namespace, where a second iwd runs an access
+ * point with a DHCP server. Arguments: the SSID and the passphrase.
+ */
+const SCRIPT = `set -eu
+systemctl stop iwd
+modprobe mac80211_hwsim radios=2
+udevadm settle
+ip netns add ap
+iw phy "$(ls /sys/class/ieee80211 | tail -n 1)" set netns name ap
+mkdir -p /run/ap/ap
+printf '[General]\\nEnableNetworkConfiguration=true\\n' >/run/ap/main.conf
+printf '[Security]\\nPassphrase=%s\\n[IPv4]\\nAddress=${ACCESS_POINT}\\nNetmask=255.255.255.0\\nGateway=${ACCESS_POINT}\\n' "$2" >"/run/ap/ap/$1.ap"
+(
+  export DBUS_SYSTEM_BUS_ADDRESS=unix:path=/run/ap/bus STATE_DIRECTORY=/run/ap CONFIGURATION_DIRECTORY=/run/ap
+  dbus-daemon --session --address="$DBUS_SYSTEM_BUS_ADDRESS" --fork
+  setsid -f ip netns exec ap /usr/libexec/iwd </dev/null >/run/ap/log 2>&1
+  retry() { for _ in $(seq 30); do if "$@"; then return; fi; sleep 2; done; return 1; }
+  set_mode() { card=$(ip netns exec ap iw dev | sed -n 's/^\\tInterface //p') && iwctl device "$card" set-property Mode ap; }
+  retry set_mode
+  retry iwctl ap "$card" start-profile "$1"
+)
+systemctl start iwd
+`;
+
+/** Gives an emulated PC a WiFi card, and an access point in its range. Both last until the PC restarts. */
+export async function addWifi(pc: Pc, ssid: string, passphrase: string): Promise<void> {
+  await pc.run("sh", "-c", SCRIPT, "access-point", ssid, passphrase);
+}
