@@ -91,7 +91,8 @@ SwitchName=core Switches=<%= switches.map(({ name }) => name).join(",") %>
 /**
  * Loads the plugins that a node's own package ships. A pattern that matches no file is no error, so a node with an older
  * package runs its jobs without them. A missing directory is an error, and this one exists on every node.
+ * The line is indented so that only the plugin loader sees it: slurmctld would try to resolve it too, and log an error for the pattern.
  */
 export const PLUGSTACK_CONF = `# Rendered by slurm-operator; a change here is lost.
-include /usr/lib/cluster-os/plugstack-*.conf
+  include /usr/lib/cluster-os/plugstack-*.conf
 `;
