@@ -58,7 +58,7 @@ test: deps ## Run the checks of every change: format, lint, types, unit tests, s
 	node tools/run-tests/main.ts
 
 test-full: deps ## Run every test and every scenario, without cached results (several hours)
-	NX_SKIP_NX_CACHE=true node tools/run-tests/main.ts full
+	CLUSTER_OS_TEST_FULL=1 NX_SKIP_NX_CACHE=true node tools/run-tests/main.ts full
 
 test-cluster: deps ## Run the cluster scenarios, or with ONLY=<subject> those of one subject in e2e/scenarios
 	node tools/run-tests/main.ts builds $(addprefix scenarios:,$(or $(ONLY),cluster))

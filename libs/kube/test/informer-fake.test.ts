@@ -3,10 +3,15 @@ import { seededRng } from "@cluster-os/std";
 import { RESOURCES } from "../src/index.ts";
 import type { WorldChange } from "./changes.ts";
 import { FakeApiServer, NO_FAULTS, randomFaults } from "./fake/index.ts";
-import { describeInformer, type InformerContract, type InformerTarget } from "./informer.contract.ts";
+import {
+  CHANGES,
+  describeInformer,
+  type InformerContract,
+  type InformerTarget,
+} from "./informer.contract.ts";
 
 describe("informer on an API server that goes wrong", () => {
-  for (const seed of [1, 2]) describeInformer("fake", { seed, changes: 10_000, objects: 500 }, startFake);
+  for (const seed of [1, 2]) describeInformer("fake", { seed, changes: CHANGES, objects: 500 }, startFake);
 });
 
 async function startFake({ seed }: InformerContract): Promise<InformerTarget> {

@@ -13,7 +13,7 @@ import {
   type Event,
 } from "../src/index.ts";
 import type { WorldChange } from "./changes.ts";
-import { describeInformer, type InformerTarget } from "./informer.contract.ts";
+import { CHANGES, describeInformer, type InformerTarget } from "./informer.contract.ts";
 import { connectAs } from "./named-user.ts";
 import { startTcpProxy } from "./tcp-proxy.ts";
 
@@ -88,7 +88,7 @@ describe("controllers' parts on a real API server, as a named user", function ()
     };
   }
 
-  describeInformer("real", { seed: 4, changes: 10_000, objects: 500 }, startReal);
+  describeInformer("real", { seed: 4, changes: CHANGES, objects: 500 }, startReal);
 
   it("knows that a second apply would change nothing, also where the API filled in defaults", async () => {
     const labels = { app: "x" };

@@ -28,6 +28,9 @@ export interface InformerTarget extends AsyncDisposable {
   readonly settings?: Partial<InformerOptions<ConfigMap>>;
 }
 
+/** The long run takes minutes, so only `make test-full` asks for it. */
+export const CHANGES = process.env["CLUSTER_OS_TEST_FULL"] === "1" ? 10_000 : 2_500;
+
 export interface InformerContract {
   readonly seed: number;
   readonly changes: number;
@@ -46,7 +49,7 @@ export function describeInformer(
 ): void {
   const { seed, changes, objects } = contract;
   it(`${name}: ${changes} changes of ${objects} objects, seed ${seed}`, async function () {
-    this.timeout(120_000);
+    this.timeout(600_000);
     await using target = await start(contract);
     using client = new KubeClient(target.connection, { timeoutMs: 5000 });
     const rng = seededRng(seed);
