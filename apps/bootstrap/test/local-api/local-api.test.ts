@@ -82,7 +82,7 @@ describe("the local API", () => {
   });
 
   const refused: readonly [string, string, string, string | undefined, number, RegExp][] = [
-    ["another version", "GET", "/v9/status", undefined, 404, /speaks v1/],
+    ["another version", "GET", "/v9/status", undefined, 404, /supports v1/],
     ["an endpoint there is not", "GET", "/v1/weather", undefined, 404, /has no/],
     ["no JSON", "POST", "/v1/agent-certificate", "hello", 400, /not JSON/],
     ["another shape", "POST", "/v1/agent-certificate", `{"csr":1}`, 400, /malformed/],

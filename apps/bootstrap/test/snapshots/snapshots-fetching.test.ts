@@ -178,7 +178,7 @@ describe("snapshots are fetched from other machines", () => {
     await expectWhole();
     machines.delete(nodeId(3));
     await rm(target());
-    expect(await message(fetch())).to.contain("n-2: it gave 0 bytes after 0 of 9");
+    expect(await message(fetch())).to.contain("n-2: the node sent 0 bytes at offset 0 of 9");
   });
 
   it("or not at all, where every copy is damaged: then nothing is left", async () => {

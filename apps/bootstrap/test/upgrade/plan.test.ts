@@ -117,7 +117,7 @@ describe("the next step of an upgrade", () => {
     [
       "nothing begins while etcd is not well",
       observed(five, { unwell: "etcd is not responding" }),
-      "wait: etcd does not answer",
+      "wait: etcd is not responding",
     ],
     [
       "what has begun goes on",
@@ -127,7 +127,7 @@ describe("the next step of an upgrade", () => {
     [
       "what begins next on the same machine has to wait again",
       observed(halves(1, 2, 3), { ...turn("n-2"), unwell: "etcd is not responding" }),
-      "wait: etcd does not answer",
+      "wait: etcd is not responding",
     ],
     [
       "a server that has begun is waited for",
