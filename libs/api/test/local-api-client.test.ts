@@ -92,7 +92,7 @@ describe("LocalApiClient", () => {
       status: 404,
       body: "",
       reason: "other-version",
-      message: /does not know \/v1\/cluster.*systemctl restart/,
+      message: /does not support \/v1\/cluster.*systemctl restart/,
     },
     {
       name: "another shape",

@@ -20,8 +20,8 @@ describe("findEndpoint", () => {
 
   const refused: readonly [string, string, LocalApiAccess, number, RegExp, readonly string[]][] = [
     ["POST", "/v1/agent-certificate", "group", 403, /requires root and the socket .*root\.sock/, GROUP],
-    ["DELETE", "/v1/status", "root", 405, /asked for with GET, not with DELETE/, ROOT],
-    ["GET", "/v2/status", "group", 404, /speaks v1 of the local API, not v2/, GROUP],
+    ["DELETE", "/v1/status", "root", 405, /requires GET, not DELETE/, ROOT],
+    ["GET", "/v2/status", "group", 404, /supports v1 of the local API, not v2/, GROUP],
     ["GET", "/v1/weather", "group", 404, /has no GET \/v1\/weather/, GROUP],
     ["GET", "/v1/status?x=1", "group", 404, /has no GET/, GROUP],
     ["", "", "root", 404, /has no/, ROOT],
