@@ -253,7 +253,7 @@ describe("leader election", () => {
     await first.elected();
     fake.world.mergePatch("leases", "n/l", { spec: { holderIdentity: "z" } });
     await waitFor(() => lost.length > 0, { what: "the end", timeoutMs: 8000, everyMs: 5 });
-    expect(lost).to.deep.equal(["a: the lease l is z's now"]);
+    expect(lost).to.deep.equal(["a: the lease l is now held by z"]);
   });
 
   it("a write of which no answer came is no reason to give up", async () => {
