@@ -165,7 +165,7 @@ describe("a failure of k3s", () => {
     const credentials = await on(1).credentials("server", signal);
     const wrong = { ...credentials, serverToken: "0".repeat(64) } as typeof credentials;
     const failure = await failureOf(on(2).joinServer({ ...placement(2, [1]), credentials: wrong }, signal));
-    expect(failure.message).to.include('"journalctl -u k3s.service" says why');
+    expect(failure.message).to.include('see "journalctl -u k3s.service"');
     expect(host(2).journal).to.deep.equal(["not authorized"]);
     expect(host(2).active.has("k3s.service")).to.equal(false);
   });

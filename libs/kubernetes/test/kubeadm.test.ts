@@ -308,7 +308,7 @@ describe("a refusal", () => {
     const { host, on } = setUp([1]);
     host(1).failing.push("systemctl start cluster-os-images");
     const failure = await failureOf(on(1).prepare(signal));
-    expect(failure.message).to.include('"journalctl -u cluster-os-images.service" says why');
+    expect(failure.message).to.include('see "journalctl -u cluster-os-images.service"');
   });
 });
 
