@@ -54,7 +54,7 @@ describe("a cluster that went on after its last snapshot, and is recovered from 
 
   it("replaces the join key that the snapshot did not have, and its audit log goes on without a gap", async () => {
     expect(await must(["join-key", "rotate"])).to.not.equal(joinKey);
-    await timed("the log is whole", async () => (await clusterOs(["audit", "verify"])).exitCode === 0);
+    await timed("the audit log is intact", async () => (await clusterOs(["audit", "verify"])).exitCode === 0);
   });
 
   it("says what to type for SLURM, which then goes on from the one copy that is left", async () => {

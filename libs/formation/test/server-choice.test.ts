@@ -48,7 +48,7 @@ describe("the servers of a new cluster", () => {
       payload: { mac, ...known },
       signer,
     } = openRecord(type, record);
-    expect(new JoinKey(JOIN_KEY).isMac(mac!, "beacon", signer, encodeCbor(known))).to.equal(true);
+    expect(new JoinKey(JOIN_KEY).isMac(mac, "beacon", signer, encodeCbor(known))).to.equal(true);
   });
 
   it("are replaced when unfit, which founders announce after a restart too", () => {

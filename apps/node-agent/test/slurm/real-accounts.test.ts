@@ -29,7 +29,7 @@ describe("slurm: accounts by Debian's own programs", function () {
     it(`one user is whole after ${state}, and another whose name is a group's has none`, () => {
       const settled = seen[state] ?? expect.fail("it was not tried");
       expect(settled.did).to.deep.equal(did);
-      expect(settled.problems.join()).to.include("there is a group docker on this machine already");
+      expect(settled.problems.join()).to.include("group docker already exists on this node");
       expect(settled.after).to.equal(0);
       expect(settled.id).to.match(
         /^uid=2000\(ada\) gid=2000\(ada\) groups=2000\(ada\),\d+\(cluster-os-users\)$/,
