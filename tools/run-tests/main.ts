@@ -20,7 +20,7 @@ const isCi = !["", "false", "0"].includes(process.env["CI"] ?? "");
 const { background, foreground, exclusive } = planOrExit(process.argv.slice(2));
 const projects = await listProjects();
 
-const concurrent = await Promise.all([inOrder(background, inBackground), inOrder(foreground, inForeground)]);
+const concurrent = await Promise.all([inOrder(background, inBackground), runForeground(foreground)]);
 const results = [...concurrent.flat(), ...(await inOrder(exclusive, inForeground))];
 
 console.log(["", ...report(results, performance.now() / 1000)].join("\n"));
@@ -34,6 +34,16 @@ function planOrExit(args: readonly string[]): Plan {
     console.error(error.message);
     process.exit(2);
   }
+}
+
+/** The builds come first. The repository tests mostly wait for API servers, so they run beside the unit tests. */
+async function runForeground(names: readonly StageName[]): Promise<readonly StageResult[]> {
+  if (!names.includes("unit") || !names.includes("repository")) return inOrder(names, inForeground);
+  const before = await inOrder(
+    names.filter((name) => name !== "unit" && name !== "repository"),
+    inForeground,
+  );
+  return [...before, ...(await Promise.all([inForeground("unit"), inBackground("repository", 0)]))];
 }
 
 async function inOrder(
@@ -50,10 +60,10 @@ function inForeground(name: StageName): Promise<StageResult> {
   return measure(name, runInForeground);
 }
 
-function inBackground(name: StageName): Promise<StageResult> {
+function inBackground(name: StageName, niceness = 19): Promise<StageResult> {
   return measure(
     name,
-    runInBackground((output) => console.log(`\n== ${name} (in the background)\n${output}`)),
+    runInBackground((output) => console.log(`\n== ${name} (in the background)\n${output}`), niceness),
   );
 }
 

@@ -17,10 +17,13 @@ export const runInForeground: Run = async (program, args, options = {}) => {
   return result.exitCode ?? 1;
 };
 
-/** The program gets only the CPU time that others leave, and its output is passed to `print` when it has ended. */
-export function runInBackground(print: (output: string) => void): Run {
+/** The output is passed to `print` when the program has ended. At niceness 19 it gets only the CPU time that others leave. */
+export function runInBackground(print: (output: string) => void, niceness: number): Run {
   return async (program, args, options = {}) => {
-    const result = await execa("nice", ["-n", "19", program, ...args], { ...common(options), all: true });
+    const result = await execa("nice", ["-n", String(niceness), program, ...args], {
+      ...common(options),
+      all: true,
+    });
     print(result.all);
     return result.exitCode ?? 1;
   };
