@@ -204,7 +204,7 @@ describe("doctor names the cause", function () {
     expect(await narrowPaths(), "while all is as it should be").to.deep.equal([]);
     await setFrames(9000);
     const mended = await waitFor(
-      async () => (await narrowPaths()).find(({ what }) => what.includes("sends 1420 bytes at most")),
+      async () => (await narrowPaths()).find(({ what }) => what.includes("is limited to 1420 bytes")),
       { what: "the end of packets that do not arrive", timeoutMs: 2 * MINUTE_MS, everyMs: 500 },
     );
     expect(mended).to.include({ severity: "warning" });

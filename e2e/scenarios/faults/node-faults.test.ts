@@ -92,7 +92,7 @@ describe("a cluster of three servers and a worker", function () {
       await timed("paused", async () => (await must(["plan", "-o", "json"])).includes('"pause": "a test"'));
       const { exitCode, stderr } = await clusterOs(["leave", server?.name ?? ""]);
       expect(exitCode).to.equal(1);
-      expect(stderr).to.include("autopilot is paused (a test) and hands nothing over");
+      expect(stderr).to.include("autopilot is paused (a test) and cannot hand over");
       await must(["resume"]);
     });
   });

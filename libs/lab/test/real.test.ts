@@ -102,7 +102,7 @@ describe("a real lab", function () {
     for (const line of joined) expect(line).to.match(/:\/$/);
     const failure = await one.run(["sh", "-c", "echo broken >&2; exit 3"]).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(LabError);
-    expect(String(failure)).to.include("ended with 3: broken");
+    expect(String(failure)).to.include("exited with 3: broken");
   });
 
   it("ends a command with the one who asked for it", async () => {
