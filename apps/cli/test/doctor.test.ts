@@ -413,7 +413,7 @@ const CASES: readonly Case[] = [
         canSetClock: true,
       },
     }),
-    expected: ["clock-unsynchronized warning: none of the time sources"],
+    expected: ["clock-unsynchronized warning: not synchronized with any time source"],
   },
   {
     name: "a container whose host's clock is off",
@@ -423,7 +423,7 @@ const CASES: readonly Case[] = [
         canSetClock: false,
       },
     }),
-    expected: ["clock-unsynchronized error: 2 h ahead of 10.86.0.2; the host"],
+    expected: ["clock-unsynchronized error: 2 h ahead of 10.86.0.2; correct the clock"],
   },
   {
     name: "no WireGuard and no tunnel device",
