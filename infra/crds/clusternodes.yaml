@@ -83,7 +83,7 @@ spec:
                   description: Stops new pods and jobs from being scheduled on the node, like `kubectl cordon`. Running work continues.
                   type: boolean
                 roles:
-                  description: Desired roles of the node. If empty or absent, roles are assigned automatically.
+                  description: "The roles that the node may have: server, worker, slurm-worker, slurm-controller and storage. If empty or absent, roles are assigned automatically."
                   x-kubernetes-list-type: set
                   maxItems: 16
                   type: array
@@ -163,7 +163,7 @@ spec:
                   type: string
                   maxLength: 63
                 roles:
-                  description: Current roles of the node.
+                  description: "Current roles of the node: server or worker, and storage while it holds shared data."
                   x-kubernetes-list-type: set
                   maxItems: 16
                   type: array
@@ -560,8 +560,411 @@ spec:
                       required:
                         - epoch
                         - running
+                accounts:
+                  description: State of the users' accounts on the node.
+                  type: object
+                  properties:
+                    observedRevision:
+                      description: Revision of the Secret user-accounts that the node last applied.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    problems:
+                      description: Users whose account on this node is not in the desired state.
+                      maxItems: 512
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          user:
+                            type: string
+                            maxLength: 31
+                            description: Login name.
+                          message:
+                            type: string
+                            maxLength: 512
+                            description: What failed and how to fix it.
+                        required:
+                          - user
+                          - message
+                    retained:
+                      description: Managed accounts that belong to no current user. Their UIDs are not assigned to anyone else.
+                      maxItems: 512
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 31
+                            description: Login name.
+                          uid:
+                            type: integer
+                            description: UID.
+                            format: int64
+                        required:
+                          - name
+                          - uid
+                    localIds:
+                      description: UIDs and GIDs from 10000 to 59999 that Cluster-OS does not manage. They are never assigned.
+                      maxItems: 512
+                      type: array
+                      items:
+                        type: integer
+                        format: int64
+                    hasLocalFiles:
+                      description: Whether a user has files in a home on this node's own disk. Absent if none has.
+                      type: boolean
+                    message:
+                      description: A problem that affects all users.
+                      type: string
+                      maxLength: 1024
+                storage:
+                  description: State of shared storage on the node. Absent without the package cluster-os-storage.
+                  type: object
+                  properties:
+                    fsid:
+                      description: ID of the Ceph cluster whose data is on this node's disks.
+                      type: string
+                    desired:
+                      description: The desired state that is stored on the node. Set by node-agent.
+                      type: object
+                      properties:
+                        fsid:
+                          type: string
+                          description: ID of the Ceph cluster.
+                        revision:
+                          type: integer
+                          minimum: 0
+                          description: Revision of the membership.
+                          format: int64
+                      required:
+                        - fsid
+                        - revision
+                    stale:
+                      description: True if storage-agent is not reporting, so the other fields may be out of date.
+                      type: boolean
+                    monitor:
+                      description: State of the node's Ceph monitor. Absent if it has none.
+                      type: string
+                      enum:
+                        - Starting
+                        - InQuorum
+                        - OutOfQuorum
+                    osd:
+                      description: The node's Ceph storage daemon (OSD). Absent if it has none.
+                      type: object
+                      properties:
+                        uuid:
+                          type: string
+                          description: UUID of the OSD.
+                        id:
+                          description: Number of the OSD in Ceph.
+                          type: integer
+                          minimum: 0
+                          format: int64
+                        state:
+                          type: string
+                          description: State of the OSD.
+                        bytes:
+                          type: integer
+                          minimum: 0
+                          description: Size of the OSD.
+                          format: int64
+                        device:
+                          type: string
+                          enum:
+                            - partition
+                            - file
+                          description: Where the OSD keeps its data.
+                      required:
+                        - uuid
+                        - state
+                        - bytes
+                        - device
+                    availableBytes:
+                      description: Space that an OSD could get on this node.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    mount:
+                      type: object
+                      properties:
+                        state:
+                          type: string
+                          enum:
+                            - Starting
+                            - Mounted
+                            - MountFailed
+                            - Unavailable
+                          description: "MountFailed: a fault of this node. Unavailable: the file system itself is down."
+                        client:
+                          description: The CephFS client in use.
+                          type: string
+                          enum:
+                            - kernel
+                            - fuse
+                        id:
+                          description: Changes with each new mount.
+                          type: string
+                        message:
+                          description: Why the file system is not mounted.
+                          type: string
+                      required:
+                        - state
+                      description: The node's mount of the file system.
+                    home:
+                      description: Whether /home is local or shared.
+                      type: object
+                      properties:
+                        state:
+                          type: string
+                          enum:
+                            - Local
+                            - Waiting
+                            - Copying
+                            - Shared
+                            - Unmounted
+                          description: "Local: the node uses local homes. Waiting: the switch to the shared /home is held up. Copying: local homes are being copied. Shared: the shared /home is in use. Unmounted: the node has switched, but the shared /home is not mounted."
+                        message:
+                          description: What the node is doing or waiting for.
+                          type: string
+                          maxLength: 1024
+                        remountedAt:
+                          description: When the node last replaced its mount since it booted. Pods that used the previous mount are deleted.
+                          format: date-time
+                          type: string
+                      required:
+                        - state
+                    directories:
+                      description: Homes and volumes in the file system.
+                      type: object
+                      properties:
+                        observedAt:
+                          type: string
+                          format: date-time
+                          description: Time of this report.
+                        hasUserFiles:
+                          type: boolean
+                          description: Whether there is any file in a home, a volume or /shared, apart from copies of /etc/skel.
+                        homes:
+                          description: The home directories.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                          maxItems: 2048
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                description: Name of the user or of the PersistentVolume.
+                              usedBytes:
+                                description: Total size of the files. Absent if the directory does not exist.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              quotaBytes:
+                                description: The quota in force. Absent if there is none.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              message:
+                                description: Why the directory is not in the desired state.
+                                type: string
+                                maxLength: 256
+                            required:
+                              - name
+                        volumes:
+                          description: The directories of PersistentVolumes.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                          maxItems: 2048
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                description: Name of the user or of the PersistentVolume.
+                              usedBytes:
+                                description: Total size of the files. Absent if the directory does not exist.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              quotaBytes:
+                                description: The quota in force. Absent if there is none.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              message:
+                                description: Why the directory is not in the desired state.
+                                type: string
+                                maxLength: 256
+                            required:
+                              - name
+                        removedVolumes:
+                          description: Volumes whose deletion was requested and whose directories are gone.
+                          maxItems: 2048
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 63
+                        message:
+                          description: Why the directories could not be reconciled.
+                          type: string
+                          maxLength: 1024
+                      required:
+                        - observedAt
+                        - hasUserFiles
+                    cluster:
+                      description: State of Ceph. Reported by the leading monitor only.
+                      type: object
+                      properties:
+                        observedAt:
+                          type: string
+                          format: date-time
+                          description: When Ceph was queried.
+                        created:
+                          type: boolean
+                          description: Whether the file system exists.
+                        available:
+                          type: boolean
+                          description: Whether the file system serves reads and writes.
+                        health:
+                          type: string
+                          description: "Ceph's health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR."
+                        messages:
+                          type: array
+                          items:
+                            type: string
+                          description: Ceph's health messages.
+                        capacityBytes:
+                          type: integer
+                          minimum: 0
+                          description: Space for files, after replication.
+                          format: int64
+                        usedBytes:
+                          type: integer
+                          minimum: 0
+                          description: Space used by files, counting each file once.
+                          format: int64
+                        replicas:
+                          type: integer
+                          minimum: 0
+                          description: Number of copies that Ceph is configured to keep.
+                          format: int64
+                        redundant:
+                          type: boolean
+                          description: Whether all data has that many copies, and at least two.
+                        nearFull:
+                          type: boolean
+                          description: Whether an OSD is nearly full.
+                        full:
+                          type: boolean
+                          description: Whether writes are refused for lack of space.
+                        quorum:
+                          type: array
+                          items:
+                            type: string
+                          description: Monitors in the quorum.
+                        osds:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              node:
+                                type: string
+                                description: Node that runs the OSD.
+                              uuid:
+                                type: string
+                                description: UUID of the OSD.
+                              id:
+                                type: integer
+                                minimum: 0
+                                description: Number of the OSD in Ceph.
+                                format: int64
+                              up:
+                                type: boolean
+                                description: Whether the OSD is running.
+                              in:
+                                type: boolean
+                                description: Whether Ceph places data on the OSD.
+                              okToStop:
+                                type: boolean
+                                description: Whether all data stays available if the OSD stops.
+                              safeToDestroy:
+                                type: boolean
+                                description: Whether the OSD holds no data that Ceph still needs.
+                            required:
+                              - node
+                              - uuid
+                              - id
+                              - up
+                              - in
+                              - okToStop
+                              - safeToDestroy
+                          description: All OSDs that Ceph knows.
+                        removed:
+                          type: array
+                          items:
+                            type: string
+                          description: Leaving, dead and revoked members whose daemons and withdrawn keys are gone from Ceph.
+                      required:
+                        - observedAt
+                        - created
+                        - available
+                        - health
+                        - messages
+                        - capacityBytes
+                        - usedBytes
+                        - replicas
+                        - redundant
+                        - nearFull
+                        - full
+                        - quorum
+                        - osds
+                        - removed
+                    message:
+                      description: A problem that needs attention.
+                      type: string
+                  required:
+                    - mount
+                jupyter:
+                  description: State of JupyterHub's front door on the node. Absent without the package cluster-os-jupyter.
+                  type: object
+                  properties:
+                    operatorImage:
+                      description: Image of jupyterhub-operator in the node's package.
+                      type: string
+                      maxLength: 256
+                    frontDoor:
+                      type: string
+                      enum:
+                        - Off
+                        - Serving
+                        - PortInUse
+                        - Failed
+                      description: "State of port 443. Off: the cluster has no JupyterHub. PortInUse: another program listens there."
+                    mdns:
+                      description: "Set on the node that is elected to announce cluster-os.local. NameInUse: another machine has the name."
+                      type: string
+                      enum:
+                        - Announcing
+                        - NameInUse
+                        - Failed
+                    message:
+                      description: What is wrong, and how to fix it.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - frontDoor
                 conditions:
-                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized and SlurmRegistered."
+                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered and StorageMounted."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

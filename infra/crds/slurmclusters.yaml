@@ -338,21 +338,17 @@ spec:
                 resources:
                   description: Share of each node that jobs may use. Pods get the rest.
                   default:
-                    cpuPercent: 75
-                    memoryPercent: 75
                     gpuPercent: 100
                   type: object
                   properties:
                     cpuPercent:
-                      default: 75
-                      description: Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one.
+                      description: Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, jobs get up to 75% of what the system, the control plane and storage leave.
                       type: integer
                       minimum: 1
                       maximum: 100
                       format: int64
                     memoryPercent:
-                      default: 75
-                      description: "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node."
+                      description: "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, jobs get 50% to 75% of what the system, the control plane and storage leave."
                       type: integer
                       minimum: 1
                       maximum: 95
@@ -392,7 +388,7 @@ spec:
                   properties:
                     enabled:
                       default: false
-                      description: Whether slurmrestd runs on the controller's node. Create a SlurmToken to access it.
+                      description: Whether slurmrestd runs on the controller's node. It also runs while a JupyterHub exists. Create a SlurmToken to access it.
                       type: boolean
                 database:
                   description: Accounting database for sacct, sreport and fair-share scheduling. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`. If absent, only a log of recently completed jobs is kept.
@@ -482,8 +478,6 @@ spec:
                   leaseSeconds: 6
                 users: []
                 resources:
-                  cpuPercent: 75
-                  memoryPercent: 75
                   gpuPercent: 100
                 gpuDetection: Reported
                 rest:

@@ -56,8 +56,8 @@ spec:
                   maxLength: 31
                   x-kubernetes-validations:
                     - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                      message: "user must be a name from spec.users of the SlurmCluster: a lowercase letter, then lowercase letters, digits, _ and -"
-                  description: User of the SlurmCluster whose jobs the token may submit, view and cancel.
+                      message: "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _ and -"
+                  description: "User whose jobs the token may submit, view and cancel: an enabled ClusterUser, or a user of the SlurmCluster."
                 lifetime:
                   default: 1h
                   description: How long each token is valid. It is replaced after two thirds of this time.

@@ -1,11 +1,4 @@
-import {
-  admissionPolicyObjects,
-  ClusterConfiguration,
-  ClusterNode,
-  crdOf,
-  SlurmCluster,
-  SlurmToken,
-} from "@cluster-os/api";
+import { admissionPolicyObjects, crdOf, RESOURCE_DEFINITIONS } from "@cluster-os/api";
 import { stringify } from "yaml";
 import { commandLinePage, configFilePage, localApiPage } from "./pages.ts";
 import {
@@ -14,6 +7,7 @@ import {
   slurmClusterPage,
   slurmTokenPage,
 } from "./resource-pages.ts";
+import { clusterUserPage, jupyterHubPage, sharedFilesystemPage } from "./workspace-pages.ts";
 
 /** How to write the generated files again. */
 export const GENERATE_COMMAND = "npx nx run @cluster-os/tools:generate";
@@ -25,10 +19,10 @@ const PLAIN = { lineWidth: 0, aliasDuplicateObjects: false } as const;
 /** Everything that is made from the schemas in libs/api, by its path in the repository. */
 export function generatedFiles(): ReadonlyMap<string, string> {
   return new Map([
-    ["infra/crds/clusterconfigurations.yaml", YAML_HEADER + stringify(crdOf(ClusterConfiguration), PLAIN)],
-    ["infra/crds/clusternodes.yaml", YAML_HEADER + stringify(crdOf(ClusterNode), PLAIN)],
-    ["infra/crds/slurmclusters.yaml", YAML_HEADER + stringify(crdOf(SlurmCluster), PLAIN)],
-    ["infra/crds/slurmtokens.yaml", YAML_HEADER + stringify(crdOf(SlurmToken), PLAIN)],
+    ...RESOURCE_DEFINITIONS.map((definition): [string, string] => [
+      `infra/crds/${definition.plural}.yaml`,
+      YAML_HEADER + stringify(crdOf(definition), PLAIN),
+    ]),
     [
       "infra/charts/cluster-os/templates/admission-policies.yaml",
       YAML_HEADER +
@@ -38,6 +32,9 @@ export function generatedFiles(): ReadonlyMap<string, string> {
     ],
     ["docs/reference/clusterconfiguration.md", clusterConfigurationPage()],
     ["docs/reference/clusternode.md", clusterNodePage()],
+    ["docs/reference/clusteruser.md", clusterUserPage()],
+    ["docs/reference/jupyterhub.md", jupyterHubPage()],
+    ["docs/reference/sharedfilesystem.md", sharedFilesystemPage()],
     ["docs/reference/slurmcluster.md", slurmClusterPage()],
     ["docs/reference/slurmtoken.md", slurmTokenPage()],
     ["docs/reference/config-file.md", configFilePage()],

@@ -1,9 +1,13 @@
 import {
   apiVersionOf,
+  APPLY_ROLES_ANNOTATION,
   CLUSTER_CONFIGURATION_NAME,
   ClusterConfiguration,
   ClusterNode,
   kubernetesSchema,
+  NODE_ROLES,
+  STORAGE_LABEL,
+  STORAGE_LABEL_VALUE,
   ROTATE_KEYS_ANNOTATION,
   SEEDING_FIELDS,
   SlurmCluster,
@@ -15,7 +19,7 @@ import { fieldsOf, fieldTable, table } from "./fields.ts";
 import { code, page } from "./pages.ts";
 
 /** How to see objects of a kind. */
-function opening(resource: ResourceDefinition): string {
+export function opening(resource: ResourceDefinition): string {
   const { plural, shortNames, categories, description, scope } = resource;
   const where = scope === "Cluster" ? "cluster-wide" : "in a namespace";
   const short = shortNames.map((name) => `\`kubectl get ${name}\``).join(", ");
@@ -25,7 +29,7 @@ function opening(resource: ResourceDefinition): string {
   );
 }
 
-function columnTable(columns: readonly PrinterColumn[]): string {
+export function columnTable(columns: readonly PrinterColumn[]): string {
   return table(
     ["column", "from", "meaning"],
     columns.map(({ name, jsonPath, description, isWide = false }) => [
@@ -93,6 +97,11 @@ export function clusterNodePage(): string {
           "clusternode-operator",
           "node-agent renews its Lease, the mesh is connected, and the Kubernetes Node is Ready in the current boot (otherwise the reason is KubernetesNodeMissing, KubernetesNodeNotReady or KubernetesNodeStale). Unknown once the Lease has expired",
         ],
+        [
+          "SpecApplied",
+          "clusternode-operator",
+          "labels, taints, cordon and roles are in effect. With the reason RolesNotApplied, the message says which role is not, and why",
+        ],
         ["Member", "servers' bootstrap", "the node has not left and is not waiting for approval"],
         ["IdentityVerified", "servers' bootstrap", "the node proved that it has the admitted key"],
         [
@@ -118,9 +127,30 @@ export function clusterNodePage(): string {
           "the node is registered in SLURM and accepts jobs, or is only drained (`Drained`, with the reason); Unknown with " +
             "`NoAnswer` after a minute without a response",
         ],
+        [
+          "StorageMounted",
+          "node-agent",
+          "the node uses the shared /home. Otherwise the reason is Starting (local homes are still in use), MountFailed (a fault of " +
+            `this node) or Unavailable (the file system is down). The Node has the label \`${STORAGE_LABEL}=${STORAGE_LABEL_VALUE}\` ` +
+            "while this is True, and keeps it during Unavailable and while the status is Unknown",
+        ],
       ],
     ),
     "There is no `phase`. Each condition has `observedGeneration`, and `lastTransitionTime` changes only when the status does.",
+    "## Roles",
+    "A node with an empty `spec.roles` can have every role. Otherwise it gets `slurm-worker`, `slurm-controller` and " +
+      "`storage` only if the list names them. Pods run on every node, whatever its roles.",
+    table(
+      ["role", "meaning"],
+      Object.entries(NODE_ROLES).map(([name, meaning]) => [`\`${name}\``, meaning]),
+    ),
+    code(
+      "sh",
+      `kubectl patch clusternode NAME --type=merge --patch='{"spec":{"roles":["worker","slurm-worker"]}}'`,
+    ),
+    `The list affects SLURM and the control plane only if the ClusterNode has the annotation \`${APPLY_ROLES_ANNOTATION}=true\`. ` +
+      "The servers set it on every node without a list. If a node had a list before the cluster was upgraded, check the list " +
+      "and then set the annotation yourself.",
     "## spec",
     fieldTable(fieldsOf(kubernetesSchema(spec))),
     "## status",
@@ -201,7 +231,7 @@ export function slurmTokenPage(): string {
         ],
         ["`Issued`", "the Secret has a token, and slurmctld accepts it"],
         ["`RestDisabled`", "`spec.rest.enabled` of the SlurmCluster is false"],
-        ["`UserUnknown`", "the SlurmCluster has no such user"],
+        ["`UserUnknown`", "there is no enabled user of that name"],
         ["`UserOfSystem`", "the user's UID is below 1000, which a SlurmCluster also rejects"],
         [
           "`NoSlurmCluster`, `NoKeys`",

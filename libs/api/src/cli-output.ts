@@ -120,6 +120,10 @@ export const DoctorReportEntry = z.object({
   findings: z
     .array(DoctorFinding)
     .describe("Errors first, and causes before their effects. Empty if the node is healthy."),
+  advice: z
+    .array(DoctorFinding)
+    .optional()
+    .describe("Better settings that the cluster can opt in to. They do not affect the exit code."),
   unread: z.array(z.string()).describe("What could not be checked."),
 });
 

@@ -4,6 +4,7 @@ import { field, metaOf, subfieldsOf, type FieldMeta } from "./config/field.ts";
 import { ConfigInstall } from "./config/install.ts";
 import { ConfigSshKeys } from "./config/ssh-keys.ts";
 import { ConfigStaticAddresses } from "./config/static-addresses.ts";
+import { ConfigUsers } from "./config/users.ts";
 import { ConfigWifi } from "./config/wifi.ts";
 import { FirewallMode } from "./firewall.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
@@ -171,6 +172,12 @@ export const ClusterConfigFile = z.strictObject({
     ConfigInstall,
     "How the installer chooses a disk. An installed node ignores it.",
     "erase or disk on indented lines below it",
+  ),
+  users: field(
+    ConfigUsers,
+    "The first ClusterUsers. They are created once for each cluster, from the file of the first control-plane node " +
+      "that leads with this field set. Later changes are ignored; use `cluster-os user` instead.",
+    "a list of at most 64 entries, each with name",
   ),
 });
 export type ClusterConfigFile = z.infer<typeof ClusterConfigFile>;

@@ -47,6 +47,12 @@ export const FirewallReport = z.object({
     )
     .optional()
     .describe("The declared ports that the running bootstrap opens. Older versions omit this field."),
+  frontDoorPorts: z
+    .array(z.string())
+    .optional()
+    .describe(
+      "The ports that are open for JupyterHub. Absent while its front door does not run on this node.",
+    ),
   error: z.string().optional().describe("Why the rules could not be applied, and how to fix it."),
 });
 export type FirewallReport = z.infer<typeof FirewallReport>;

@@ -3,13 +3,17 @@ import {
   agentAccessObjects,
   baseObjects,
   clusterNodeObject,
+  DIRECTORIES_CONFIG_MAP,
+  FRONT_DOOR_SECRET,
   nodeIndexObject,
+  SETUP_CODE_SECRET,
   SLURM_CLUSTER_NAME,
   slurmConfigName,
   slurmDatabaseLoginName,
   slurmKeysName,
   slurmLeaseName,
   nodeLeaseObject,
+  USER_ACCOUNTS_SECRET,
   type PlainObject,
 } from "@cluster-os/api";
 import { expect } from "chai";
@@ -47,12 +51,16 @@ describe("objects", () => {
     expect(kinds.slice(0, 2)).to.deep.equal(["Namespace", "CustomResourceDefinition"]);
   });
 
-  it("every right of an agent is on objects by name: of its node, or of the one SlurmCluster", () => {
+  it("every right of an agent is on objects by name: of its node, or of those that all nodes share", () => {
     const rules = agentAccessObjects(NODE).flatMap(
       (object) => (object["rules"] as { resourceNames?: string[]; verbs: string[] }[] | undefined) ?? [],
     );
     expect(rules).to.have.length.greaterThan(0);
     const shared = [
+      USER_ACCOUNTS_SECRET,
+      DIRECTORIES_CONFIG_MAP,
+      FRONT_DOOR_SECRET,
+      SETUP_CODE_SECRET,
       SLURM_CLUSTER_NAME,
       slurmConfigName(SLURM_CLUSTER_NAME),
       slurmDatabaseLoginName(SLURM_CLUSTER_NAME),

@@ -3,8 +3,12 @@ import {
   baseObjects,
   BOOTSTRAP_MANAGER,
   clusterNodeObject,
+  clusterUserObject,
+  findChangedPassword,
   findUse,
   MANAGED_BY,
+  seededUserObject,
+  USER_SOURCES,
   ZONE_LABEL,
   type ClusterNodeSpec,
   type ListedObject,
@@ -28,6 +32,12 @@ const node = (spec: ClusterNodeSpec, manager: string): ListedObject => {
   };
   return written;
 };
+const filesystem = (status: object) => ({
+  ...object("SharedFilesystem", "default", { labels: MANAGED_BY, generation: 1 }),
+  apiVersion: "cluster-os.dev/v1alpha1",
+  status,
+});
+const nodeWith = (accounts: object) => ({ ...clusterNodeObject("n-a"), status: { accounts } });
 const EDITED_NODE = "the changed spec of ClusterNode n-a";
 const ZONE = { [ZONE_LABEL]: "room-2" };
 
@@ -40,6 +50,23 @@ describe("what shows that a cluster is in use", () => {
     ["a secret", inDefault("Secret", "password"), "Secret default/password"],
     ["a claim of a volume", inDefault("PersistentVolumeClaim", "data"), "PersistentVolumeClaim default/data"],
     ["a volume", object("PersistentVolume", "disk"), "PersistentVolume disk"],
+    [
+      "a volume of the default class",
+      object("PersistentVolume", "pvc-1", { labels: MANAGED_BY }),
+      "PersistentVolume pvc-1",
+    ],
+    ["a user", clusterUserObject("ada", {}), "the user ada"],
+    ["a user from the config file", clusterUserObject("ada", {}, USER_SOURCES.configFile), undefined],
+    ["a seeded user with a password", seededUserObject({ name: "ada", passwordHash: "one" }), undefined],
+    ["files in a local home", nodeWith({ hasLocalFiles: true }), "users' files on n-a"],
+    ["empty local homes", nodeWith({ observedRevision: 1 }), undefined],
+    ["shared files", filesystem({ fsid: "f", hasUserFiles: true }), "files in the shared file system"],
+    [
+      "a file system of unknown content",
+      filesystem({ fsid: "f" }),
+      "a shared file system that may hold files",
+    ],
+    ["an empty file system", filesystem({ fsid: "f", hasUserFiles: false }), undefined],
     ["a namespace", object("Namespace", "team"), "Namespace team"],
     [
       "somebody's own resource",
@@ -74,4 +101,21 @@ describe("what shows that a cluster is in use", () => {
   it("none of what is installed in every cluster", () => {
     expect(findUse(baseObjects())).to.equal(undefined);
   });
+});
+
+describe("the password of a seeded user", () => {
+  for (const [what, seeded, current, isUse] of [
+    ["absent", undefined, undefined, false],
+    ["as seeded", "one", "one", false],
+    ["set", undefined, "two", true],
+    ["changed", "one", "two", true],
+    ["deleted", "one", undefined, true],
+  ] as const) {
+    it(`${what}: ${isUse ? "counts" : "does not count"} as use`, () => {
+      const user = seededUserObject({ name: "a_b", ...(seeded && { passwordHash: seeded }) });
+      expect(findChangedPassword([user], current === undefined ? {} : { a_b: btoa(current) })).to.equal(
+        isUse ? "the changed password of the user a_b" : undefined,
+      );
+    });
+  }
 });

@@ -25,7 +25,7 @@ export const ConfigCheckReport = z.object({
     .looseObject({})
     .optional()
     .describe(
-      `The fields of a valid file as they were read, without defaults. \`joinKey\` and \`wifi.password\` are shown as \`${HIDDEN}\`, and \`timeoutScale\` as \`patience\`.`,
+      `The fields of a valid file as they were read, without defaults. \`joinKey\`, passwords and password hashes are shown as \`${HIDDEN}\`, and \`timeoutScale\` as \`patience\`.`,
     ),
 });
 export type ConfigCheckReport = z.infer<typeof ConfigCheckReport>;
@@ -45,5 +45,12 @@ function withoutSecrets(config: ClusterConfigFile): ClusterConfigFile {
     ...config,
     ...(config.joinKey !== undefined && { joinKey: HIDDEN }),
     ...(config.wifi?.password !== undefined && { wifi: { ...config.wifi, password: HIDDEN } }),
+    ...(config.users && {
+      users: config.users.map((user) => ({
+        ...user,
+        ...(user.password !== undefined && { password: HIDDEN }),
+        ...(user.passwordHash !== undefined && { passwordHash: HIDDEN }),
+      })),
+    }),
   };
 }

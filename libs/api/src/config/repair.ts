@@ -1,6 +1,6 @@
 /**
- * Rewrites a hand-edited file as well-formed YAML. Field names are unique across all levels, so a line's name tells
- * where it belongs even if its indentation is wrong. Line numbers and the text inside values do not change.
+ * Rewrites a hand-edited file as well-formed YAML. A line's name tells where it belongs even if its indentation is
+ * wrong; only `sshKeys` exists on two levels. Line numbers and the text inside values do not change.
  */
 import { ClusterConfigFile } from "../config-file.ts";
 import { subfieldNamed, subfieldsOf } from "./field.ts";
@@ -90,7 +90,8 @@ function splitLine(raw: string): Line {
 function isTopLevel({ name, indent, hasDash }: Line, section: Section | undefined): boolean {
   if (name === undefined || hasDash) return false;
   if (section === undefined) return true;
-  if (subfieldNamed(subfieldsOf(ClusterConfigFile)[section.name], name) !== undefined) return false;
+  if (subfieldNamed(subfieldsOf(ClusterConfigFile)[section.name], name) !== undefined)
+    return subfieldNamed(ClusterConfigFile, name) !== undefined && indent <= section.indent;
   if (!section.isBlock || indent <= section.indent) return true;
   // At the depth of the section's own lines, the field may be meant for that section only, so it is not moved.
   return ALL_NAMES.has(name.toLowerCase()) && indent < (section.childIndent ?? section.indent + 2);

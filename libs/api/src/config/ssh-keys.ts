@@ -15,7 +15,7 @@ const PARTS: ReadonlyMap<string, number> = new Map([
 const FIX = "paste the whole line from your .pub file, which starts with ssh-ed25519, ssh-rsa or ecdsa-sha2";
 
 /** The `sshKeys` field of the config file. Each entry is one line of an authorized_keys file, without options. */
-export const ConfigSshKeys = z.array(checkedString(keyProblem)).max(64);
+export const ConfigSshKeys = z.array(checkedString(sshKeyProblem)).max(64);
 
 /** Splits text that holds several public keys, and puts each on one line. */
 export function splitSshKeys(text: string): readonly string[] {
@@ -36,7 +36,8 @@ export function foreignKeyProblem(line: string): string | undefined {
   return undefined;
 }
 
-function keyProblem(key: string): string | undefined {
+/** Explains why a line is not a public key, as the end of a sentence about it. */
+export function sshKeyProblem(key: string): string | undefined {
   const [type = "", data = "", ...rest] = key.split(" ");
   if (/[\p{Cc}\u2028\u2029]/u.test(key)) return `contains a control character; ${FIX}`;
   if (type === "ssh-dss")

@@ -155,6 +155,6 @@ function isBlank(node: unknown): boolean {
 
 /** Splits several entries that were written as one, such as "10.0.0.1, 10.0.0.2". */
 function splitEntries(text: string, path: Path): readonly string[] {
-  const entries = path[0] === "sshKeys" ? splitSshKeys(text) : text.split(/, ?/).map(plainText);
+  const entries = path.at(-1) === "sshKeys" ? splitSshKeys(text) : text.split(/, ?/).map(plainText);
   return entries.slice(0, MAX_ENTRIES);
 }

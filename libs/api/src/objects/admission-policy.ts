@@ -14,11 +14,13 @@ export function admissionPolicy(options: {
   /** CEL: whose requests are looked at. */
   readonly who: string;
   readonly rules: readonly PolicyRule[];
+  /** Applies only in namespaces with this label. */
+  readonly namespaceLabel?: string;
   /** Objects that the validations know as `params`: all with this label. Each must be satisfied; none is fine. */
   readonly params?: { readonly kind: "ConfigMap"; readonly namespace: string; readonly label: string };
   readonly validations: readonly { readonly expression: string; readonly message: string }[];
 }): readonly PlainObject[] {
-  const { name, who, rules, params, validations } = options;
+  const { name, who, rules, namespaceLabel, params, validations } = options;
   const apiVersion = "admissionregistration.k8s.io/v1";
   const metadata = { name, labels: MANAGED_BY };
   return [
@@ -30,6 +32,9 @@ export function admissionPolicy(options: {
         failurePolicy: "Fail",
         ...(params && { paramKind: { apiVersion: "v1", kind: params.kind } }),
         matchConstraints: {
+          ...(namespaceLabel !== undefined && {
+            namespaceSelector: { matchExpressions: [{ key: namespaceLabel, operator: "Exists" }] },
+          }),
           resourceRules: rules.map(({ apiGroups, resources, operations }) => ({
             apiGroups,
             apiVersions: ["*"],

@@ -1,3 +1,4 @@
+import { featureAgentRules } from "../features/features.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
 import { SLURM_CLUSTER_NAME, SlurmCluster } from "../resources/slurm-cluster.ts";
 import { grant, type PlainObject } from "./kubernetes-object.ts";
@@ -8,13 +9,14 @@ const READ = ["get", "list", "watch"];
 
 /**
  * The rights of one node-agent: the status of its own ClusterNode and its own Lease; of SLURM, to read what is wished and
- * the keys, and to renew the controller's Lease, which a policy allows to who holds it. They name the user, not the group,
+ * the keys, and to renew the controller's Lease, which a policy allows to who holds it; and what the features add. They name the user, not the group,
  * so deleting a node's objects ends its rights at once, whatever certificate it still holds.
  */
 export function agentAccessObjects(nodeName: string): readonly PlainObject[] {
   const name = agentUser(nodeName);
   const subject = { kind: "User", name } as const;
   const { group, plural } = ClusterNode;
+  const features = featureAgentRules(nodeName);
   return [
     ...grant({
       name,
@@ -34,6 +36,7 @@ export function agentAccessObjects(nodeName: string): readonly PlainObject[] {
           resourceNames: [nodeName],
           verbs: ["get", "patch", "update"],
         },
+        ...features.cluster,
       ],
     }),
     ...grant({
@@ -66,6 +69,7 @@ export function agentAccessObjects(nodeName: string): readonly PlainObject[] {
           resourceNames: [slurmKeysName(SLURM_CLUSTER_NAME), slurmDatabaseLoginName(SLURM_CLUSTER_NAME)],
           verbs: READ,
         },
+        ...features.namespaced,
       ],
     }),
   ];

@@ -1,10 +1,13 @@
+import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
 import { SlurmCluster } from "../resources/slurm-cluster.ts";
 import { SlurmToken } from "../resources/slurm-token.ts";
 import { crdOf } from "../resources/crd.ts";
+import type { ResourceDefinition } from "../resources/resource-definition.ts";
 import { recordPolicyObjects } from "./audit.ts";
 import { agentPolicyObjects } from "./agent-policy.ts";
+import { kubeletAccessObjects } from "./kubelet-access.ts";
 import type { PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE } from "./names.ts";
 import { mergerPolicyObjects } from "./merger.ts";
@@ -12,16 +15,24 @@ import { operatorPolicyObjects } from "./operator-policy.ts";
 import { revocationPolicyObjects } from "./revocation.ts";
 import { serverAccessObjects } from "./server-access.ts";
 import { slurmOperatorPolicyObjects } from "./slurm/operator-policy.ts";
+import { workspaceOperatorPolicyObjects } from "./workspace-operator-policy.ts";
+
+/** Every custom resource of Cluster-OS. */
+export const RESOURCE_DEFINITIONS: readonly ResourceDefinition[] = [
+  ClusterConfiguration,
+  ClusterNode,
+  SlurmCluster,
+  SlurmToken,
+  ...FEATURES.flatMap(({ definitions }) => definitions),
+];
 
 /** What a cluster needs before its first node is admitted, in the order in which to apply it; then comes the chart. */
 export function baseObjects(): readonly PlainObject[] {
   return [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels: MANAGED_BY } },
-    crdOf(ClusterConfiguration),
-    crdOf(ClusterNode),
-    crdOf(SlurmCluster),
-    crdOf(SlurmToken),
+    ...RESOURCE_DEFINITIONS.map((definition) => crdOf(definition)),
     ...serverAccessObjects(),
+    ...kubeletAccessObjects(),
   ];
 }
 
@@ -34,5 +45,7 @@ export function admissionPolicyObjects(): readonly PlainObject[] {
     ...revocationPolicyObjects(),
     ...recordPolicyObjects(),
     ...mergerPolicyObjects(),
+    ...workspaceOperatorPolicyObjects(),
+    ...FEATURES.flatMap(({ policies }) => policies),
   ];
 }

@@ -16,6 +16,12 @@ export const OPERATOR_NAME = "clusternode-operator";
 /** The Kubernetes user that the operator is. */
 export const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${OPERATOR_NAME}`;
 
+/** Name of workspace-operator's Deployment, service account and Lease. */
+export const WORKSPACE_OPERATOR_NAME = "workspace-operator";
+
+/** The Kubernetes user of workspace-operator. */
+export const WORKSPACE_OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${WORKSPACE_OPERATOR_NAME}`;
+
 /** The Kubernetes user that node-agent of a node is. */
 export function agentUser(nodeName: string): string {
   return `cluster-os:node:${nodeName}`;

@@ -1,5 +1,6 @@
 import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from "../resources/cluster-node.ts";
 import type { PlainObject } from "./kubernetes-object.ts";
+import { APPLY_ROLES_ANNOTATION } from "./node-roles.ts";
 import {
   agentLeaseName,
   CLUSTER_NODE_FINALIZER,
@@ -24,7 +25,12 @@ export function clusterNodeObject(nodeName: string): ClusterNodeObject & PlainOb
   return {
     apiVersion: CLUSTER_NODE_API_VERSION,
     kind: ClusterNode.kind,
-    metadata: { name: nodeName, labels: MANAGED_BY, finalizers: [CLUSTER_NODE_FINALIZER] },
+    metadata: {
+      name: nodeName,
+      labels: MANAGED_BY,
+      annotations: { [APPLY_ROLES_ANNOTATION]: "true" },
+      finalizers: [CLUSTER_NODE_FINALIZER],
+    },
     spec: {},
   };
 }

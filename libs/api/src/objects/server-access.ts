@@ -1,7 +1,8 @@
+import { featureAgentRules } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
 import { SlurmCluster } from "../resources/slurm-cluster.ts";
-import { grant, type PlainObject } from "./kubernetes-object.ts";
+import { grant, type AccessRule, type PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE, SERVERS_GROUP } from "./names.ts";
 
 const ALL = ["get", "list", "watch", "create", "update", "patch", "delete"];
@@ -16,6 +17,7 @@ const RBAC = ["rbac.authorization.k8s.io"];
 export function serverAccessObjects(): readonly PlainObject[] {
   const subject = { kind: "Group", name: SERVERS_GROUP } as const;
   const { group, plural } = ClusterNode;
+  const features = featureAgentRules("any");
   return [
     ...grant({
       name: SERVERS_GROUP,
@@ -46,6 +48,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
           verbs: ["approve"],
         },
         { apiGroups: RBAC, resources: ["clusterroles", "clusterrolebindings"], verbs: MAKE },
+        ...forAnyName(features.cluster),
       ],
     }),
     // Events of objects that have no namespace lie in this one.
@@ -78,7 +81,14 @@ export function serverAccessObjects(): readonly PlainObject[] {
         { apiGroups: [""], resources: ["secrets"], verbs: ["get", "list", "watch", "create"] },
         { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ALL },
         { apiGroups: RBAC, resources: ["roles", "rolebindings"], verbs: MAKE },
+        ...forAnyName(features.namespaced),
       ],
     }),
   ];
+}
+
+/** The servers must hold what they grant, and the names in an agent's rules depend on its node. */
+function forAnyName(rules: readonly AccessRule[]): readonly AccessRule[] {
+  const general = rules.map(({ apiGroups, resources, verbs }) => ({ apiGroups, resources, verbs }));
+  return [...new Map(general.map((rule) => [JSON.stringify(rule), rule])).values()];
 }

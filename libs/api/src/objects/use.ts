@@ -1,6 +1,9 @@
+import type { ListedObject } from "../features/feature.ts";
+import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
-import { ClusterNode, type ClusterNodeSpec } from "../resources/cluster-node.ts";
+import { ClusterNode, type ClusterNodeSpec, type ClusterNodeStatus } from "../resources/cluster-node.ts";
 import { SlurmCluster } from "../resources/slurm-cluster.ts";
+import { apiVersionOf } from "../resources/resource-definition.ts";
 import type { SlurmClusterStatus } from "../resources/slurm/status.ts";
 import { BOOTSTRAP_MANAGER, MANAGED_BY, NAMESPACE, ZONE_LABEL } from "./names.ts";
 
@@ -11,19 +14,6 @@ export const SYSTEM_NAMESPACES: readonly string[] = [
   "kube-node-lease",
   NAMESPACE,
 ];
-
-/** An object as a list of the API has it, as far as it is looked at here. */
-export interface ListedObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly generation?: number;
-    readonly managedFields?: readonly { readonly manager?: string; readonly fieldsV1?: unknown }[];
-  };
-}
 
 /** What Kubernetes makes by itself in the namespace `default`, and the namespace itself: "kind name". */
 const BORN: ReadonlySet<string> = new Set([
@@ -56,6 +46,13 @@ export function findUse(objects: readonly ListedObject[]): string | undefined {
 function useOf(object: ListedObject): string | undefined {
   const { kind, metadata } = object;
   const { name, namespace, labels } = metadata;
+  const feature = FEATURES.find(({ definitions }) =>
+    definitions.some((one) => one.kind === kind && apiVersionOf(one) === object.apiVersion),
+  );
+  if (feature) return feature.useOf(object);
+  // A volume that Cluster-OS provisioned carries our label, but holds a user's data.
+  if (kind === "PersistentVolume") return `${kind} ${name}`;
+  if (kind === ClusterNode.kind && hasLocalFiles(object)) return `users' files on ${name}`;
   const jobs = kind === SlurmCluster.kind ? jobsOf(object) : 0;
   if (jobs > 0) return `${jobs} ${jobs === 1 ? "job" : "jobs"} of SLURM`;
   if (EDITED.includes(kind) && isEdited(object)) return `the changed spec of ${kind} ${name}`;
@@ -87,6 +84,11 @@ function isBorn({ kind, metadata: { name, namespace } }: ListedObject): boolean 
   if (SYSTEM_NAMESPACES.includes(kind === "Namespace" ? name : (namespace ?? ""))) return true;
   if (kind === "Event" || (kind === "CustomResourceDefinition" && BROUGHT.test(name))) return true;
   return BORN.has(`${kind} ${name}`);
+}
+
+function hasLocalFiles(node: ListedObject): boolean {
+  const { status } = node as ListedObject & { readonly status?: ClusterNodeStatus };
+  return status?.accounts?.hasLocalFiles === true;
 }
 
 function jobsOf(object: ListedObject): number {

@@ -1,4 +1,7 @@
 import { z } from "zod";
+import { JupyterNodeStatus } from "../jupyter/front-door.ts";
+import { StorageNodeStatus } from "../storage/node.ts";
+import { AccountsNodeStatus } from "../users/node-status.ts";
 import { Condition } from "./condition.ts";
 import { listMap } from "./lists.ts";
 import type { ResourceMetadata } from "./metadata.ts";
@@ -116,7 +119,9 @@ const Spec = z
       .describe(
         "Stops new pods and jobs from being scheduled on the node, like `kubectl cordon`. Running work continues.",
       ),
-    roles: roles("Desired roles of the node. If empty or absent, roles are assigned automatically."),
+    roles: roles(
+      "The roles that the node may have: server, worker, slurm-worker, slurm-controller and storage. If empty or absent, roles are assigned automatically.",
+    ),
     labels: NodeLabels.optional(),
     taints: NodeTaints,
   })
@@ -149,7 +154,7 @@ const Status = z
       .optional()
       .describe("Node index, from which the mesh address and pod network are derived."),
     label: z.string().max(63).optional().describe("Name that the administrator gave the node."),
-    roles: roles("Current roles of the node."),
+    roles: roles("Current roles of the node: server or worker, and storage while it holds shared data."),
     rolesText: z.string().max(1024).optional().describe("The roles as one string, for `kubectl get`."),
     capabilities: NodeCapabilities.optional().describe("Hardware of the node."),
     addresses: listMap(NodeAddress, ["type", "address"], 64, "Network addresses of the node."),
@@ -158,11 +163,18 @@ const Status = z
     slurm: SlurmNodeStatus.optional().describe(
       "State of SLURM on the node. Absent if the node does not run SLURM.",
     ),
+    accounts: AccountsNodeStatus.optional().describe("State of the users' accounts on the node."),
+    storage: StorageNodeStatus.optional().describe(
+      "State of shared storage on the node. Absent without the package cluster-os-storage.",
+    ),
+    jupyter: JupyterNodeStatus.optional().describe(
+      "State of JupyterHub's front door on the node. Absent without the package cluster-os-jupyter.",
+    ),
     conditions: listMap(
       Condition,
       ["type"],
       32,
-      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized and SlurmRegistered.",
+      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered and StorageMounted.",
     ),
     observedGeneration: z
       .int()
@@ -196,6 +208,7 @@ export const CLUSTER_NODE_CONDITIONS = [
   "KubernetesReady",
   "ClockSynchronized",
   "SlurmRegistered",
+  "StorageMounted",
 ] as const;
 export type ClusterNodeCondition = (typeof CLUSTER_NODE_CONDITIONS)[number];
 

@@ -18,8 +18,10 @@ export const SlurmTokenSpecSchema = z.object({
   user: shaped(
     /^[a-z][a-z0-9_-]{0,30}$/,
     31,
-    "user must be a name from spec.users of the SlurmCluster: a lowercase letter, then lowercase letters, digits, _ and -",
-  ).describe("User of the SlurmCluster whose jobs the token may submit, view and cancel."),
+    "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _ and -",
+  ).describe(
+    "User whose jobs the token may submit, view and cancel: an enabled ClusterUser, or a user of the SlurmCluster.",
+  ),
   lifetime: Lifetime.default("1h").describe(
     "How long each token is valid. It is replaced after two thirds of this time.",
   ),

@@ -236,6 +236,31 @@ rules:
       - create
       - patch
       - delete
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - get
+      - list
+      - watch
+      - update
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -252,3 +277,34 @@ subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
     name: cluster-os:servers
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:kubelets
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+rules:
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - sharedfilesystems
+    resourceNames:
+      - default
+    verbs:
+      - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:kubelets
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: cluster-os:kubelets
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:nodes

@@ -17,6 +17,8 @@ metadata:
   name: n-mfzwizltoq
   labels:
     app.kubernetes.io/managed-by: cluster-os
+  annotations:
+    cluster-os.dev/apply-roles: "true"
   finalizers:
     - cluster-os.dev/clusternode
 spec: {}
@@ -129,6 +131,58 @@ rules:
     resourceNames:
       - slurm-default-munge
       - slurm-default-database
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - user-accounts
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - storage-directories
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - storage-node-n-mfzwizltoq
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - storage-recovery-n-mfzwizltoq
+    verbs:
+      - get
+      - list
+      - watch
+      - update
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - jupyter-front-door
+      - jupyterhub-setup
     verbs:
       - get
       - list

@@ -37,7 +37,7 @@ describe("SlurmCluster", () => {
       keys: { rotationInterval: "720h" },
       controller: { preference: [], replicas: 3, leaseSeconds: 6 },
       users: [],
-      resources: { cpuPercent: 75, memoryPercent: 75, gpuPercent: 100 },
+      resources: { gpuPercent: 100 },
       gpuDetection: "Reported",
       rest: { enabled: false },
       extraConfiguration: [],

@@ -89,6 +89,8 @@ export interface RequestReport {
 export interface KubeClientOptions {
   /** How long one call may take, in milliseconds. Default 30 s. */
   readonly timeoutMs?: number;
+  /** The node's `timeoutScale`. The informers of this client renew their watches so many times less often. Default 1. */
+  readonly patience?: number;
   readonly userAgent?: string;
   /** Called after each request, for metrics. */
   readonly onRequest?: (report: RequestReport) => void;
@@ -99,6 +101,7 @@ export interface KubeClientOptions {
  * Every failure is a {@link KubeError}, but the caller's own abort, which throws the signal's reason.
  */
 export class KubeClient implements Disposable {
+  readonly patience: number;
   readonly #transport: Transport;
   readonly #options: KubeClientOptions;
   readonly #host: string;
@@ -106,6 +109,7 @@ export class KubeClient implements Disposable {
   constructor(connection: Connection, options: KubeClientOptions = {}) {
     this.#transport = new Transport(connection, options.userAgent ?? "cluster-os");
     this.#options = options;
+    this.patience = options.patience ?? 1;
     this.#host = new URL(connection.server).host;
   }
 

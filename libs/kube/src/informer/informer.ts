@@ -48,7 +48,7 @@ export interface InformerOptions<T extends KubeObject> {
   /**
    * How long a watch lasts before the server ends it, in milliseconds; up to a tenth more. Default 20 s: its end is the only
    * thing that a server which lives is sure to send on a quiet resource (bookmarks are not promised), and a new watch from
-   * there costs it next to nothing.
+   * there costs it little. This default and the next one are multiplied by the client's `patience`.
    */
   readonly watchMs?: number;
   /** A watch that is silent for so long is dead, in milliseconds; more than {@link watchMs} and its tenth. Default 25 s. */
@@ -197,7 +197,8 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   }
 
   async #watch(): Promise<Ending> {
-    const { client, resource, selection, watchMs = 20_000, inactivityMs = 25_000, clock } = this.#options;
+    const { client, resource, selection, clock } = this.#options;
+    const { watchMs = 20_000 * client.patience, inactivityMs = 25_000 * client.patience } = this.#options;
     const begun = clock.now();
     let hasSpoken = false;
     const events = client.watch(resource, {

@@ -1,7 +1,7 @@
 import { describeError, toHex, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { createLogger, onShutdown, systemClock, systemRng } from "@cluster-os/std/drivers";
 import { KubeClient } from "../client/client.ts";
-import { connectionFromKubeconfig, connectionInCluster } from "../client/connection.ts";
+import { connectionFromKubeconfig, connectionInCluster, type Connection } from "../client/connection.ts";
 import type { Manager } from "./manager.ts";
 import { KubeMetrics } from "./metrics.ts";
 import { operatorSettings, operatorUsage, type OperatorSettings } from "./operator-settings.ts";
@@ -28,13 +28,19 @@ export interface OperatorContext {
 export interface OperatorProgram {
   readonly name: string;
   /** Everything of it, ready to run. */
-  readonly create: (context: OperatorContext) => Manager;
+  readonly create: (context: OperatorContext) => Manager | Promise<Manager>;
+  /** Replaces the default way to connect. It gets the value of --kubeconfig. */
+  readonly connect?: (kubeconfig: string | undefined) => Promise<Connection>;
 }
 
 const CALL_TIMEOUT_MS = 30_000;
 
+function connectTo(kubeconfig: string | undefined): Promise<Connection> {
+  return kubeconfig === undefined ? connectionInCluster() : connectionFromKubeconfig(kubeconfig);
+}
+
 /** The whole life of an operator's process, from its arguments to a graceful stop at SIGTERM. */
-export async function runOperator({ name, create }: OperatorProgram): Promise<void> {
+export async function runOperator({ name, create, connect = connectTo }: OperatorProgram): Promise<void> {
   let settings: OperatorSettings | "help";
   try {
     settings = operatorSettings(name, process.argv.slice(2), process.env);
@@ -49,17 +55,17 @@ export async function runOperator({ name, create }: OperatorProgram): Promise<vo
   const stopping = new AbortController();
   onShutdown(() => stopping.abort());
   try {
-    const connection =
-      kubeconfig === undefined ? await connectionInCluster() : await connectionFromKubeconfig(kubeconfig);
+    const connection = await connect(kubeconfig);
     // Who gave its lease to another replica begins anew, as a candidate.
     while (!stopping.signal.aborted) {
       const metrics = new KubeMetrics();
       using client = new KubeClient(connection, {
         userAgent: `cluster-os-${name}`,
         timeoutMs: CALL_TIMEOUT_MS * patience,
+        patience,
         onRequest: metrics.onRequest,
       });
-      const operator = create({
+      const operator = await create({
         client,
         metrics,
         identity: `${candidate}_${toHex(systemRng.bytes(4))}`,

@@ -9,6 +9,12 @@ export const SlurmNodeSettings = z.object({
   memoryMib: z.int().min(1).describe("Memory that jobs may use, in MiB."),
   features: z.array(z.string()).describe("SLURM features that assign the node to partitions, sorted."),
   gres: z.string().optional().describe("Generic resources, for example gpu:2."),
+  reserved: z
+    .object({ milliCpus: z.int().min(0), memoryMib: z.int().min(0) })
+    .optional()
+    .describe(
+      "What pods may not use: the shares of jobs, the system and storage. If absent, the jobs' share alone.",
+    ),
 });
 export type SlurmNodeSettings = z.infer<typeof SlurmNodeSettings>;
 
@@ -20,6 +26,11 @@ export interface SlurmConfig {
   readonly files: Readonly<Record<string, string>>;
   /** By node. */
   readonly nodes: Readonly<Record<string, SlurmNodeSettings>>;
+}
+
+/** Whether slurmrestd is to run. slurm-operator decides that from the SlurmCluster and the JupyterHub. */
+export function hasRestApi({ files }: SlurmConfig): boolean {
+  return /^AuthAltTypes=auth\/jwt$/m.test(files["slurm.conf"] ?? "");
 }
 
 const HASH_ANNOTATION = "cluster-os.dev/config-hash";

@@ -6,23 +6,26 @@ import { ControllerPolicy } from "./controller.ts";
 import { NodeLabelSelector, Partitions } from "./partition.ts";
 import { Users } from "./user.ts";
 
-/** What of a machine jobs may use. Pods may use the rest: see `shareOf` in libs/slurm. */
+/**
+ * The jobs' share of a node: see `shareOf` in libs/slurm. CPU and memory have no schema default, because absent means automatic.
+ * A SlurmCluster that release 0.1.0 created has 75 stored in both, so an upgrade does not change its split.
+ */
 const Resources = z.object({
   cpuPercent: z
     .int()
     .min(1)
     .max(100)
-    .default(75)
+    .optional()
     .describe(
-      "Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one.",
+      "Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, jobs get up to 75% of what the system, the control plane and storage leave.",
     ),
   memoryPercent: z
     .int()
     .min(1)
     .max(95)
-    .default(75)
+    .optional()
     .describe(
-      "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node.",
+      "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, jobs get 50% to 75% of what the system, the control plane and storage leave.",
     ),
   gpuPercent: z
     .int()
@@ -114,7 +117,9 @@ export const SlurmClusterSpecSchema = ruled(
         enabled: z
           .boolean()
           .default(false)
-          .describe("Whether slurmrestd runs on the controller's node. Create a SlurmToken to access it."),
+          .describe(
+            "Whether slurmrestd runs on the controller's node. It also runs while a JupyterHub exists. Create a SlurmToken to access it.",
+          ),
       })
       .prefault({})
       .describe("The SLURM REST API, reachable on the mesh only."),

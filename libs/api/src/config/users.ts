@@ -1,0 +1,68 @@
+import { z } from "zod";
+import { FullName, MAX_SSH_KEY_LENGTH, MAX_SSH_KEYS, normalizeSshKeys, UserName } from "../users/fields.ts";
+import { PasswordHash, userPasswordProblem } from "../users/secrets.ts";
+import { checkedString, field } from "./field.ts";
+import { sshKeyProblem } from "./ssh-keys.ts";
+
+/** One entry of the `users` field of the config file. */
+export const ConfigUser = z.strictObject({
+  name: checkedString(nameProblem).meta({
+    description: "The login name. Required.",
+    write: "a lowercase letter followed by up to 30 lowercase letters, digits, _ and -, for example ada",
+  }),
+  fullName: field(
+    z.string().refine((text) => FullName.safeParse(text).success),
+    "The full name.",
+    "one line of at most 128 characters without colons or commas",
+  ),
+  admin: field(
+    z.boolean(),
+    "Whether the user may run sudo with their password, and log in as root with their SSH keys. Default: false.",
+    "true or false",
+  ),
+  sshKeys: field(
+    z.array(checkedString(userKeyProblem)).max(MAX_SSH_KEYS),
+    "The public SSH keys that can log in as this user.",
+    `a list of at most ${MAX_SSH_KEYS} public keys, each the whole line from a .pub file`,
+  ),
+  password: field(
+    checkedString(userPasswordProblem),
+    "The first password. It stays readable in this file, so change it with `cluster-os user passwd`.",
+    "8 to 72 characters in single quotes",
+  ),
+  passwordHash: field(
+    z.string().refine((text) => PasswordHash.safeParse(text).success),
+    "A bcrypt hash, instead of `password`.",
+    "the output of `mkpasswd --method=bcrypt`, in single quotes",
+  ),
+});
+export type ConfigUser = z.infer<typeof ConfigUser>;
+
+/** The `users` field of the config file. */
+export const ConfigUsers = z
+  .array(ConfigUser)
+  .max(64)
+  .superRefine((users, context) => {
+    const refuse = (path: (string | number)[], message: string): void =>
+      context.addIssue({ code: "custom", path, message, params: { isExplained: true } });
+    for (const [at, user] of users.entries()) {
+      const first = users.findIndex(({ name }) => name === user.name);
+      if (first < at)
+        refuse([at, "name"], `is the same as in entry ${first + 1}; write one entry for each user`);
+      if (user.password !== undefined && user.passwordHash !== undefined)
+        refuse([at, "passwordHash"], "is set together with password; remove one of them");
+    }
+  });
+
+/** Explains why a line cannot be a user's key, as the end of a sentence about it. */
+export function userKeyProblem(key: string): string | undefined {
+  const isTooLong = normalizeSshKeys([key]).join().length > MAX_SSH_KEY_LENGTH;
+  return (
+    sshKeyProblem(key) ?? (isTooLong ? "is too long; create a key with `ssh-keygen -t ed25519`" : undefined)
+  );
+}
+
+function nameProblem(name: string): string | undefined {
+  const [issue] = UserName.safeParse(name).error?.issues.filter(({ code }) => code === "custom") ?? [];
+  return issue && `cannot be used: ${issue.message}`;
+}

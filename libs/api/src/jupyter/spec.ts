@@ -1,0 +1,140 @@
+import { z } from "zod";
+import { boundedDuration } from "../resources/duration.ts";
+import { ruled, shaped } from "../resources/rules.ts";
+import { StorageSize } from "../storage/size.ts";
+import { JupyterTls } from "./front-door.ts";
+
+export const JUPYTER_SPAWNERS = ["kubernetes", "slurm"] as const;
+export type JupyterSpawner = (typeof JUPYTER_SPAWNERS)[number];
+
+const SecretName = shaped(
+  /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/,
+  253,
+  "the name of a Secret has lowercase letters, digits, - and .",
+);
+
+const HttpsUrl = shaped(/^https:[/][/][!-~]+$/, 1024, "the URL must start with https:// and have no spaces");
+
+const duration = (field: string) =>
+  boundedDuration(
+    { leastS: 60 },
+    `${field} must be at least one minute, in hours, minutes and seconds, for example 30m or 8h`,
+  );
+
+export const JupyterProfile = ruled(
+  z.object({
+    name: shaped(
+      /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/,
+      40,
+      "a profile name has lowercase letters, digits and -, for example gpu-large",
+    ).describe("Identifies the profile in the hub's API."),
+    displayName: z.string().min(1).max(100).optional().describe("Title on the page. Default: the name."),
+    description: z.string().max(500).optional().describe("Plain text below the title."),
+    spawner: z.enum(JUPYTER_SPAWNERS).describe("Whether the server runs in a pod or in a SLURM job."),
+    cpus: z.int().min(1).max(4096).default(1).describe("Number of CPUs."),
+    memory: StorageSize.default("1Gi").describe("Memory, for example 4Gi."),
+    gpus: z.int().min(0).max(64).optional().describe("Number of GPUs."),
+    partition: shaped(/^[A-Za-z0-9][A-Za-z0-9_.-]*$/, 63, "a partition name has letters, digits, _, . and -")
+      .optional()
+      .describe("SLURM partition. Default: the default partition. Only with the spawner slurm."),
+    timeLimit: duration("timeLimit").optional().describe("The server is stopped after this time."),
+    image: shaped(/^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/, 512, "image must be a container image reference")
+      .optional()
+      .describe(
+        "Container image with jupyterhub-singleuser. Default: the image of the package. Only with the spawner kubernetes.",
+      ),
+  }),
+  [
+    {
+      cel: "!has(self.partition) || self.spawner == 'slurm'",
+      holds: ({ partition, spawner }) => partition === undefined || spawner === "slurm",
+      message: "partition needs the spawner slurm",
+    },
+    {
+      cel: "!has(self.image) || self.spawner == 'kubernetes'",
+      holds: ({ image, spawner }) => image === undefined || spawner === "kubernetes",
+      message: "image needs the spawner kubernetes",
+    },
+  ],
+);
+export type JupyterProfile = z.output<typeof JupyterProfile>;
+
+const DEFAULT_PROFILES: JupyterProfile[] = [
+  {
+    name: "pod",
+    displayName: "Pod",
+    description: "A notebook server in a Kubernetes pod.",
+    spawner: "kubernetes",
+    cpus: 1,
+    memory: "1Gi",
+  },
+  {
+    name: "slurm",
+    displayName: "SLURM job",
+    description: "A notebook server in a SLURM job, with sbatch and srun in its terminal.",
+    spawner: "slurm",
+    cpus: 1,
+    memory: "512Mi",
+    timeLimit: "8h",
+  },
+];
+
+const Oidc = z.object({
+  displayName: z.string().min(1).max(100).optional().describe("Name of the provider on the login button."),
+  clientId: z.string().min(1).max(256).describe("ID of the client that is registered with the provider."),
+  clientSecretName: SecretName.describe(
+    "Secret in the namespace jupyterhub with the client's secret under the key `client-secret`.",
+  ),
+  authorizeUrl: HttpsUrl.describe("The provider's authorization endpoint."),
+  tokenUrl: HttpsUrl.describe("The provider's token endpoint."),
+  userInfoUrl: HttpsUrl.describe("The provider's user info endpoint."),
+  usernameClaim: z
+    .string()
+    .min(1)
+    .max(128)
+    .default("preferred_username")
+    .describe("Claim that holds the login name of a ClusterUser. Users must not be able to change it."),
+  scopes: z
+    .array(z.string().min(1).max(128))
+    .max(16)
+    .default(["openid", "profile"])
+    .describe("Scopes to request."),
+});
+
+export const JupyterHubSpec = z
+  .object({
+    authenticator: z
+      .object({
+        oidc: Oidc.optional().describe("Log in through an OpenID Connect provider instead of a password."),
+      })
+      .optional()
+      .describe("How ClusterUsers log in. Default: with their password."),
+    profiles: z
+      .array(JupyterProfile)
+      .min(1)
+      .max(32)
+      .default(DEFAULT_PROFILES)
+      .meta({
+        description: "What users can start. The first profile is preselected.",
+        "x-kubernetes-list-type": "map",
+        "x-kubernetes-list-map-keys": ["name"],
+      }),
+    culling: z
+      .object({
+        disabled: z.boolean().optional().describe("Keeps idle servers running."),
+        idleTimeout: duration("idleTimeout")
+          .default("1h")
+          .describe("A server without activity for this long is stopped."),
+      })
+      .default({ idleTimeout: "1h" })
+      .describe("Stops idle servers."),
+    tls: JupyterTls.optional(),
+    values: z
+      .record(z.string(), z.unknown().meta({ "x-kubernetes-preserve-unknown-fields": true }))
+      .optional()
+      .describe("Extra values for the Helm chart. They override the values that the operator computes."),
+  })
+  .describe("Desired state of JupyterHub.");
+export type JupyterHubSpec = z.output<typeof JupyterHubSpec>;
+
+export const JUPYTERHUB_DEFAULTS: JupyterHubSpec = JupyterHubSpec.parse({});

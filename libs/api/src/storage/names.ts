@@ -1,0 +1,52 @@
+/** The name of the one SharedFilesystem. */
+export const SHARED_FILESYSTEM_NAME = "default";
+
+/** The name of the file system in Ceph. */
+export const CEPH_FILESYSTEM_NAME = "home";
+
+/** The Node label that pods select to run only where the shared file system is mounted, and its value. */
+export const STORAGE_LABEL = "cluster-os.dev/storage";
+export const STORAGE_LABEL_VALUE = "mounted";
+
+/** The role, in a ClusterNode's spec and status, of a node that stores data. */
+export const STORAGE_ROLE = "storage";
+
+/** The ClusterNode condition that says whether the node uses the shared /home. */
+export const STORAGE_MOUNTED_CONDITION = "StorageMounted";
+
+/** Annotation of the SharedFilesystem: create the file system although an unreachable node may hold an earlier one. */
+export const STORAGE_SKIP_WAIT_ANNOTATION = "cluster-os.dev/create-without-waiting";
+
+/** The program whose presence shows that the package cluster-os-storage is installed. */
+export const STORAGE_AGENT_PATH = "/usr/lib/cluster-os/storage-agent.js";
+
+export const STORAGE_STATE_DIRECTORY = "/var/lib/cluster-os-storage";
+export const STORAGE_RUN_DIRECTORY = "/run/cluster-os-storage";
+
+/** Where the root of the file system is mounted. */
+export const STORAGE_MOUNT_POINT = "/srv/cluster-os";
+
+/** A StorageNodeSpec as JSON (0600). node-agent writes it, storage-agent reads it. */
+export const STORAGE_DESIRED_PATH = `${STORAGE_STATE_DIRECTORY}/desired.json`;
+
+/** The `mon.` key in base64 (0600), on monitors. storage-agent writes it. */
+export const STORAGE_MONITOR_KEY_PATH = `${STORAGE_STATE_DIRECTORY}/monitor.key`;
+
+/** A StorageNodeStatus as JSON. storage-agent replaces it at least every 10 seconds, changed or not. */
+export const STORAGE_REPORT_PATH = `${STORAGE_RUN_DIRECTORY}/report.json`;
+
+/** The Secret in which the operator keeps the membership and all keys. */
+export const STORAGE_STATE_SECRET = "storage-state";
+
+/** The one entry of every storage Secret. Its value is JSON. */
+export const STORAGE_SECRET_ENTRY = "data.json";
+
+/** The Secret with a node's StorageNodeSpec. Only that node's agent may read it. */
+export function storageNodeSecretName(nodeName: string): string {
+  return `storage-node-${nodeName}`;
+}
+
+/** The Secret that the operator creates empty to ask a monitor for a StorageRecovery. */
+export function storageRecoverySecretName(nodeName: string): string {
+  return `storage-recovery-${nodeName}`;
+}

@@ -1,0 +1,140 @@
+import { z } from "zod";
+import { DirectoriesStatus, HomeStatus } from "./directories.ts";
+
+// These values end up in ceph.conf, in keyrings and in arguments, so their shapes are strict.
+const NodeName = z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/);
+const Uuid = z.string().regex(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
+const Bytes = z.int().min(0);
+
+/** A cephx secret as `ceph-authtool --gen-print-key` prints it. */
+export const CephKey = z.string().regex(/^[A-Za-z0-9+/]{38}==$/);
+
+/** A node and its mesh address. */
+export const StoragePeer = z.object({ name: NodeName, address: z.ipv4() });
+export type StoragePeer = z.infer<typeof StoragePeer>;
+
+const OsdIdentity = z.object({ uuid: Uuid, key: CephKey });
+
+/**
+ * A node as Ceph should know it. The key `client.node.<name>` exists exactly while `clientKey` is set, in every state:
+ * a node that gives up its OSD keeps its mount.
+ */
+export const StorageMember = StoragePeer.extend({
+  clientKey: CephKey.optional(),
+  osd: OsdIdentity.optional(),
+  /** leaving and dead: move the data off its OSD, then purge it. revoked: also delete all its keys at once. */
+  state: z.enum(["active", "leaving", "dead", "revoked"]),
+});
+export type StorageMember = z.infer<typeof StorageMember>;
+
+/** The desired state of storage on one node. It contains keys. */
+export const StorageNodeSpec = z.object({
+  version: z.literal(1),
+  fsid: Uuid,
+  /** Increases with each change of membership. A node never goes back to a lower one, as after an etcd restore. */
+  revision: z.int().min(0).optional(),
+  /** Unmount and stop the daemons. The data stays. */
+  disabled: z.literal(true).optional(),
+  node: StoragePeer,
+  /** The desired monitors. A manager and a metadata server run with each. */
+  monitors: z.array(StoragePeer).min(1),
+  /** The node that may create the Ceph cluster. Absent once any node has reported that it exists. */
+  founder: NodeName.optional(),
+  /** The key of `client.node.<name>`. */
+  clientKey: CephKey,
+  /** The `mon.` key. Monitors only. */
+  monitorKey: CephKey.optional(),
+  /** Absent: create no OSD. An existing OSD keeps running until Ceph has purged it. */
+  osd: OsdIdentity.extend({ sharePercent: z.int().min(1).max(100), maxBytes: Bytes.optional() }).optional(),
+  /** Monitors only. A node that is merely absent from this list is never removed from Ceph. */
+  members: z.array(StorageMember).optional(),
+});
+export type StorageNodeSpec = z.infer<typeof StorageNodeSpec>;
+
+/** What a monitor gives back to an operator that has lost its state, or has an older one. */
+export const StorageRecovery = z.object({
+  fsid: Uuid,
+  monitorKey: CephKey,
+  desired: StorageNodeSpec.optional(),
+});
+export type StorageRecovery = z.infer<typeof StorageRecovery>;
+
+export const StorageOsdReport = z.object({
+  node: z.string().describe("Node that runs the OSD."),
+  uuid: z.string().describe("UUID of the OSD."),
+  id: z.int().min(0).describe("Number of the OSD in Ceph."),
+  up: z.boolean().describe("Whether the OSD is running."),
+  in: z.boolean().describe("Whether Ceph places data on the OSD."),
+  okToStop: z.boolean().describe("Whether all data stays available if the OSD stops."),
+  safeToDestroy: z.boolean().describe("Whether the OSD holds no data that Ceph still needs."),
+});
+export type StorageOsdReport = z.infer<typeof StorageOsdReport>;
+
+export const StorageClusterReport = z.object({
+  observedAt: z.iso.datetime().meta({ description: "When Ceph was queried.", format: "date-time" }),
+  created: z.boolean().describe("Whether the file system exists."),
+  available: z.boolean().describe("Whether the file system serves reads and writes."),
+  health: z.string().describe("Ceph's health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR."),
+  messages: z.array(z.string()).describe("Ceph's health messages."),
+  capacityBytes: Bytes.describe("Space for files, after replication."),
+  usedBytes: Bytes.describe("Space used by files, counting each file once."),
+  replicas: z.int().min(0).describe("Number of copies that Ceph is configured to keep."),
+  redundant: z.boolean().describe("Whether all data has that many copies, and at least two."),
+  nearFull: z.boolean().describe("Whether an OSD is nearly full."),
+  full: z.boolean().describe("Whether writes are refused for lack of space."),
+  quorum: z.array(z.string()).describe("Monitors in the quorum."),
+  osds: z.array(StorageOsdReport).describe("All OSDs that Ceph knows."),
+  removed: z
+    .array(z.string())
+    .describe("Leaving, dead and revoked members whose daemons and withdrawn keys are gone from Ceph."),
+});
+export type StorageClusterReport = z.infer<typeof StorageClusterReport>;
+
+export const StorageMountState = z.enum(["Starting", "Mounted", "MountFailed", "Unavailable"]);
+export type StorageMountState = z.infer<typeof StorageMountState>;
+
+/** What storage-agent reports, and `status.storage` of a ClusterNode. */
+export const StorageNodeStatus = z.object({
+  fsid: z.string().optional().describe("ID of the Ceph cluster whose data is on this node's disks."),
+  desired: z
+    .object({
+      fsid: z.string().describe("ID of the Ceph cluster."),
+      revision: z.int().min(0).describe("Revision of the membership."),
+    })
+    .optional()
+    .describe("The desired state that is stored on the node. Set by node-agent."),
+  stale: z
+    .boolean()
+    .optional()
+    .describe("True if storage-agent is not reporting, so the other fields may be out of date."),
+  monitor: z
+    .enum(["Starting", "InQuorum", "OutOfQuorum"])
+    .optional()
+    .describe("State of the node's Ceph monitor. Absent if it has none."),
+  osd: z
+    .object({
+      uuid: z.string().describe("UUID of the OSD."),
+      id: z.int().min(0).optional().describe("Number of the OSD in Ceph."),
+      state: z.string().describe("State of the OSD."),
+      bytes: Bytes.describe("Size of the OSD."),
+      device: z.enum(["partition", "file"]).describe("Where the OSD keeps its data."),
+    })
+    .optional()
+    .describe("The node's Ceph storage daemon (OSD). Absent if it has none."),
+  availableBytes: Bytes.optional().describe("Space that an OSD could get on this node."),
+  mount: z
+    .object({
+      state: StorageMountState.describe(
+        "MountFailed: a fault of this node. Unavailable: the file system itself is down.",
+      ),
+      client: z.enum(["kernel", "fuse"]).optional().describe("The CephFS client in use."),
+      id: z.string().optional().describe("Changes with each new mount."),
+      message: z.string().optional().describe("Why the file system is not mounted."),
+    })
+    .describe("The node's mount of the file system."),
+  home: HomeStatus.optional().describe("Whether /home is local or shared."),
+  directories: DirectoriesStatus.optional().describe("Homes and volumes in the file system."),
+  cluster: StorageClusterReport.optional().describe("State of Ceph. Reported by the leading monitor only."),
+  message: z.string().optional().describe("A problem that needs attention."),
+});
+export type StorageNodeStatus = z.infer<typeof StorageNodeStatus>;

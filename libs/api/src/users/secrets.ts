@@ -1,0 +1,75 @@
+/** The Secrets about users, all in the namespace cluster-os. */
+import { z } from "zod";
+import { AccountName, FullName, SshKeys, Uid, UserName } from "./fields.ts";
+
+/** Holds one password hash for each user who has a password. The key is the login name. */
+export const USER_PASSWORDS_SECRET = "user-passwords";
+
+/** workspace-operator writes it, and every node applies it. Its value is an {@link AccountList} in JSON. */
+export const USER_ACCOUNTS_SECRET = "user-accounts";
+export const USER_ACCOUNTS_KEY = "accounts.json";
+
+/** bootstrap creates it once, and workspace-operator empties it. Its value is a {@link UserSeed} in JSON. */
+export const USER_SEED_SECRET = "user-seed";
+export const USER_SEED_KEY = "users.json";
+
+/** The bcrypt cost of new hashes. */
+export const PASSWORD_COST = 10;
+
+export const PasswordHash = z.string().regex(/^\$2[aby]\$[0-3][0-9]\$[./A-Za-z0-9]{53}$/);
+
+/** Explains why a password cannot be used, as the end of a sentence about it. */
+export function userPasswordProblem(password: string): string | undefined {
+  if (/[\p{Cc}\p{Cs}\uFFFD]/u.test(password))
+    return "contains a line break, a control character or a damaged character; use one line of UTF-8 text";
+  if (password.length < 8) return "is too short; use at least 8 characters";
+  if (Buffer.byteLength(password) > 72) return "is too long; use at most 72 bytes";
+  return undefined;
+}
+
+const ListedAccount = z.object({
+  name: AccountName,
+  uid: Uid,
+  fullName: FullName,
+  sshKeys: SshKeys,
+  admin: z.boolean().optional(),
+  disabled: z.boolean().optional(),
+  passwordHash: PasswordHash.optional(),
+  /** Whether the account follows an entry of SlurmCluster.spec.users. */
+  isFromSlurmCluster: z.boolean().optional(),
+  /** The revision of the list in which this entry last changed. */
+  revision: z.int().min(0),
+});
+export type ListedAccount = z.output<typeof ListedAccount>;
+
+/** All accounts of the cluster. A node locks the managed accounts that are not listed. */
+export const AccountList = z.object({
+  version: z.literal(1),
+  revision: z.int().min(0),
+  accounts: z.array(ListedAccount),
+});
+export type AccountList = z.output<typeof AccountList>;
+
+export const UserSeed = z.array(
+  z.object({
+    name: UserName,
+    fullName: FullName,
+    sshKeys: SshKeys,
+    admin: z.boolean().optional(),
+    passwordHash: PasswordHash.optional(),
+  }),
+);
+export type UserSeed = z.output<typeof UserSeed>;
+
+/** Parses a Secret's value, which is JSON in base64. Returns undefined if it is absent or invalid. */
+export function parseSecretJson<T>(schema: z.ZodType<T>, base64: string | undefined): T | undefined {
+  try {
+    return schema.safeParse(JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8"))).data;
+  } catch {
+    return undefined;
+  }
+}
+
+export function encodeSecretJson(value: unknown): string {
+  return Buffer.from(JSON.stringify(value)).toString("base64");
+}
