@@ -10,6 +10,8 @@ export interface FormationConfig {
   readonly candidateFreshMs: number;
   /** A machine listens so long for members of a cluster before it has a part in founding one. */
   readonly listenMs: number;
+  /** How long a node waits for a cluster that it heard and that went silent, for example because its only member reboots. */
+  readonly silentClusterMs: number;
   /** How long founders wait for a DHCP lease if none of them has an IPv4 network or a configured address plan. */
   readonly leaseWaitMs: number;
   /** Without `expect`: the view must be unchanged for this long before genesis. */
@@ -52,6 +54,7 @@ export const DEFAULT_FORMATION_CONFIG: FormationConfig = {
   memberBeaconMs: 5_000,
   candidateFreshMs: 3_000,
   listenMs: 2_000,
+  silentClusterMs: 180_000,
   leaseWaitMs: 12_000,
   stableViewMs: 10_000,
   aloneMs: 60_000,
@@ -81,7 +84,7 @@ export function patientFormation(patience: number): Partial<FormationConfig> {
   const longer = [
     ...(["candidateFreshMs", "quorumPatienceMs", "ballotResendMs", "ballotTimeoutMs"] as const),
     ...(["ballotBackoffMs", "applicationMs", "initialiserGraceMs", "standingFreshMs"] as const),
-    "leaseWaitMs" as const,
+    ...(["leaseWaitMs", "silentClusterMs"] as const),
   ];
   const { applicationMs, applicationMaxMs } = DEFAULT_FORMATION_CONFIG;
   return {

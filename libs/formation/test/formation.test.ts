@@ -67,6 +67,34 @@ describe("genesis", () => {
     expect(heard("a").mac).to.deep.equal(heard().mac);
   });
 
+  describe("of a node that waits for admission while the cluster goes silent", () => {
+    const waiting = () => {
+      const world = new World();
+      const member = world.add();
+      world.runUntil(() => member.clusterId !== undefined, 90_000);
+      const applicant = world.add();
+      world.run(DEFAULT_FORMATION_CONFIG.aloneMs);
+      expect(applicant.formation.stage).to.equal("applying");
+      world.stop(member);
+      return { world, member, applicant };
+    };
+
+    it("does not happen during a reboot of the only member", () => {
+      const { world, member, applicant } = waiting();
+      world.run(150_000);
+      world.start(member);
+      world.run(60_000);
+      expect(applicant.clusterId).to.equal(undefined);
+      expect(applicant.formation.stage).to.equal("applying");
+    });
+
+    it("happens once the cluster stays away", () => {
+      const { world, member, applicant } = waiting();
+      world.runUntil(() => applicant.clusterId !== undefined, 240_000);
+      expect(applicant.clusterId).not.to.equal(member.clusterId);
+    });
+  });
+
   it("waits for the number that was expected", () => {
     const world = new World();
     const machines = [1, 2].map(() => world.add({ expect: 3 }));

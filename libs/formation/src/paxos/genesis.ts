@@ -51,7 +51,8 @@ export class GenesisBallot {
   readonly #runner: BallotRunner;
   readonly #decided: (record: Uint8Array, now: Instant) => void;
   readonly #addresses = new Map<NodeId, Address>();
-  readonly #listenUntil: Instant;
+  /** This node proposes no cluster before then, because it may still hear from an existing one. */
+  #listenUntil: Instant;
   /** When the wait for a DHCP lease ends. It restarts once, when the first candidate shows that the link is up. */
   #leaseWaitUntil: Instant;
   #hasHeardCandidate = false;
@@ -156,8 +157,9 @@ export class GenesisBallot {
       now - MEMBER_BEACONS * config.memberBeaconMs,
       ({ standing, clusterId }) => standing === "same-key" && clusterId !== undefined,
     );
+    if (isMemberNear.length > 0) this.#listenUntil = now + config.silentClusterMs;
     // Members answer whoever looks for them: after a few unanswered beacons there are none.
-    if (isMemberNear.length > 0 || now < this.#listenUntil) return "none";
+    if (now < this.#listenUntil) return "none";
     const candidates = this.candidates(now);
     if (!this.#hasEligibleServer(now)) {
       const diagnostic = {
