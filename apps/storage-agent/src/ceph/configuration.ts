@@ -1,0 +1,41 @@
+import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import {
+  clientEntity,
+  clustersDirectory,
+  daemonName,
+  renderCephConf,
+  renderKeyring,
+  type CephDaemon,
+} from "@cluster-os/storage";
+import { makeDirectory, readText } from "../drivers/files.ts";
+import { systemctl, unitOf } from "./daemon.ts";
+import { runLocal, type CephNode } from "./node.ts";
+
+const DAEMONS: readonly CephDaemon[] = ["mds", "mgr", "osd", "mon"];
+
+/** Creates the directories, and stops daemons that run for another cluster, name or address. */
+export async function prepareNode(node: CephNode): Promise<void> {
+  const { roots, layout } = node;
+  const { fsid, node: self } = node.desired();
+  for (const directory of [roots.state, clustersDirectory(roots), layout.cluster])
+    await makeDirectory(directory, 0o711);
+  await makeDirectory(layout.keys, 0o700);
+  await makeDirectory(layout.sockets, 0o700);
+  await runLocal(node, "chown", "ceph:ceph", layout.sockets);
+
+  const path = `${roots.state}/node.env`;
+  const environment = `FSID=${fsid}\nADDRESS=${self.address}\nMONITOR_ID=${self.name}\nDAEMON_ID=${daemonName(self.name)}\n`;
+  const before = await readText(path);
+  if (before !== undefined && before !== environment) await systemctl(node, "stop", ...DAEMONS.map(unitOf));
+  await writeFileIfChanged(path, environment, { mode: 0o644 });
+}
+
+/** Writes ceph.conf and the node's client key. */
+export async function writeConfiguration(node: CephNode, monitorAddresses: readonly string[]): Promise<void> {
+  const { layout, patience } = node;
+  const { fsid, node: self, clientKey } = node.desired();
+  const client = clientEntity(self.name);
+  await writeFileIfChanged(layout.keyring(client.name), renderKeyring(client, clientKey), { mode: 0o600 });
+  const conf = renderCephConf({ fsid, node: self, monitorAddresses, layout, patience });
+  await writeFileIfChanged(layout.conf, conf, { mode: 0o644 });
+}

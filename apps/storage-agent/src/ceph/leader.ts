@@ -1,0 +1,110 @@
+import type { StorageClusterReport } from "@cluster-os/api";
+import {
+  isLedBy,
+  isOutdated,
+  monitorEntities,
+  planCeph,
+  reportCluster,
+  type CephCommand,
+  type CephSnapshot,
+} from "@cluster-os/storage";
+import type { CephSend } from "../host.ts";
+import { BUSY_MS, loginAs, type CephNode } from "./node.ts";
+import { takeSnapshot } from "./queries.ts";
+
+const STEADY_MS = 10_000;
+/** One change is usually followed by others, so the leader looks more often for this long. */
+const SETTLING_MS = 30_000;
+const REPORT_LIFETIME_MS = 60_000;
+
+/** Measures how long a value has stayed the same. */
+class Steadiness {
+  #value: string | undefined;
+  #since = 0;
+
+  unchangedForMs(value: unknown, now: number): number {
+    const text = JSON.stringify(value);
+    if (text !== this.#value) this.#since = now;
+    this.#value = text;
+    return now - this.#since;
+  }
+}
+
+/** Brings Ceph to the desired state and reports on it, while this node's monitor leads the quorum. */
+export class Leader {
+  readonly #node: CephNode;
+  readonly #isLeader: () => boolean;
+  readonly #monitors = new Steadiness();
+  readonly #outdated = new Steadiness();
+  readonly #cluster = new Steadiness();
+  #last: { ceph: CephSnapshot; report: StorageClusterReport; at: number } | undefined;
+  #refusal: string | undefined;
+
+  constructor(node: CephNode, isLeader: () => boolean) {
+    this.#node = node;
+    this.#isLeader = isLeader;
+  }
+
+  report(): StorageClusterReport | undefined {
+    const { clock, patience } = this.#node;
+    const isFresh = this.#last !== undefined && clock.now() - this.#last.at < REPORT_LIFETIME_MS * patience;
+    return isFresh && this.#isLeader() ? this.#last?.report : undefined;
+  }
+
+  /** The last command that Ceph refused, as long as it does. */
+  refusal(): string | undefined {
+    return this.#isLeader() ? this.#refusal : undefined;
+  }
+
+  async round(): Promise<number> {
+    if (!this.#isLeader()) {
+      this.#last = undefined;
+      return BUSY_MS / 2;
+    }
+    const login = loginAs(this.#node, monitorEntities(this.#node.desired().node.name).admin.name);
+    return this.#node.host.withCeph(login, async (send) => {
+      const ceph = await takeSnapshot(send, this.#last?.ceph);
+      const { clock, patience } = this.#node;
+      const desired = this.#node.desired();
+      if (!isLedBy(ceph, desired)) {
+        this.#last = undefined;
+        return BUSY_MS;
+      }
+      const now = clock.now();
+      const report = reportCluster(ceph, desired, new Date(clock.wallTime()).toISOString());
+      this.#last = { ceph, report, at: now };
+      const monitorsUnchangedForMs = this.#monitors.unchangedForMs(
+        [ceph.monitors.epoch, desired.monitors],
+        now,
+      );
+      const outdatedForMs = this.#outdated.unchangedForMs([isOutdated(ceph, desired), ceph.revision], now);
+      if (
+        await this.#apply(send, planCeph(ceph, desired, { patience, monitorsUnchangedForMs, outdatedForMs }))
+      )
+        return BUSY_MS / 4;
+      return this.#pauseAfter(ceph, report, now);
+    });
+  }
+
+  /** A refused command does not hold up the others. Resolves to whether Ceph accepted any. */
+  async #apply(send: CephSend, commands: readonly CephCommand[]): Promise<boolean> {
+    let isChanged = false;
+    let refusal: string | undefined;
+    for (const command of commands) {
+      const { code, message } = await send(command);
+      if (code === 0) this.#node.logger.info("changed Ceph", { command: command.arguments });
+      else refusal ??= `Ceph refused ${JSON.stringify(command.arguments)} (${code}): ${message}`;
+      isChanged ||= code === 0;
+    }
+    if (refusal !== undefined && refusal !== this.#refusal)
+      this.#node.logger.warn("a command failed", { refusal });
+    this.#refusal = refusal;
+    return isChanged;
+  }
+
+  #pauseAfter(ceph: CephSnapshot, report: StorageClusterReport, now: number): number {
+    const facts = [ceph.osdMap.epoch, ceph.monitors.epoch, report.quorum, report.available, report.redundant];
+    if (this.#cluster.unchangedForMs(facts, now) >= SETTLING_MS * this.#node.patience) return STEADY_MS;
+    return report.created ? 3 * BUSY_MS : BUSY_MS;
+  }
+}

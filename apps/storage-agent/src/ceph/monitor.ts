@@ -1,0 +1,156 @@
+import type { StorageNodeStatus } from "@cluster-os/api";
+import {
+  addressOfMonitor,
+  cephCommand,
+  isMonitorRemoved,
+  isTurnToJoin,
+  MonDump,
+  MONITOR_ENTITY,
+  monitorHosts,
+  MonStatus,
+} from "@cluster-os/storage";
+import { exists } from "../drivers/files.ts";
+import { CephConnectError, type CephLogin } from "../host.ts";
+import { Daemon } from "./daemon.ts";
+import {
+  foundCluster,
+  issueKeys,
+  joinCluster,
+  publishMonitorKey,
+  setStoreAside,
+  writeMonitorKeyring,
+} from "./monitor-store.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, loginAs, type CephNode } from "./node.ts";
+import { demand, query } from "./queries.ts";
+
+/** How often a monitor without a quorum asks whether it has been removed. */
+const REMOVAL_CHECK_MS = 15_000;
+
+/** This node's monitor, with the manager and the MDS that run beside it. */
+export class Monitor {
+  readonly #node: CephNode;
+  readonly #daemons: Record<"mds" | "mgr" | "mon", Daemon>;
+  #status: MonStatus | undefined;
+  #state: StorageNodeStatus["monitor"];
+  #hasKeys = false;
+  #nextRemovalCheck: number | undefined;
+  #waitingSince: number | undefined;
+  #asksAllMembers = false;
+
+  constructor(node: CephNode) {
+    this.#node = node;
+    this.#daemons = {
+      mds: new Daemon(node, "mds"),
+      mgr: new Daemon(node, "mgr"),
+      mon: new Daemon(node, "mon"),
+    };
+  }
+
+  state(): StorageNodeStatus["monitor"] {
+    return this.#state;
+  }
+
+  /** Whether this monitor leads the quorum, and has the keys to act on it. */
+  isLeader(): boolean {
+    return this.#hasKeys && this.#status?.state === "leader";
+  }
+
+  /** The desired monitors, and those in the local monitor's map. */
+  addresses(): string[] {
+    const actual = this.#status?.monmap.mons.map(addressOfMonitor) ?? [];
+    return [...new Set([...this.#node.desired().monitors.map(({ address }) => address), ...actual])].sort();
+  }
+
+  async stop(): Promise<void> {
+    this.#status = this.#state = this.#nextRemovalCheck = undefined;
+    this.#hasKeys = false;
+    for (const daemon of Object.values(this.#daemons)) await daemon.stop();
+  }
+
+  async round(): Promise<number> {
+    const { layout, host, patience } = this.#node;
+    if (!(await exists(layout.data("mon")))) {
+      const { monitors, node: self, monitorKey } = this.#node.desired();
+      this.#state = undefined;
+      if (monitorKey === undefined || !monitors.some(({ name }) => name === self.name)) return IDLE_MS;
+      this.#state = "Starting";
+      await writeMonitorKeyring(this.#node, monitorKey);
+      if (!(await this.#create())) return BUSY_MS;
+    }
+    this.#state ??= "Starting";
+    await this.#daemons.mon.start();
+    await publishMonitorKey(this.#node);
+    for (const daemon of ["mgr", "mds"] as const)
+      if (await exists(`${layout.data(daemon)}/keyring`)) await this.#daemons[daemon].start();
+
+    this.#status = MonStatus.safeParse(
+      await host.askDaemon(layout.socket("mon"), "mon_status", 5_000 * patience),
+    ).data;
+    if (this.#status?.state !== "leader" && this.#status?.state !== "peon") return this.#withoutQuorum();
+    this.#state = "InQuorum";
+    this.#nextRemovalCheck = undefined;
+    if (this.#hasKeys) return 2 * BUSY_MS;
+    await issueKeys(this.#node);
+    this.#hasKeys = true;
+    return 0;
+  }
+
+  /** Resolves to whether there is a store now. */
+  async #create(): Promise<boolean> {
+    const { host, clock, logger } = this.#node;
+    const desired = this.#node.desired();
+    if (desired.founder === desired.node.name) {
+      await foundCluster(this.#node);
+      logger.info("created the Ceph cluster", { fsid: desired.fsid });
+      return true;
+    }
+    const map = await host.withCeph(
+      this.#searching(loginAs(this.#node, MONITOR_ENTITY.name)),
+      async (send) => {
+        this.#waitingSince ??= clock.now();
+        const isTurn = isTurnToJoin(
+          desired,
+          await query(send, "mon dump", MonDump),
+          clock.now() - this.#waitingSince,
+        );
+        return isTurn ? demand(send, cephCommand("mon getmap")) : undefined;
+      },
+    );
+    if (map === undefined) return false;
+    await joinCluster(this.#node, map);
+    this.#waitingSince = undefined;
+    logger.info("joining Ceph's monitors");
+    return true;
+  }
+
+  /** Every other attempt tries all members, because the quorum may have none of the desired monitors yet. */
+  #searching(login: CephLogin): CephLogin {
+    const { members = [], node: self } = this.#node.desired();
+    const others = members.filter(({ name, state }) => name !== self.name && state !== "revoked");
+    const addresses = [
+      ...this.addresses(),
+      ...(this.#asksAllMembers ? others.map(({ address }) => address) : []),
+    ];
+    this.#asksAllMembers = !this.#asksAllMembers;
+    return { ...login, monitors: monitorHosts(addresses) };
+  }
+
+  async #withoutQuorum(): Promise<number> {
+    const { host, clock, logger, patience } = this.#node;
+    if (this.#state === "InQuorum") this.#state = "OutOfQuorum";
+    this.#nextRemovalCheck ??= clock.now() + REMOVAL_CHECK_MS * patience;
+    if (clock.now() < this.#nextRemovalCheck) return BUSY_MS / 2;
+    this.#state = "OutOfQuorum";
+    const map = await host
+      .withCeph(this.#searching(clientLogin(this.#node)), (send) => query(send, "mon dump", MonDump))
+      .catch((error: unknown) => {
+        if (!(error instanceof CephConnectError)) throw error;
+      });
+    this.#nextRemovalCheck = undefined;
+    if (map === undefined || !isMonitorRemoved(this.#node.desired(), this.#status, map)) return 0;
+    await this.stop();
+    await setStoreAside(this.#node);
+    logger.info("Ceph has removed this node's monitor; its store was set aside");
+    return 0;
+  }
+}

@@ -1,0 +1,38 @@
+import type { StorageNodeSpec } from "@cluster-os/api";
+import type { Clock, Logger } from "@cluster-os/std";
+import { clientEntity, type CephLayout, type StorageRoots } from "@cluster-os/storage";
+import type { CephLogin, Host } from "../host.ts";
+
+/** This node in one Ceph cluster. The fsid, name and address in `desired()` never change. */
+export interface CephNode {
+  desired(): StorageNodeSpec;
+  readonly roots: StorageRoots;
+  readonly layout: CephLayout;
+  readonly patience: number;
+  readonly host: Host;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** The pause between rounds while something changes, and while nothing does. */
+export const BUSY_MS = 1_000;
+export const IDLE_MS = 5_000;
+
+export function loginAs({ layout, patience }: CephNode, entity: string): CephLogin {
+  return { conf: layout.conf, entity, keyring: layout.keyring(entity), timeoutMs: 10_000 * patience };
+}
+
+export function clientLogin(node: CephNode): CephLogin {
+  return loginAs(node, clientEntity(node.desired().node.name).name);
+}
+
+/** Runs a program that works on the local disk. */
+export function runLocal({ host, patience }: CephNode, program: string, ...args: string[]): Promise<string> {
+  return host.run(program, args, 180_000 * patience);
+}
+
+/** Hands a directory to Ceph's daemons and flushes it to disk. */
+export async function handOver(node: CephNode, directory: string): Promise<void> {
+  await runLocal(node, "chown", "--recursive", "--no-dereference", "ceph:ceph", directory);
+  await runLocal(node, "sync", "--file-system", directory);
+}

@@ -1,0 +1,118 @@
+import { storageSizeText, type StorageNodeSpec } from "@cluster-os/api";
+import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import { isPurged, MIN_OSD_BYTES, OsdDump, OsdStatus, type OsdRecord } from "@cluster-os/storage";
+import { exists } from "../drivers/files.ts";
+import { CephConnectError } from "../host.ts";
+import { Daemon } from "./daemon.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, type CephNode } from "./node.ts";
+import { createOsd, eraseOsd, findOsdSpace, readOsdRecord, writeOsdRecord } from "./osd-store.ts";
+import { query } from "./queries.ts";
+
+/** How often an OSD that is not up asks whether it has been purged. */
+const PURGE_CHECK_MS = 15_000;
+
+/** This node's storage daemon. */
+export class Osd {
+  readonly #node: CephNode;
+  readonly #limitBytes: number | undefined;
+  readonly #daemon: Daemon;
+  #state = "Starting";
+  #nextPurgeCheck: number | undefined;
+
+  constructor(node: CephNode, limitBytes: number | undefined) {
+    this.#node = node;
+    this.#limitBytes = limitBytes;
+    this.#daemon = new Daemon(node, "osd");
+  }
+
+  /** Starting, Up, Down or Stopped. */
+  state(): string {
+    return this.#state;
+  }
+
+  async stop(): Promise<void> {
+    await this.#daemon.stop();
+    this.#state = "Stopped";
+    this.#nextPurgeCheck = undefined;
+  }
+
+  async round(): Promise<number> {
+    const { layout } = this.#node;
+    const record = await readOsdRecord(layout);
+    if (record?.phase === "Ready") return this.#run(record);
+    if (record !== undefined) {
+      await this.stop();
+      await eraseOsd(this.#node, record);
+    }
+    const { osd } = this.#node.desired();
+    return osd === undefined ? IDLE_MS : this.#create(osd);
+  }
+
+  async #create(osd: NonNullable<StorageNodeSpec["osd"]>): Promise<number> {
+    const { layout, host, roots, logger } = this.#node;
+    if (await exists(layout.data("osd")))
+      throw new Error(
+        `${layout.data("osd")} exists without osd.json and is left as it is. If nobody needs it, delete it`,
+      );
+    const map = await this.#readMap();
+    const entry = map?.osds.find(({ uuid }) => uuid === osd.uuid);
+    if (map === undefined || entry === undefined) return BUSY_MS;
+    // An empty OSD under the same ID would claim to have data that it does not have.
+    if (entry.up_from > 0)
+      throw new Error(
+        `OSD ${entry.osd} has run before, but its data is not on this node. ` +
+          "Bring its disk back, or take the storage role from this node and give it back to create a new OSD",
+      );
+    const space = await findOsdSpace(host, roots, { ...osd, limitBytes: this.#limitBytes });
+    if (space.bytes === 0)
+      throw new Error(
+        `there is no room for an OSD of at least ${storageSizeText(MIN_OSD_BYTES)} in ${roots.state}. ` +
+          "Free some space, or raise sharePercent or maxSizePerNode of the SharedFilesystem",
+      );
+    const { fsid, created, epoch } = map;
+    this.#state = "Starting";
+    await createOsd(
+      this.#node,
+      { uuid: osd.uuid, id: entry.osd, ...space, map: { fsid, created, epoch } },
+      osd.key,
+    );
+    logger.info("created the OSD", { id: entry.osd, ...space });
+    return 0;
+  }
+
+  async #run(record: OsdRecord): Promise<number> {
+    const { layout, host, roots, clock, logger, patience } = this.#node;
+    await writeFileIfChanged(`${roots.state}/osd.env`, `OSD_ID=${record.id}\n`, { mode: 0o644 });
+    await this.#daemon.start();
+    const status = OsdStatus.safeParse(
+      await host.askDaemon(layout.socket("osd"), "status", 5_000 * patience),
+    ).data;
+    if (status?.state === "active") {
+      this.#state = "Up";
+      this.#nextPurgeCheck = undefined;
+      return IDLE_MS;
+    }
+    if (this.#state !== "Starting") this.#state = "Down";
+    this.#nextPurgeCheck ??= clock.now() + PURGE_CHECK_MS;
+    if (clock.now() < this.#nextPurgeCheck) return BUSY_MS;
+    this.#state = "Down";
+    const map = await this.#readMap();
+    this.#nextPurgeCheck = undefined;
+    if (map === undefined || !isPurged(record, map)) return BUSY_MS;
+    await writeOsdRecord(layout, { ...record, phase: "Purged" });
+    logger.info("Ceph has purged this node's OSD; freeing its space", { id: record.id });
+    return 0;
+  }
+
+  /** Undefined while Ceph cannot be reached or does not know this node yet. */
+  async #readMap(): Promise<OsdDump | undefined> {
+    try {
+      return await this.#node.host.withCeph(clientLogin(this.#node), (send) =>
+        query(send, "osd dump", OsdDump),
+      );
+    } catch (error) {
+      if (error instanceof CephConnectError) return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,84 @@
+/** The partition that the installer leaves for shared storage. */
+import { constants } from "node:fs";
+import { open } from "node:fs/promises";
+import { describeError } from "@cluster-os/std";
+import { delay } from "@cluster-os/std/drivers";
+import { blueStoreUuid } from "@cluster-os/storage";
+import { z } from "zod";
+import type { Host } from "../host.ts";
+
+const PARTITION_NAME = "cluster-os-data";
+/** The installer zeroes this much at each end. The signatures of file systems, RAID and LVM lie within it. */
+const EDGE_BYTES = 4 * 2 ** 20;
+const LABEL_BYTES = 4096;
+
+const BlockDevices = z.object({
+  blockdevices: z.array(
+    z.object({
+      partlabel: z.string().nullable(),
+      partuuid: z.string().nullable(),
+      size: z.number().nullable(),
+    }),
+  ),
+});
+
+export interface Partition {
+  readonly path: string;
+  readonly bytes: number;
+}
+
+export async function findBlankPartition(
+  host: Host,
+  directory = "/dev/disk/by-partuuid",
+): Promise<Partition | undefined> {
+  // lsblk fails in a container without block devices.
+  const listing = await host
+    .run("lsblk", ["--json", "--list", "--bytes", "--output", "PARTLABEL,PARTUUID,SIZE"], 60_000)
+    .catch((error: unknown) => {
+      if (describeError(error).includes("did not finish")) throw error;
+      return "";
+    });
+  if (listing.trim() === "") return undefined;
+  for (const { partlabel, partuuid, size } of BlockDevices.parse(JSON.parse(listing)).blockdevices) {
+    if (partlabel !== PARTITION_NAME || partuuid === null || size === null) continue;
+    const partition = { path: `${directory}/${partuuid}`, bytes: size };
+    if ((await contentAfterRetries(partition)) === "blank") return partition;
+  }
+  return undefined;
+}
+
+/** The report opens the partition too, and udev replaces its link. Only a lasting error means that it is in use. */
+async function contentAfterRetries(partition: Partition): Promise<string> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await contentOf(partition);
+    } catch {
+      if (attempt === 4) return "other";
+      await delay(500);
+    }
+  }
+}
+
+/** "blank", "other", or the UUID of the OSD on it. It throws if the partition is in use. */
+async function contentOf({ path, bytes }: Partition): Promise<string> {
+  await using device = await open(path, constants.O_RDONLY | constants.O_EXCL);
+  const zeros = Buffer.alloc(EDGE_BYTES);
+  const head = (await device.read(Buffer.alloc(EDGE_BYTES), 0, EDGE_BYTES, 0)).buffer;
+  const tail = (await device.read(Buffer.alloc(EDGE_BYTES), 0, EDGE_BYTES, bytes - EDGE_BYTES)).buffer;
+  return blueStoreUuid(head) ?? (head.equals(zeros) && tail.equals(zeros) ? "blank" : "other");
+}
+
+/** Makes the partition blank if it holds the OSD `uuid`. Anything else on it stays. Resolves to whether it is blank now. */
+export async function eraseOsdPartition(partition: Partition, uuid: string): Promise<boolean> {
+  const content = await contentOf(partition);
+  if (content !== uuid) return content === "blank";
+  await using device = await open(partition.path, constants.O_WRONLY | constants.O_EXCL);
+  const zeros = Buffer.alloc(EDGE_BYTES);
+  await device.write(zeros, 0, EDGE_BYTES, partition.bytes - EDGE_BYTES);
+  await device.write(zeros, 0, EDGE_BYTES - LABEL_BYTES, LABEL_BYTES);
+  await device.sync();
+  // The label goes last. After a power cut it still shows that the rest may be erased.
+  await device.write(zeros, 0, LABEL_BYTES, 0);
+  await device.sync();
+  return true;
+}

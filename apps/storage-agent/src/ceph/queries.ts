@@ -1,0 +1,96 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+  AuthList,
+  cephCommand,
+  CephStatus,
+  Df,
+  FsDump,
+  managerCommand,
+  MonDump,
+  OsdDump,
+  OsdTree,
+  PgDump,
+  REVISION_KEY,
+  type CephCommand,
+  type CephSnapshot,
+} from "@cluster-os/storage";
+import type { z } from "zod";
+import type { CephSend } from "../host.ts";
+
+/** The output of a command that must succeed. */
+export async function demand(send: CephSend, command: CephCommand): Promise<Buffer> {
+  const { code, output, message } = await send(command);
+  if (code !== 0) throw new Error(`Ceph refused "${command.arguments.prefix}" (${code}): ${message}`);
+  return output;
+}
+
+export async function query<T>(send: CephSend, prefix: string, schema: z.ZodType<T>): Promise<T> {
+  return parse(prefix, await demand(send, cephCommand(prefix, { format: "json" })), schema);
+}
+
+function parse<T>(prefix: string, output: Buffer, schema: z.ZodType<T>): T {
+  let value: unknown;
+  try {
+    value = JSON.parse(output.toString("utf8"));
+  } catch {
+    // The parser's message would quote the output, which may hold keys.
+    throw new Error(`the output of Ceph's "${prefix}" is not JSON`);
+  }
+  return schema.parse(value);
+}
+
+export async function takeSnapshot(send: CephSend, before?: CephSnapshot): Promise<CephSnapshot> {
+  const status = await query(send, "status", CephStatus);
+  const osdMap = await query(send, "osd dump", OsdDump);
+  return {
+    status,
+    osdMap,
+    monitors: await query(send, "mon dump", MonDump),
+    tree: await query(send, "osd tree", OsdTree),
+    filesystems: await query(send, "fs dump", FsDump),
+    auth: await query(send, "auth ls", AuthList),
+    revision: await readRevision(send),
+    df: await query(send, "df", Df),
+    ...(status.mgrmap.available && osdMap.pools.length > 0
+      ? await askManager(send, osdMap, before)
+      : NO_MANAGER),
+  };
+}
+
+const ENOENT = -2;
+
+async function readRevision(send: CephSend): Promise<number> {
+  const { code, output, message } = await send(cephCommand("config-key get", { key: REVISION_KEY }));
+  if (code !== 0 && code !== ENOENT) throw new Error(`Ceph refused "config-key get" (${code}): ${message}`);
+  return Number(output.toString("utf8")) || 0;
+}
+
+type ManagerFacts = Pick<CephSnapshot, "pgs" | "okToStop" | "safeToDestroy">;
+const NO_MANAGER: ManagerFacts = { pgs: [], okToStop: [], safeToDestroy: [] };
+
+async function askManager(
+  send: CephSend,
+  { osds, epoch }: OsdDump,
+  before?: CephSnapshot,
+): Promise<ManagerFacts> {
+  const dump = await send(managerCommand("pg dump", { dumpcontents: ["pgs_brief"], format: "json" }));
+  if (dump.code !== 0) return NO_MANAGER;
+  const approved = async (prefix: string, candidates: OsdDump["osds"]): Promise<number[]> => {
+    const ids: number[] = [];
+    // In JSON format, safe-to-destroy succeeds whatever its verdict is.
+    for (const { osd } of candidates)
+      if ((await send(managerCommand(prefix, { ids: [String(osd)] }))).code === 0) ids.push(osd);
+    return ids;
+  };
+  const pgs = parse("pg dump", dump.output, PgDump).pg_stats;
+  // The answers depend on nothing else, and the manager logs each "no" as an error.
+  const isUnchanged = before?.osdMap.epoch === epoch && isDeepStrictEqual(before.pgs, pgs);
+  return {
+    pgs,
+    okToStop: isUnchanged ? before.okToStop : await approved("osd ok-to-stop", osds),
+    safeToDestroy: await approved(
+      "osd safe-to-destroy",
+      osds.filter((osd) => osd.in === 0),
+    ),
+  };
+}

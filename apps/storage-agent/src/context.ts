@@ -1,0 +1,30 @@
+/** What the parts of storage-agent share. Every function answers from memory and never blocks. */
+import type { StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
+import type { Clock, Logger } from "@cluster-os/std";
+
+export interface MountView {
+  /** The state of the mount at /srv/cluster-os. Only "Mounted" means that it answered its last probe. */
+  readonly state: StorageNodeStatus["mount"]["state"];
+  /** Changes with each new mount, and survives a restart of the agent. Absent while nothing is mounted. */
+  readonly id?: string | undefined;
+}
+
+export interface StorageContext {
+  /** Undefined until the node has received its desired state. */
+  nodeName(): string | undefined;
+  desired(): StorageNodeSpec | undefined;
+  mount(): MountView;
+  /** A root-only mount of the file system's root that may set quotas. Only Ceph's quorum leader has one. */
+  adminRoot(): string | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A part of the agent that runs in a loop of its own. */
+export interface StoragePart<Status> {
+  /** Runs about once a second, never twice at the same time. An error is logged, and the round is tried again. */
+  round(signal: AbortSignal): Promise<void>;
+  status(): Status | undefined;
+  /** Releases bind mounts before /srv/cluster-os is detached. It may be called during a round. */
+  beforeUnmount?(): Promise<void>;
+}

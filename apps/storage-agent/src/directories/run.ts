@@ -1,0 +1,63 @@
+/** Child processes for everything that touches the shared file system, where any call can block. */
+import { execa } from "execa";
+
+export interface RunOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Default 30 s. */
+  readonly timeoutMs?: number;
+  /** Exit codes other than 0 that are a result and not an error. */
+  readonly allowedCodes?: readonly number[];
+}
+
+export interface RunResult {
+  readonly stdout: string;
+  readonly exitCode: number;
+}
+
+/** A program failed. Without an exit code it timed out, was killed or did not start. */
+export class ProgramError extends Error {
+  override readonly name: string = "ProgramError";
+  readonly exitCode: number | undefined;
+
+  constructor(message: string, exitCode: number | undefined) {
+    super(message);
+    this.exitCode = exitCode;
+  }
+}
+
+/** Runs a program. Settles at the timeout even if the process is blocked in the kernel and cannot be killed. */
+export async function run(
+  program: string,
+  args: readonly string[],
+  { signal, timeoutMs = 30_000, allowedCodes = [] }: RunOptions = {},
+): Promise<RunResult> {
+  signal?.throwIfAborted();
+  // In a process group of its own, so that the children of a script are killed with it.
+  const child = execa(program, args, {
+    reject: false,
+    detached: true,
+    stdin: "ignore",
+    env: { LC_ALL: "C" },
+  });
+  const stopped = Promise.withResolvers<never>();
+  const stop = (reason: string): void => {
+    stopped.reject(new ProgramError(`${program} ${reason}`, undefined));
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // It has exited already.
+    }
+  };
+  const onAbort = (): void => stop("was interrupted");
+  const timer = setTimeout(() => stop(`did not finish within ${timeoutMs / 1000} s`), timeoutMs);
+  signal?.addEventListener("abort", onAbort, { once: true });
+  try {
+    const { exitCode, stdout, stderr, shortMessage } = await Promise.race([child, stopped.promise]);
+    if (exitCode !== undefined && (exitCode === 0 || allowedCodes.includes(exitCode)))
+      return { stdout, exitCode };
+    throw new ProgramError(stderr.split("\n", 3).join("; ") || (shortMessage ?? program), exitCode);
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", onAbort);
+  }
+}

@@ -1,0 +1,67 @@
+import type { StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
+import type { Clock } from "@cluster-os/std";
+import { cephLayout, type CephLayout, type StorageRoots } from "@cluster-os/storage";
+import { clustersWithData } from "./ceph/local-data.ts";
+import { findOsdSpace, readOsdRecord } from "./ceph/osd-store.ts";
+import type { Host } from "./host.ts";
+
+export type DiskFacts = Pick<StorageNodeStatus, "fsid" | "osd" | "availableBytes" | "message">;
+
+/** Free space is measured this seldom and rounded, because every change of the report is a write to etcd. */
+const MEASURE_MS = 60_000;
+const ROUNDING_BYTES = 2 ** 30;
+
+/** Reports the Ceph data on this node's disks, which needs neither the desired state nor a running daemon. */
+export class DiskReport {
+  readonly #host: Host;
+  readonly #roots: StorageRoots;
+  readonly #clock: Clock;
+  readonly #limitBytes: number | undefined;
+  #space: { bytes: number; at: number } | undefined;
+
+  constructor(host: Host, roots: StorageRoots, clock: Clock, limitBytes: number | undefined) {
+    this.#host = host;
+    this.#roots = roots;
+    this.#clock = clock;
+    this.#limitBytes = limitBytes;
+  }
+
+  /** @param osdState what the desired cluster's OSD is doing */
+  async read(desired: StorageNodeSpec | undefined, osdState: string): Promise<DiskFacts> {
+    const clusters = await clustersWithData(this.#roots);
+    const fsid = clusters.find((candidate) => candidate === desired?.fsid) ?? clusters[0];
+    if (fsid === undefined) return { availableBytes: await this.#measure() };
+    const layout = cephLayout(this.#roots, fsid);
+    const isForeign = desired !== undefined && desired.fsid !== fsid;
+    const found = { fsid, ...(isForeign && { message: await foreignDataMessage(layout) }) };
+    // The OSD's own loop reports a damaged record.
+    const record = isForeign ? undefined : await readOsdRecord(layout).catch(() => undefined);
+    if (record === undefined) return { ...found, availableBytes: await this.#measure() };
+    this.#space = undefined;
+    const { uuid, id, bytes, phase, partition } = record;
+    const device = partition === undefined ? "file" : "partition";
+    return {
+      ...found,
+      availableBytes: bytes,
+      osd: { uuid, id, bytes, device, state: phase === "Ready" ? osdState : phase },
+    };
+  }
+
+  async #measure(): Promise<number> {
+    const now = this.#clock.now();
+    if (this.#space === undefined || now - this.#space.at >= MEASURE_MS) {
+      const { bytes } = await findOsdSpace(this.#host, this.#roots, { limitBytes: this.#limitBytes });
+      this.#space = { bytes: bytes - (bytes % ROUNDING_BYTES), at: now };
+    }
+    return this.#space.bytes;
+  }
+}
+
+/** A partition is used again only when both of its ends are zero. */
+async function foreignDataMessage(layout: CephLayout): Promise<string> {
+  const message = `${layout.cluster} holds data of another Ceph cluster. If nobody needs it, delete it`;
+  const { partition, bytes = 0 } = (await readOsdRecord(layout).catch(() => undefined)) ?? {};
+  if (partition === undefined) return message;
+  const zero = (offset: number): string => `blkdiscard -fz -o ${offset} -l 4MiB ${partition}`;
+  return `${message}, but first free its partition: ${zero(bytes - 4 * 2 ** 20)} && ${zero(0)}`;
+}

@@ -1,0 +1,20 @@
+import { connect } from "node:net";
+
+/** Ceph's admin socket takes a JSON command that ends in a zero byte, and answers with a 32-bit length and that many bytes. */
+export function askAdminSocket(path: string, prefix: string, timeoutMs: number): Promise<unknown> {
+  return new Promise((resolve) => {
+    const chunks: Buffer[] = [];
+    const socket = connect(path, () => socket.write(`${JSON.stringify({ prefix, format: "json" })}\0`));
+    socket.setTimeout(timeoutMs, () => socket.destroy());
+    socket.on("data", (chunk: Buffer) => chunks.push(chunk));
+    socket.on("error", () => {});
+    socket.on("close", () => {
+      try {
+        resolve(JSON.parse(Buffer.concat(chunks).subarray(4).toString("utf8")));
+      } catch {
+        // A daemon that is starting answers with text or with nothing.
+        resolve(undefined);
+      }
+    });
+  });
+}

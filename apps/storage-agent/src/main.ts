@@ -1,0 +1,52 @@
+/** storage-agent: runs Ceph's daemons and mounts the shared file system. systemd unit cluster-os-storage. */
+import { STORAGE_MOUNT_POINT, storageBytes } from "@cluster-os/api";
+import { LocalApiClient } from "@cluster-os/api/drivers";
+import { createLogger, onShutdown, systemClock, systemRng } from "@cluster-os/std/drivers";
+import { STORAGE_ROOTS } from "@cluster-os/storage";
+import { runAgent } from "./agent.ts";
+import { openDirectories } from "./directories/index.ts";
+import { systemHost } from "./drivers/host.ts";
+import { openHome } from "./home/index.ts";
+
+/** Ceph's timeouts are tens of seconds already, so they are not stretched as far as others. */
+const MAX_PATIENCE = 5;
+
+const logger = createLogger({ level: process.env["CLUSTER_OS_LOG_LEVEL"] ?? "info" });
+
+const limit = process.env["CLUSTER_OS_STORAGE_SIZE"];
+const limitBytes = limit === undefined ? undefined : storageBytes(limit);
+if (limit !== undefined && limitBytes === undefined) {
+  logger.error("CLUSTER_OS_STORAGE_SIZE must be a whole number with Mi, Gi or Ti, for example 3Gi", {
+    limit,
+  });
+  process.exit(2);
+}
+
+/** Storage must start even if bootstrap does not answer. */
+async function patience(): Promise<number> {
+  const status = await new LocalApiClient({ timeoutMs: 20_000 }).status().catch(() => undefined);
+  return Math.min(MAX_PATIENCE, Math.max(1, status?.patience ?? 1));
+}
+
+const stopping = new AbortController();
+onShutdown((name) => stopping.abort(new Error(`received ${name}: shutting down`)));
+
+logger.info("storage-agent started", { pid: process.pid });
+await runAgent(
+  {
+    roots: STORAGE_ROOTS,
+    mountPoint: STORAGE_MOUNT_POINT,
+    limitBytes,
+    host: systemHost,
+    patience,
+    openHome,
+    openDirectories,
+    clock: systemClock,
+    rng: systemRng,
+    logger,
+  },
+  stopping.signal,
+);
+logger.info("storage-agent stopped");
+// Child processes that wait for a dead mount would keep the process alive.
+process.exit(0);

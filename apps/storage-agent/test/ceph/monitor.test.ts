@@ -1,0 +1,64 @@
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { cephLayout } from "@cluster-os/storage";
+import { expect } from "chai";
+import { Monitor } from "../../src/ceph/monitor.ts";
+import { failureOf, FSID, KEY, TestNode, UUID } from "./node.ts";
+
+function founder() {
+  const test = new TestNode();
+  test.spec = { ...test.spec, founder: "n1", monitorKey: KEY };
+  return test;
+}
+
+describe("the monitor", () => {
+  it("founds once, also after a power cut, and then starts without Ceph or a key in the desired state", async () => {
+    using test = founder();
+    test.answers = undefined;
+    test.onRun = (line) => {
+      if (line.startsWith("chown")) throw new Error("power cut");
+    };
+    expect(await failureOf(new Monitor(test.node).round())).to.equal("power cut");
+    expect(existsSync(test.layout.data("mon"))).to.equal(false);
+    test.onRun = () => {};
+    await test.rounds(new Monitor(test.node), 3);
+    test.ran.length = 0;
+    delete test.spec.monitorKey;
+    await new Monitor(test.node).round();
+    expect(test.ran).to.deep.equal(["systemctl start --no-block cluster-os-ceph-mon.service"]);
+    expect(readFileSync(`${test.roots.state}/monitor.key`, "utf8")).to.equal(KEY);
+  });
+
+  for (const fsid of [FSID, UUID])
+    it(`does not found beside an OSD of ${fsid === FSID ? "the same" : "another"} cluster`, async () => {
+      using test = founder();
+      mkdirSync(cephLayout(test.roots, fsid).data("osd"), { recursive: true });
+      expect(await failureOf(new Monitor(test.node).round())).to.include("refusing to create a Ceph cluster");
+      expect(test.ran).to.deep.equal([]);
+    });
+
+  it("creates nothing without a quorum unless it is the founder", async () => {
+    using test = founder();
+    delete test.spec.founder;
+    test.answers = undefined;
+    expect(await failureOf(new Monitor(test.node).round())).to.include("no quorum");
+    expect(test.ran).to.deep.equal([]);
+  });
+
+  it("runs until a quorum has removed it, and then sets its store aside", async () => {
+    using test = founder();
+    const monitor = new Monitor(test.node);
+    const map = (name: string) => ({
+      "mon dump": { fsid: FSID, epoch: 4, mons: [{ name, addr: "127.0.0.12:3300/0" }] },
+    });
+    await monitor.round();
+    test.spec.monitors = [{ name: "n2", address: "127.0.0.12" }];
+    test.answers = map("n1");
+    await test.rounds(monitor, 4);
+    expect(test.count(/systemctl stop/)).to.equal(0);
+    test.answers = map("n2");
+    await test.rounds(monitor, 4);
+    expect(monitor.state()).to.equal(undefined);
+    expect(existsSync(`${test.layout.data("mon")}.removed`)).to.equal(true);
+    expect(existsSync(`${test.roots.state}/monitor.key`)).to.equal(false);
+  });
+});

@@ -1,0 +1,101 @@
+import { expect } from "chai";
+import { writeConfiguration } from "../../src/ceph/configuration.ts";
+import { MountKeeper } from "../../src/mount/keeper.ts";
+import { FSID, KEY, TestNode } from "./node.ts";
+
+const mdsmap = { fs_name: "home", session_timeout: 30, session_autoclose: 60, standby_count_wanted: 0 };
+const SERVING = {
+  "fs dump": { filesystems: [{ mdsmap: { ...mdsmap, info: { a: { state: "up:active" } } } }] },
+  status: {
+    fsid: FSID,
+    health: { checks: {} },
+    quorum_names: ["n1"],
+    pgmap: { pgs_by_state: [{ state_name: "active+clean", count: 40 }] },
+    mgrmap: { available: true },
+  },
+};
+
+/** A kernel on which mounting works, except for the programs that match `broken.pattern`. */
+async function setUp(test: TestNode) {
+  const path = `${test.directory}/mount`;
+  const broken: { pattern?: RegExp } = {};
+  test.answers = SERVING;
+  test.onRun = (line) => {
+    if (broken.pattern?.test(line)) throw new Error("Permission denied");
+    if (line.startsWith("mount")) test.mountinfo = `2 1 0:2 / ${path} rw - ceph x rw\n`;
+    if (line.startsWith("umount")) test.mountinfo = "";
+  };
+  await writeConfiguration(test.node, []);
+  const open = () =>
+    new MountKeeper(test.node, {
+      target: { name: "shared", path, entity: "client.node.n1" },
+      monitorAddresses: () => ["127.0.0.11"],
+      beforeUnmount: async () => void test.ran.push("release binds"),
+    });
+  return { open, broken };
+}
+
+describe("the mount", () => {
+  it("uses the kernel's client, and keeps its ID when the agent restarts", async () => {
+    using test = new TestNode();
+    const { open } = await setUp(test);
+    const [first, second] = [open(), open()];
+    await test.rounds(first, 2);
+    await second.round();
+    expect(first.status()).to.include({ state: "Mounted", client: "kernel" });
+    expect(second.status()).to.deep.equal(first.status());
+    expect(test.count(new RegExp(`^mount -t ceph node.n1@${FSID}.home=/ .*recover_session=clean`))).to.equal(
+      1,
+    );
+    expect(test.ran.join()).not.to.include(KEY);
+  });
+
+  it("stays through an outage, and is replaced if it is still dead afterwards", async () => {
+    using test = new TestNode();
+    const { open, broken } = await setUp(test);
+    const keeper = open();
+    await test.rounds(keeper, 2);
+    const id = keeper.status()?.id;
+    broken.pattern = /^stat/;
+    test.answers = undefined;
+    await test.rounds(keeper, 30);
+    expect(keeper.status()).to.include({ state: "Unavailable", id });
+    test.answers = SERVING;
+    await test.rounds(keeper, 4);
+    expect(keeper.status()?.state).to.equal("MountFailed");
+    expect(test.ran[test.ran.indexOf("release binds") + 1]).to.match(/^umount --force/);
+    delete broken.pattern;
+    await test.rounds(keeper, 2);
+    expect(keeper.status()?.state).to.equal("Mounted");
+    expect(keeper.status()?.id).not.to.equal(id);
+  });
+
+  it("is Starting before the first mount, and Unavailable after a reboot into an outage", async () => {
+    using test = new TestNode();
+    const { open } = await setUp(test);
+    const stateInOutage = async () => {
+      const keeper = open();
+      test.mountinfo = "";
+      test.answers = undefined;
+      await test.rounds(keeper, 5);
+      return keeper.status()?.state;
+    };
+    expect(await stateInOutage()).to.equal("Starting");
+    test.answers = SERVING;
+    await test.rounds(open(), 2);
+    expect(await stateInOutage()).to.equal("Unavailable");
+  });
+
+  it("has failed when neither client can mount a healthy file system", async () => {
+    using test = new TestNode();
+    const { open, broken } = await setUp(test);
+    broken.pattern = /^mount|is-active/;
+    const keeper = open();
+    await test.rounds(keeper, 3);
+    expect(keeper.status()?.state).to.equal("Starting");
+    expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(0);
+    await test.rounds(keeper, 3);
+    expect(keeper.status()?.state).to.equal("MountFailed");
+    expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(1);
+  });
+});

@@ -1,0 +1,125 @@
+import { daemonName, MONITOR_PORT } from "./entities.ts";
+import type { CephLayout } from "./layout.ts";
+
+export interface CephConfInput {
+  readonly fsid: string;
+  readonly node: { readonly name: string; readonly address: string };
+  readonly monitorAddresses: readonly string[];
+  readonly layout: CephLayout;
+  /** Multiplies the times after which a silent daemon counts as dead. */
+  readonly patience: number;
+}
+
+/** The value of `mon_host`. */
+export function monitorHosts(addresses: readonly string[]): string {
+  return [...new Set(addresses)].map((address) => `[v2:${address}:${MONITOR_PORT}]`).join(",");
+}
+
+/** ceph.conf for a small machine that also runs jobs. Every daemon listens on the mesh address only. */
+export function renderCephConf({ fsid, node, monitorAddresses, layout, patience }: CephConfInput): string {
+  const seconds = (base: number): number => Math.ceil(base * patience);
+  const sections: Record<string, Record<string, string | number | boolean>> = {
+    global: {
+      fsid,
+      mon_host: monitorHosts(monitorAddresses),
+      run_dir: layout.sockets,
+      crash_dir: '""',
+      log_file: '""',
+      log_to_file: false,
+      log_to_stderr: false,
+      err_to_stderr: true,
+      mon_cluster_log_to_file: false,
+      ms_bind_msgr1: false,
+      ms_async_op_threads: 1,
+      auth_allow_insecure_global_id_reclaim: false,
+      osd_pool_default_size: 3,
+      // Changing a pool's size resets min_size to this. The leader raises it once the second copy exists.
+      osd_pool_default_min_size: 1,
+      osd_pool_default_pg_autoscale_mode: "off",
+      mon_allow_pool_size_one: true,
+      mon_warn_on_pool_no_redundancy: false,
+      mon_warn_on_too_few_osds: false,
+      // Each command that changes a map waits this long for others. The default is a second.
+      paxos_propose_interval: 0.25,
+      mon_clock_drift_allowed: 0.5,
+      mon_data_avail_warn: 10,
+      mon_data_avail_crit: 1,
+      // With Ceph's default timeouts, the loss of one node stalls the file system for two minutes.
+      mon_lease: seconds(3),
+      mon_election_timeout: seconds(3),
+      mon_tick_interval: 2,
+      mon_client_ping_interval: 2,
+      mon_client_ping_timeout: seconds(6),
+      mon_client_hunt_interval: seconds(1),
+      mon_mgr_beacon_grace: seconds(15),
+      mgr_stats_period: 2,
+      osd_heartbeat_interval: 2,
+      osd_heartbeat_grace: seconds(10),
+      osd_mon_report_interval: 2,
+      mon_osd_adjust_heartbeat_grace: false,
+      // With fewer than three OSDs there are too few peers to report a dead one, and only its beacon tells.
+      osd_beacon_report_interval: 10,
+      mon_osd_report_timeout: seconds(40),
+      mds_beacon_interval: 2,
+      mds_beacon_grace: seconds(10),
+      mds_beacon_mon_down_grace: seconds(5),
+      mds_reconnect_timeout: seconds(10),
+      mds_tick_interval: 1,
+    },
+    mon: {
+      public_addr: node.address,
+      mon_data: layout.data("mon"),
+      admin_socket: layout.socket("mon"),
+      mgr_initial_modules: '""',
+      mon_memory_autotune: false,
+      rocksdb_cache_size: "32M",
+      mon_osd_cache_size: 50,
+    },
+    mgr: {
+      public_addr: node.address,
+      mgr_data: layout.data("mgr"),
+      keyring: `${layout.data("mgr")}/keyring`,
+      admin_socket: layout.socket("mgr"),
+      // No Python module loads in Debian 13, and trying costs 190 MiB. This directory has none.
+      mgr_module_path: layout.data("mgr"),
+    },
+    mds: {
+      public_addr: node.address,
+      mds_data: layout.data("mds"),
+      keyring: `${layout.data("mds")}/keyring`,
+      admin_socket: layout.socket("mds"),
+      mds_cache_memory_limit: "256M",
+    },
+    osd: {
+      public_addr: node.address,
+      cluster_addr: node.address,
+      osd_data: layout.data("osd"),
+      keyring: `${layout.data("osd")}/keyring`,
+      admin_socket: layout.socket("osd"),
+      crush_location: `root=default host=${daemonName(node.name)}`,
+      osd_op_queue: "wpq",
+      osd_recovery_sleep_hdd: 0,
+      osd_delete_sleep_hdd: 0.1,
+      // The default, 500 MiB of queued writes, is more than a small node has to spare.
+      osd_client_message_size_cap: "64M",
+      bluestore_cache_autotune: false,
+      bluestore_cache_size: "128M",
+      osd_min_pg_log_entries: 100,
+      osd_max_pg_log_entries: 500,
+      osd_pg_log_dups_tracked: 500,
+    },
+    client: {
+      keyring: layout.keyring("$name"),
+      admin_socket: '""',
+      client_oc_size: "64M",
+      client_oc_max_dirty: "32M",
+      // Without it, ceph-fuse misses permission checks in sticky directories.
+      fuse_default_permissions: true,
+      client_reconnect_stale: true,
+    },
+  };
+  const blocks = Object.entries(sections).map(([section, settings]) =>
+    [`[${section}]`, ...Object.entries(settings).map(([name, value]) => `${name} = ${value}`), ""].join("\n"),
+  );
+  return ["# Written by cluster-os-storage. Changes are overwritten.", ...blocks].join("\n");
+}

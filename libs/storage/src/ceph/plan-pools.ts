@@ -1,0 +1,91 @@
+import { CEPH_FILESYSTEM_NAME } from "@cluster-os/api";
+import { DATA_POOL, METADATA_POOL } from "./entities.ts";
+import { filesystemOf, isClean, pgIs } from "./health.ts";
+import { isOutgoing, type OsdView } from "./osds.ts";
+import { cephCommand, type CephCommand, type CephSnapshot } from "./output.ts";
+
+const MAX_COPIES = 3;
+const METADATA_PGS = 8;
+const MIN_DATA_PGS = 32;
+const PG_COPIES_PER_OSD = 64;
+/** Ceph takes seconds to notice a full OSD, and an OSD that really fills up crashes. */
+const FULL_MARGIN_BYTES = 10 * 2 ** 30;
+
+function countNodes(osds: readonly OsdView[]): number {
+  return new Set(osds.map((osd) => osd.node ?? osd.uuid)).size;
+}
+
+/** Grows with the nodes that run an OSD, and shrinks only when nodes leave: a failure never lowers the goal. */
+export function copiesFor(osds: readonly OsdView[], current: number): number {
+  const running = countNodes(osds.filter((osd) => osd.up && !isOutgoing(osd)));
+  if (running === 0) return current;
+  const remaining = countNodes(osds.filter((osd) => osd.hasStarted && osd.fate !== "retire"));
+  return Math.min(MAX_COPIES, Math.max(running, Math.min(current, remaining)));
+}
+
+export function dataPgsFor(osdCount: number): number {
+  return Math.max(MIN_DATA_PGS, 2 ** Math.floor(Math.log2((osdCount * PG_COPIES_PER_OSD) / MAX_COPIES / 2)));
+}
+
+export function fullRatioFor(smallestOsdBytes: number): number {
+  const percent = Math.floor(100 - (100 * FULL_MARGIN_BYTES) / smallestOsdBytes);
+  return Math.min(95, Math.max(70, percent)) / 100;
+}
+
+/** Creates the pools and the file system once an OSD runs, and keeps their settings in step with the OSDs. */
+export function planPools(ceph: CephSnapshot, osds: readonly OsdView[], patience: number): CephCommand[] {
+  const running = osds.filter((osd) => osd.up && !isOutgoing(osd));
+  if (running.length === 0) return [];
+  return [
+    ...planRatios(ceph, osds),
+    ...planPool(ceph, osds, METADATA_POOL, METADATA_PGS),
+    ...planPool(ceph, osds, DATA_POOL, dataPgsFor(running.length)),
+    ...planFilesystem(ceph, patience),
+  ];
+}
+
+function planRatios({ osdMap }: CephSnapshot, osds: readonly OsdView[]): CephCommand[] {
+  const sizes = osds.filter((osd) => osd.bytes > 0).map((osd) => osd.bytes);
+  const full = fullRatioFor(sizes.length === 0 ? 0 : Math.min(...sizes));
+  const ratios = [
+    ["osd set-nearfull-ratio", osdMap.nearfull_ratio, full - 0.1],
+    ["osd set-backfillfull-ratio", osdMap.backfillfull_ratio, full - 0.03],
+    ["osd set-full-ratio", osdMap.full_ratio, full],
+  ] as const;
+  return ratios
+    .filter(([, actual, desired]) => Math.abs(actual - desired) > 0.001)
+    .map(([prefix, , desired]) => cephCommand(prefix, { ratio: Number(desired.toFixed(2)) }));
+}
+
+function planPool(ceph: CephSnapshot, osds: readonly OsdView[], name: string, pgs: number): CephCommand[] {
+  const set = (setting: string, value: number, more = {}): CephCommand =>
+    cephCommand("osd pool set", { pool: name, var: setting, val: String(value), ...more });
+  const pool = ceph.osdMap.pools.find(({ pool_name }) => pool_name === name);
+  const size = copiesFor(osds, pool?.size ?? 1);
+  if (pool === undefined)
+    return [cephCommand("osd pool create", { pool: name, pg_num: pgs, pgp_num: pgs, size })];
+  if (pool.size !== size) return [set("size", size, { yes_i_really_mean_it: size === 1 })];
+
+  const minSize = size === MAX_COPIES ? 2 : 1;
+  // A placement group with fewer copies than min_size stops serving until it has been copied.
+  const hasCopies =
+    ceph.pgs.length > 0 && ceph.pgs.every((pg) => pgIs(pg.state, "active") && pg.acting.length >= minSize);
+  if (pool.min_size > minSize || (pool.min_size < minSize && hasCopies)) return [set("min_size", minSize)];
+  return pool.pg_num_target < pgs && isClean(ceph) ? [set("pg_num", pgs)] : [];
+}
+
+function planFilesystem({ filesystems, monitors }: CephSnapshot, patience: number): CephCommand[] {
+  const fs_name = CEPH_FILESYSTEM_NAME;
+  const filesystem = filesystemOf(filesystems);
+  // Without `force`, Ceph refuses a metadata pool that is not empty.
+  if (filesystem === undefined)
+    return [cephCommand("fs new", { fs_name, metadata: METADATA_POOL, data: DATA_POOL })];
+  const settings = [
+    ["session_timeout", Math.ceil(30 * patience)],
+    ["session_autoclose", Math.ceil(60 * patience)],
+    ["standby_count_wanted", monitors.mons.length > 1 ? 1 : 0],
+  ] as const;
+  return settings
+    .filter(([name, value]) => filesystem[name] !== value)
+    .map(([name, value]) => cephCommand("fs set", { fs_name, var: name, val: String(value) }));
+}

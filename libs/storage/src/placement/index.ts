@@ -1,0 +1,6 @@
+export { storageNodeOf, type StorageNode } from "./node.ts";
+export { mayReplaceDesired, nodeSpecsOf } from "./node-specs.ts";
+export type { Placement, PlacementEvent, PlacementInput, PlacementWait } from "./placement.ts";
+export { planPlacement } from "./plan.ts";
+export { PlacementState } from "./state.ts";
+export { NO_TIMERS, type Timers } from "./timers.ts";

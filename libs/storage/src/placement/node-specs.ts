@@ -1,0 +1,41 @@
+import { storageBytes, type SharedFilesystemSpec, type StorageNodeSpec } from "@cluster-os/api";
+import { actsAsMonitor, type PlacementState } from "./state.ts";
+
+/** The desired state of every member that has a client key, monitors first. Only monitors see the keys of others. */
+export function nodeSpecsOf(state: PlacementState, spec: SharedFilesystemSpec): readonly StorageNodeSpec[] {
+  const { fsid, revision, founder, monitors, monitorKey, members } = state;
+  const maxBytes = storageBytes(spec.maxSizePerNode ?? "");
+  const size = { sharePercent: spec.sharePercent, ...(maxBytes !== undefined && { maxBytes }) };
+  const specs = members.flatMap(
+    ({ name, address, clientKey, osd, state: memberState }): StorageNodeSpec[] => {
+      if (clientKey === undefined) return [];
+      return [
+        {
+          version: 1,
+          fsid,
+          revision,
+          ...(spec.disabled && { disabled: true }),
+          node: { name, address },
+          monitors,
+          ...(founder !== undefined && { founder }),
+          clientKey,
+          ...(osd && memberState === "active" && { osd: { ...osd, ...size } }),
+          ...(actsAsMonitor(state, name) && { monitorKey, members }),
+        },
+      ];
+    },
+  );
+  return specs.toSorted((left, right) => Number(!left.members) - Number(!right.members));
+}
+
+/** Whether a node replaces its stored desired state. `dataFsid` is that of the Ceph data on its disks. */
+export function mayReplaceDesired(
+  stored: StorageNodeSpec | undefined,
+  next: StorageNodeSpec,
+  dataFsid: string | undefined,
+): boolean {
+  // A restored snapshot brings back old Secrets.
+  if (stored?.fsid === next.fsid) return (next.revision ?? 0) >= (stored.revision ?? 0);
+  // The operator may not have seen this node's data yet. It gives up the new file system once it has.
+  return next.founder === undefined || dataFsid === undefined || dataFsid === next.fsid;
+}

@@ -1,0 +1,103 @@
+/** Which nodes store data. Every step acts on a recent report from Ceph. */
+import type { StorageClusterReport, StorageMember, StoragePeer } from "@cluster-os/api";
+import type { Rng } from "@cluster-os/std";
+import { generateCephKey, generateUuid } from "../keys/index.ts";
+import { byPreference, canStore, isSmall } from "./node.ts";
+import { osdOf, type Observations } from "./observations.ts";
+import { isStoring } from "./state.ts";
+
+export const COPIES = 3;
+/** More OSDs would take memory from more nodes, and make it likelier that two are off at once. */
+export const MAX_OSDS = 12;
+
+type Members = readonly StorageMember[];
+
+interface Context {
+  readonly seen: Observations;
+  readonly cluster: StorageClusterReport;
+  readonly fsid: string;
+  readonly monitors: readonly StoragePeer[];
+  readonly rng: Rng;
+}
+
+export function planOsds(members: Members, context: Context): Members {
+  const steps = [adoptReported, finishRemovals, cancelRemovals, grow, startRemovals];
+  return steps.reduce((current, step) => step(current, context), members);
+}
+
+/** An OSD that is newer than the operator's state already has its key on its node, so the new one is never used. */
+function adoptReported(members: Members, { cluster, rng }: Context): Members {
+  return members.map((member) => {
+    const reported = cluster.osds.find(({ node }) => node === member.name);
+    if (!reported || osdOf(cluster, member)) return member;
+    return { ...member, osd: { uuid: reported.uuid, key: generateCephKey(rng) } };
+  });
+}
+
+/** A member stays listed until Ceph has nothing left of it. One that still has a client key goes on as a client. */
+function finishRemovals(members: Members, { cluster, monitors }: Context): Members {
+  return members.flatMap((member): Members => {
+    const { name, address, clientKey, state } = member;
+    if (state === "active" || !cluster.removed.includes(name) || osdOf(cluster, member)) return [member];
+    if (monitors.some((monitor) => monitor.name === name)) return [member];
+    return clientKey === undefined ? [] : [{ name, address, clientKey, state: "active" }];
+  });
+}
+
+/** A node that is back in time keeps its OSD. Once that is safe to destroy, the purge may be under way. */
+function cancelRemovals(members: Members, { seen, cluster, fsid }: Context): Members {
+  return members.map((member) => {
+    if (member.state !== "leaving" && member.state !== "dead") return member;
+    const node = seen.node(member.name);
+    const osd = osdOf(cluster, member);
+    const isBack = node !== undefined && canStore(node, fsid) && osd?.up === true && !osd.safeToDestroy;
+    return isBack ? { ...member, state: "active" } : member;
+  });
+}
+
+/** Any node is taken at once to reach three copies. Beyond that, only big nodes that have stayed up. */
+function grow(members: Members, { seen, fsid, rng }: Context): Members {
+  let count = members.filter((member) => isStaying(member, seen) && !hasFailed(member, seen)).length;
+  const free = new Set(
+    members.filter(({ state, osd }) => state === "active" && !osd).map(({ name }) => name),
+  );
+  const chosen = new Set<string>();
+  for (const node of seen.nodes
+    .filter((node) => free.has(node.name) && canStore(node, fsid))
+    .toSorted(byPreference)) {
+    const isWorthAdding = count < MAX_OSDS && !isSmall(node) && seen.hasLasted("up", node.name);
+    if (count >= COPIES && !isWorthAdding) continue;
+    chosen.add(node.name);
+    count += 1;
+  }
+  return members.map((member) =>
+    chosen.has(member.name)
+      ? { ...member, osd: { uuid: generateUuid(rng), key: generateCephKey(rng) } }
+      : member,
+  );
+}
+
+function startRemovals(members: Members, { seen, cluster }: Context): Members {
+  const staying = members.filter((member) => isStaying(member, seen));
+  const running = staying.filter((member) => osdOf(cluster, member)?.up).length;
+  // Without three other OSDs there is nowhere to copy to, and a node that returns catches up fastest as it is.
+  // When most are down, the cause is a shared one, such as a circuit, and the rest could not hold the data.
+  const canReplace = running >= COPIES && running * 2 >= staying.length;
+  const canRelease = running > 0 && running >= Math.min(COPIES, staying.length);
+  return members.map((member) => {
+    if (!isStoring(member)) return member;
+    const node = seen.node(member.name);
+    if (node?.membership === "left" && running > 0) return { ...member, state: "leaving" };
+    if (node?.isSelected === false && canRelease) return { ...member, state: "leaving" };
+    return hasFailed(member, seen) && canReplace ? { ...member, state: "dead" } : member;
+  });
+}
+
+function isStaying(member: StorageMember, seen: Observations): boolean {
+  const node = seen.node(member.name);
+  return isStoring(member) && (!node || (node.isSelected && node.membership === "member"));
+}
+
+function hasFailed({ name }: StorageMember, seen: Observations): boolean {
+  return seen.hasLasted("osd-down", name);
+}

@@ -1,0 +1,58 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Rng } from "@cluster-os/std";
+import { addClients, withdrawDeleted, withdrawRevoked } from "./clients.ts";
+import { eventsBetween } from "./events.ts";
+import { isFoundingAbandoned, planFounding } from "./found.ts";
+import { planMonitors } from "./monitors.ts";
+import { observe, type Observations } from "./observations.ts";
+import { planOsds } from "./osds.ts";
+import { listNames, type Decision, type Placement, type PlacementInput } from "./placement.ts";
+import { nodesAhead, recoverNewerState } from "./recover.ts";
+import type { PlacementState } from "./state.ts";
+
+/** Decides which nodes mount, store and monitor. The caller stores the new state before it acts on it. */
+export function planPlacement(input: PlacementInput, rng: Rng): Placement {
+  const seen = observe(input);
+  return { ...decide(seen, rng), timers: seen.timers };
+}
+
+function decide(seen: Observations, rng: Rng): Decision {
+  const { state, spec } = seen;
+  if (!state) return spec.disabled ? { state } : withClients(planFounding(seen, rng), seen, rng);
+  const recovered = recoverNewerState(state, seen);
+  if (recovered) return recovered;
+  const ahead = nodesAhead(state, seen.nodes);
+  if (ahead.length > 0 && (!seen.report || ahead.includes(seen.report.leader))) {
+    const monitors = ahead.filter(({ isUp, storage }) => isUp && storage?.fsid === state.fsid);
+    const message = `${listNames(ahead)} know a newer membership than the API; waiting for a monitor to return it`;
+    return { state, recoverFrom: monitors.map(({ name }) => name), wait: { reason: "Recovering", message } };
+  }
+  if (!spec.disabled && isFoundingAbandoned(state, seen))
+    return withClients(planFounding(seen, rng), seen, rng);
+  const next = evolve(state, seen, rng);
+  if (ahead.length === 0 && isDeepStrictEqual(next, state)) return { state };
+  // Here a node that is ahead has a revision that never reached Ceph's leader, so nothing was done for it.
+  const revision =
+    Math.max(state.revision, ...ahead.map(({ storage }) => storage?.desired?.revision ?? 0)) + 1;
+  return { state: { ...next, revision }, events: eventsBetween(state, next) };
+}
+
+/** A new or adopted state gets its client keys at once, so that every node can mount as soon as Ceph is up. */
+function withClients(decision: Decision, seen: Observations, rng: Rng): Decision {
+  const { state } = decision;
+  if (!state || state === seen.state) return decision;
+  const members = [...addClients(state.members, seen, rng)];
+  return { ...decision, state: { ...state, members } };
+}
+
+/** Without a recent report from Ceph, the only change is that revoked nodes lose their keys. */
+function evolve(state: PlacementState, seen: Observations, rng: Rng): PlacementState {
+  const cluster = seen.report?.cluster;
+  const remaining = withdrawRevoked(state.members, seen);
+  if (!cluster) return { ...state, members: [...remaining] };
+  const clients = withdrawDeleted(addClients(remaining, seen, rng), seen);
+  if (!cluster.created && state.founder !== undefined) return { ...state, members: [...clients] };
+  const { founder: _, ...founded } = state;
+  const members = planOsds(clients, { seen, cluster, fsid: state.fsid, monitors: state.monitors, rng });
+  return { ...founded, members: [...members], ...planMonitors(state, members, cluster, seen) };
+}

@@ -1,0 +1,169 @@
+import {
+  directoriesOf,
+  setCondition,
+  storageSizeText,
+  type Condition,
+  type ObservedCondition,
+  type SharedFilesystemSpec,
+  type SharedFilesystemStatus,
+  type StorageClusterReport,
+  type StorageMember,
+} from "@cluster-os/api";
+import type { StorageNode } from "../placement/node.ts";
+import { newestReport, osdOf, type LeaderReport } from "../placement/observations.ts";
+import { listNames, type PlacementWait } from "../placement/placement.ts";
+import type { PlacementState } from "../placement/state.ts";
+import { nodeEntries } from "./nodes.ts";
+
+export interface FilesystemObserved {
+  readonly spec: SharedFilesystemSpec;
+  readonly generation: number;
+  readonly previous: SharedFilesystemStatus | undefined;
+  readonly state: PlacementState | undefined;
+  readonly wait: PlacementWait | undefined;
+  readonly nodes: readonly StorageNode[];
+  readonly wallTime: number;
+}
+
+type Verdict = Pick<ObservedCondition, "status" | "reason" | "message">;
+
+const NO_REPORT: Verdict = {
+  status: "Unknown",
+  reason: "NoReport",
+  message: "there is no recent report from Ceph",
+};
+
+/** The status of the SharedFilesystem, and the recent report from Ceph that it is based on. */
+export function planFilesystemStatus(observed: FilesystemObserved): {
+  readonly status: SharedFilesystemStatus;
+  readonly cluster: StorageClusterReport | undefined;
+} {
+  const { spec, state, nodes, previous, generation, wallTime } = observed;
+  const report = state && newestReport(state, nodes, wallTime);
+  const isUsable = report?.isRecent && report.cluster.created && !spec.disabled && !observed.wait;
+  const cluster = isUsable ? report.cluster : undefined;
+  const verdicts = {
+    Ready: ready(observed, cluster),
+    Redundant: state && cluster ? redundant(state, cluster) : NO_REPORT,
+    NearFull: cluster ? nearFull(cluster) : NO_REPORT,
+  };
+  const conditions = Object.entries(verdicts).reduce<Condition[]>(
+    (all, [type, verdict]) =>
+      setCondition(
+        all,
+        { type, ...verdict, observedGeneration: generation },
+        new Date(wallTime).toISOString(),
+      ),
+    previous?.conditions ?? [],
+  );
+  const hasUserFiles = userFiles(observed, cluster !== undefined);
+  const status = {
+    ...(state ? { fsid: state.fsid, nodes: nodeEntries(state, nodes, cluster) } : unadopted(nodes)),
+    ...sizes(report),
+    ...(cluster && { observedAt: cluster.observedAt }),
+    ...(hasUserFiles !== undefined && { hasUserFiles }),
+    conditions,
+    observedGeneration: generation,
+  };
+  return { status, cluster };
+}
+
+/** Data that the operator has not adopted yet is protected from `leave` and from a merge all the same. */
+function unadopted(nodes: readonly StorageNode[]): Pick<SharedFilesystemStatus, "fsid" | "nodes"> {
+  const holders = nodes.filter(({ storage }) => storage?.fsid !== undefined).slice(0, 256);
+  const fsid = holders[0]?.storage?.fsid;
+  if (fsid === undefined) return {};
+  const entries = holders.map(({ name, storage }) => {
+    return {
+      name,
+      monitor: storage?.monitor !== undefined,
+      stores: true,
+      okToStop: false,
+      holdsLastCopy: true,
+    };
+  });
+  return { fsid, nodes: entries };
+}
+
+function sizes(
+  report: LeaderReport | undefined,
+): Pick<SharedFilesystemStatus, "capacity" | "used" | "replicas"> {
+  if (!report?.cluster.created) return {};
+  const { capacityBytes, usedBytes, replicas } = report.cluster;
+  return { capacity: storageSizeText(capacityBytes), used: storageSizeText(usedBytes), replicas };
+}
+
+/** Undefined where files may have been written since the last report. */
+function userFiles(
+  { state, nodes, previous, spec }: FilesystemObserved,
+  isCurrent: boolean,
+): boolean | undefined {
+  if (!state) return undefined;
+  if (state.founder !== undefined) return false;
+  const own = nodes.filter(({ storage }) => storage?.fsid === state.fsid);
+  const reported = directoriesOf(own.map(({ storage }) => ({ status: { storage } })))?.hasUserFiles;
+  const known = reported ?? (previous?.fsid === state.fsid ? previous.hasUserFiles : undefined);
+  return known === true || isCurrent || spec.disabled ? known : undefined;
+}
+
+function ready(
+  { spec, state, wait, nodes }: FilesystemObserved,
+  cluster: StorageClusterReport | undefined,
+): Verdict {
+  if (spec.disabled)
+    return { status: "False", reason: "Disabled", message: "spec.disabled is set; the data is kept" };
+  if (wait) return { status: "False", ...wait };
+  if (!state || state.founder !== undefined) {
+    const founder = nodes.find(({ name }) => name === state?.founder);
+    const problem = founder?.isUp === false ? "the node is down" : founder?.storage?.message;
+    const message = `creating the file system on ${state?.founder ?? "a node"}${problem ? `: ${problem}` : ""}`;
+    return { status: "False", reason: "Creating", message };
+  }
+  if (!cluster) return silent(state, nodes);
+  const down = downMembers(state, cluster);
+  const cause = down.length > 0 ? `; down: ${listNames(down)}` : "";
+  if (cluster.available)
+    return { status: "True", reason: "Available", message: "the file system is available" };
+  const message = ["the file system is not available", ...cluster.messages.slice(0, 5)].join("; ") + cause;
+  return { status: "False", reason: "Unavailable", message };
+}
+
+/** Only Ceph's leader reports, so a leader that runs without a working ClusterNode hides the whole file system. */
+function silent({ monitors }: PlacementState, nodes: readonly StorageNode[]): Verdict {
+  const lost = monitors.filter(
+    ({ name }) => !nodes.some((node) => node.name === name && node.isUp && !node.storage?.stale),
+  );
+  if (lost.length === 0) return NO_REPORT;
+  const message = `${NO_REPORT.message}; these monitors are down or not reporting: ${listNames(lost)}. Bring them back, or shut down any that is running without its ClusterNode`;
+  return { ...NO_REPORT, message };
+}
+
+function redundant(state: PlacementState, cluster: StorageClusterReport): Verdict {
+  const { replicas } = cluster;
+  if (replicas < 2)
+    return {
+      status: "False",
+      reason: "SingleCopy",
+      message: "files exist once; add storage nodes for more copies",
+    };
+  if (cluster.redundant) {
+    const limit = replicas < 3 ? "; failover needs a third storage node" : "";
+    return { status: "True", reason: "Replicated", message: `every file has ${replicas} copies${limit}` };
+  }
+  const down = downMembers(state, cluster).filter((member) => member.state === "active");
+  if (down.length === 0)
+    return { status: "False", reason: "Copying", message: "Ceph is copying data between nodes" };
+  const message = `copies are missing because these nodes are down: ${listNames(down)}. After spec.replaceAfter, other nodes take over if three can store data`;
+  return { status: "False", reason: "NodeDown", message };
+}
+
+function downMembers({ members }: PlacementState, cluster: StorageClusterReport): readonly StorageMember[] {
+  return members.filter((member) => osdOf(cluster, member)?.up === false);
+}
+
+function nearFull({ full, nearFull }: StorageClusterReport): Verdict {
+  const remedy = "delete files or add storage nodes";
+  if (full) return { status: "True", reason: "Full", message: `writes fail for lack of space; ${remedy}` };
+  if (nearFull) return { status: "True", reason: "NearFull", message: `space is running out; ${remedy}` };
+  return { status: "False", reason: "SpaceAvailable", message: "there is free space" };
+}
