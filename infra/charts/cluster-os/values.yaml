@@ -1,8 +1,8 @@
 # bootstrap installs this chart with these values; the image's name is filled in when the package is built.
-# What holds for each operator: clusternode-operator and slurm-operator.
+# What holds for each operator: clusternode-operator, slurm-operator and workspace-operator.
 operators:
   image:
-    # Machines pull nothing: the image comes with the Debian package. It has both programs.
+    # Machines pull nothing: the image comes with the Debian package. It has all programs.
     repository: registry.local/cluster-os/operators
     # Empty: the chart's appVersion.
     tag: ""

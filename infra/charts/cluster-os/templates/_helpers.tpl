@@ -1,6 +1,6 @@
 {{/* Those that the chart runs, alike in all but their rights. Other templates get one as a dict of its name and the root. */}}
 {{- define "cluster-os.operators" -}}
-clusternode-operator slurm-operator
+clusternode-operator slurm-operator workspace-operator
 {{- end }}
 
 {{- define "cluster-os.selector" -}}

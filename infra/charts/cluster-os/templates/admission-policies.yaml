@@ -332,3 +332,266 @@ spec:
         - key: cluster-os.dev/frozen
           operator: Exists
     parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-workspace-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - leases
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - secrets
+          - configmaps
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - persistentvolumes
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: request.resource.resource != "leases" || (request.name in ["workspace-operator"])
+      message: workspace-operator creates only its own Lease
+    - expression: request.resource.resource != "secrets" || (request.name in ["user-accounts","user-passwords","user-seed","storage-state"] || request.name.startsWith("storage-node-") || request.name.startsWith("storage-recovery-"))
+      message: workspace-operator writes only the Secrets of users and storage
+    - expression: request.resource.resource != "secrets" || (object == null || object.type == "Opaque")
+      message: workspace-operator writes only Secrets of type Opaque
+    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories"])
+      message: workspace-operator writes only the ConfigMaps of users and storage
+    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").startsWith("/srv/cluster-os/volumes/"))'
+      message: workspace-operator creates and deletes only volumes in the shared file system
+    - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
+      message: workspace-operator does not set the labels of the servers' objects
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-workspace-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-workspace-operator
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-storage-recovery
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - secrets
+  matchConditions:
+    - name: who
+      expression: '"cluster-os:node-agents" in request.userInfo.groups'
+  validations:
+    - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.?data.orValue({}).all(entry, entry == "data.json")
+      message: a node-agent may write only the entry data.json of its storage recovery Secret
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-storage-recovery
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-storage-recovery
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-notebook-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/notebooks
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:jupyterhub:hub"
+  validations:
+    - expression: object.spec.?securityContext.?runAsUser.orValue(0) >= 1000 && object.spec.?securityContext.?runAsUser.orValue(0) <= 59999 && object.spec.securityContext.?runAsGroup.orValue(0) == object.spec.?securityContext.?runAsUser.orValue(0) && !object.spec.securityContext.?fsGroup.hasValue() && !object.spec.securityContext.?supplementalGroups.hasValue() && object.spec.containers.all(c, c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0))
+      message: a notebook pod must run with one user's UID and GID, and no other groups
+    - expression: object.spec.containers.all(c, !c.?securityContext.?allowPrivilegeEscalation.orValue(true) && !c.securityContext.?privileged.orValue(false) && "ALL" in c.securityContext.?capabilities.?drop.orValue([]) && !c.securityContext.capabilities.?add.hasValue())
+      message: a notebook pod must drop all capabilities and forbid privilege escalation
+    - expression: object.spec.?securityContext.?seccompProfile.?type.orValue("") == "RuntimeDefault" && !object.spec.securityContext.?appArmorProfile.hasValue() && !object.spec.securityContext.?seLinuxOptions.hasValue() && !object.spec.securityContext.?sysctls.hasValue() && object.spec.containers.all(c, !c.?securityContext.?seccompProfile.hasValue() && !c.?securityContext.?appArmorProfile.hasValue() && !c.?securityContext.?seLinuxOptions.hasValue() && !c.?securityContext.?procMount.hasValue()) && !object.metadata.?annotations.orValue({}).exists(name, name.startsWith("container.apparmor."))
+      message: a notebook pod must keep the runtime's default confinement
+    - expression: '!object.spec.?hostNetwork.orValue(false) && !object.spec.?hostPID.orValue(false) && !object.spec.?hostIPC.orValue(false) && !object.spec.?initContainers.hasValue() && !object.spec.?nodeName.hasValue() && !object.spec.?resourceClaims.hasValue() && !object.spec.?priorityClassName.orValue("").startsWith("system-") && object.spec.containers.all(c, c.?ports.orValue([]).all(port, port.?hostPort.orValue(0) == 0))'
+      message: a notebook pod must not use the host's namespaces or ports, init containers, a node name, resource claims or a system priority
+    - expression: object.spec.containers.all(c, !c.?livenessProbe.hasValue() && !c.?readinessProbe.hasValue() && !c.?startupProbe.hasValue() && !c.?lifecycle.?postStart.hasValue() && !c.?lifecycle.?preStop.hasValue())
+      message: a notebook pod must not have probes or lifecycle hooks
+    - expression: "!object.spec.?automountServiceAccountToken.orValue(true) && object.spec.containers.all(c, !c.?envFrom.hasValue() && c.?env.orValue([]).all(variable, !variable.?valueFrom.?secretKeyRef.hasValue() && !variable.?valueFrom.?configMapKeyRef.hasValue()))"
+      message: a notebook pod must not get a service account token, Secrets or ConfigMaps
+    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/usr/lib/cluster-os/jupyter"])
+      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /usr/lib/cluster-os/jupyter
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-notebook-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-notebook-pods
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-notebook-users
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/notebooks
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:jupyterhub:hub"
+  validations:
+    - expression: string(object.spec.?securityContext.?runAsUser.orValue(0)) in params.?data.?uids.orValue("").split(" ")
+      message: a notebook pod must run with the UID of an enabled ClusterUser
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-notebook-users
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-notebook-users
+  validationActions:
+    - Deny
+  paramRef:
+    namespace: cluster-os
+    selector:
+      matchExpressions:
+        - key: cluster-os.dev/jupyterhub-users
+          operator: Exists
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-jupyterhub-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - namespaces
+          - secrets
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - leases
+      - apiGroups:
+          - rbac.authorization.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - rolebindings
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:jupyterhub-operator"
+  validations:
+    - expression: request.resource.resource != "namespaces" || (request.name == "jupyterhub")
+      message: jupyterhub-operator creates only the namespace jupyterhub
+    - expression: request.resource.resource != "rolebindings" || (request.namespace == "jupyterhub")
+      message: jupyterhub-operator binds roles only in the namespace jupyterhub
+    - expression: request.resource.resource != "leases" || (request.name == "jupyterhub-operator")
+      message: jupyterhub-operator creates only its own Lease
+    - expression: request.resource.resource != "secrets" || (request.namespace == "jupyterhub" || (request.name in ["user-passwords","password-links","jupyterhub-setup","jupyter-ca","jupyter-front-door"] && object.type in ["Opaque", "kubernetes.io/tls"]))
+      message: jupyterhub-operator creates only the Secrets of passwords and certificates
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-jupyterhub-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-jupyterhub-operator
+  validationActions:
+    - Deny

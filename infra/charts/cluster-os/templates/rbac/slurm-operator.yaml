@@ -29,7 +29,7 @@ rules:
     resources: [secrets]
     verbs: [create, patch]
   - apiGroups: [cluster-os.dev]
-    resources: [clusternodes]
+    resources: [clusternodes, clusterusers, jupyterhubs]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [nodes]

@@ -1,0 +1,51 @@
+import {
+  findCondition,
+  SHARED_FILESYSTEM_CONDITIONS,
+  type SharedFilesystemStatus,
+  type StorageClusterReport,
+} from "@cluster-os/api";
+import type { Observable, Sample } from "@cluster-os/kube/metrics";
+
+export interface StorageSummary {
+  readonly status: SharedFilesystemStatus;
+  /** Ceph's report, if it is recent. */
+  readonly cluster: StorageClusterReport | undefined;
+}
+
+/** `latest` is undefined in a replica that does not lead, so that sums over all replicas count once. */
+export function storageMetrics(latest: () => StorageSummary | undefined): readonly Observable[] {
+  const gauge = (
+    name: string,
+    help: string,
+    labelNames: readonly string[],
+    samples: (summary: StorageSummary) => readonly Sample[],
+  ): Observable => ({
+    name: `cluster_os_storage_${name}`,
+    help,
+    labelNames,
+    read: () => {
+      const summary = latest();
+      return summary ? samples(summary) : [];
+    },
+  });
+  const reported = (
+    name: string,
+    help: string,
+    value: (cluster: StorageClusterReport) => number,
+  ): Observable => gauge(name, help, [], ({ cluster }) => (cluster ? [{ value: value(cluster) }] : []));
+  return [
+    gauge("condition", "1 where a condition of the SharedFilesystem is True.", ["condition"], ({ status }) =>
+      SHARED_FILESYSTEM_CONDITIONS.map((condition) => ({
+        labels: { condition },
+        value: Number(findCondition(status.conditions, condition)?.status === "True"),
+      })),
+    ),
+    reported("capacity_bytes", "Space for files, after replication.", ({ capacityBytes }) => capacityBytes),
+    reported("used_bytes", "Space used by files.", ({ usedBytes }) => usedBytes),
+    reported("replicas", "Number of copies that are kept of each file.", ({ replicas }) => replicas),
+    reported("monitors_in_quorum", "Number of Ceph monitors in the quorum.", ({ quorum }) => quorum.length),
+    gauge("osd_up", "1 where a node's OSD is running.", ["node"], ({ cluster }) =>
+      (cluster?.osds ?? []).map(({ node, up }) => ({ labels: { node }, value: Number(up) })),
+    ),
+  ];
+}

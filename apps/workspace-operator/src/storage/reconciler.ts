@@ -1,0 +1,158 @@
+import { isDeepStrictEqual } from "node:util";
+import {
+  MANAGED_BY,
+  REVOKED_LABEL,
+  SHARED_FILESYSTEM_API_VERSION,
+  SHARED_FILESYSTEM_NAME,
+  SharedFilesystem,
+  SharedFilesystemSpec,
+  STORAGE_SKIP_WAIT_ANNOTATION,
+  type SharedFilesystemObject,
+  type SharedFilesystemStatus,
+} from "@cluster-os/api";
+import { resourceOfDefinition, when, type ConfigMap, type Store } from "@cluster-os/kube";
+import { again, DONE, type Outcome } from "@cluster-os/reconcile";
+import {
+  NO_TIMERS,
+  nodeSpecsOf,
+  planFilesystemStatus,
+  planPlacement,
+  statusEvents,
+  storageNodeOf,
+  type PlacementEvent,
+  type PlacementInput,
+  type Timers,
+} from "@cluster-os/storage";
+import type { WorkspaceContext } from "../context.ts";
+import type { StorageSummary } from "./metrics.ts";
+import { StorageSecrets } from "./secrets.ts";
+
+const SHARED_FILESYSTEMS = resourceOfDefinition<SharedFilesystemObject>(SharedFilesystem);
+/** Without this annotation, the first `kubectl apply` prints a warning. */
+const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
+/** Grace times run and reports age without any event. */
+const RECHECK_MS = 5000;
+const RECOVERY_RECHECK_MS = 1000;
+
+/** Carries out placement: stores its state, gives each node its part, and writes the status. */
+export class StorageReconciler {
+  /** Undefined until this replica has reconciled. */
+  latest: StorageSummary | undefined;
+  readonly #context: WorkspaceContext;
+  readonly #revocations: Pick<Store<ConfigMap>, "list">;
+  readonly #secrets: StorageSecrets;
+  readonly #everListed = new Set<string>();
+  #timers: Timers = NO_TIMERS;
+
+  constructor(context: WorkspaceContext, revocations: Pick<Store<ConfigMap>, "list">) {
+    this.#context = context;
+    this.#revocations = revocations;
+    this.#secrets = new StorageSecrets(context.client, context.clock, (name) =>
+      context.clusterNodes.store.get(name),
+    );
+  }
+
+  async reconcile(signal: AbortSignal): Promise<Outcome> {
+    const { sharedFilesystems, clock, rng, patience } = this.#context;
+    const filesystem = sharedFilesystems.store.get(SHARED_FILESYSTEM_NAME);
+    if (!filesystem) return this.#createDefault(signal);
+    const { metadata } = filesystem;
+    const spec = SharedFilesystemSpec.parse(filesystem.spec ?? {});
+    // This read fails while the API is away, so that the timers see a gap.
+    const stored = await this.#secrets.readState(signal);
+    const recoveries = await this.#secrets.readRecoveries(signal);
+    const membership = this.#membership(spec);
+    const wallTime = clock.wallTime();
+    const {
+      state,
+      timers,
+      wait,
+      events = [],
+      recoverFrom = [],
+    } = planPlacement(
+      {
+        ...membership,
+        spec,
+        skipsWait: metadata.annotations?.[STORAGE_SKIP_WAIT_ANNOTATION] === "true",
+        state: stored.state,
+        recoveries,
+        timers: this.#timers,
+        now: clock.now(),
+        wallTime,
+        patience,
+      },
+      rng,
+    );
+    this.#timers = timers;
+    // No node learns a key before it is stored.
+    if (state && state !== stored.state) await this.#secrets.writeState(stored, state, signal);
+    for (const event of events) this.#record(filesystem, event);
+    if (state) await this.#secrets.applyNodeSpecs(nodeSpecsOf(state, spec), signal);
+    await this.#secrets.askForRecovery(recoverFrom, signal);
+    const generation = metadata.generation ?? 0;
+    const { nodes } = membership;
+    this.latest = planFilesystemStatus({
+      spec,
+      generation,
+      previous: filesystem.status,
+      state,
+      wait,
+      nodes,
+      wallTime,
+    });
+    await this.#writeStatus(filesystem, this.latest.status, signal);
+    return again(recoverFrom.length > 0 ? RECOVERY_RECHECK_MS : RECHECK_MS);
+  }
+
+  #membership({ nodeSelector }: SharedFilesystemSpec): Pick<PlacementInput, "nodes" | "revoked" | "deleted"> {
+    const { store } = this.#context.clusterNodes;
+    const objects = store.list();
+    const revoked = new Set([
+      ...this.#revocations.list().flatMap(({ metadata }) => metadata.labels?.[REVOKED_LABEL] ?? []),
+      ...objects.filter(({ spec }) => spec?.admission === "Revoked").map(({ metadata }) => metadata.name),
+    ]);
+    const nodes = objects
+      .filter(({ metadata }) => !revoked.has(metadata.name))
+      .flatMap((object) => storageNodeOf(object, nodeSelector) ?? []);
+    for (const { name } of nodes) this.#everListed.add(name);
+    const deleted = new Set([...this.#everListed].filter((name) => !store.get(name)));
+    return { nodes, revoked, deleted };
+  }
+
+  async #createDefault(signal: AbortSignal): Promise<Outcome> {
+    const { client, clusterNodes, logger } = this.#context;
+    if (!clusterNodes.store.list().some(({ status }) => status?.storage)) return DONE;
+    const type = { apiVersion: SHARED_FILESYSTEM_API_VERSION, kind: SharedFilesystem.kind };
+    const name = SHARED_FILESYSTEM_NAME;
+    const annotations = { [LAST_APPLIED_ANNOTATION]: JSON.stringify({ ...type, metadata: { name } }) };
+    const object = { ...type, metadata: { name, labels: MANAGED_BY, annotations }, spec: {} };
+    const created = await client
+      .create(SHARED_FILESYSTEMS, object, { signal })
+      .catch(when(({ isConflict }) => isConflict, undefined));
+    if (created) logger.info("created the default SharedFilesystem", {});
+    return again(RECHECK_MS);
+  }
+
+  async #writeStatus(
+    filesystem: SharedFilesystemObject,
+    status: SharedFilesystemStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (isDeepStrictEqual(filesystem.status, status)) return;
+    // After a conflict or a deletion, the informer triggers the next attempt.
+    const written = await this.#context.client
+      .replace(SHARED_FILESYSTEMS, { ...filesystem, status }, { subresource: "status", signal })
+      .catch(when(({ isConflict, isNotFound }) => isConflict || isNotFound, undefined));
+    if (!written) return;
+    for (const event of statusEvents(filesystem.status, status)) this.#record(filesystem, event);
+  }
+
+  #record(filesystem: SharedFilesystemObject, event: PlacementEvent): void {
+    this.#context.logger.info(event.note, { reason: event.reason });
+    this.#context.events.record(filesystem, {
+      ...event,
+      action: "Reconcile",
+      note: event.note.slice(0, 1000),
+    });
+  }
+}

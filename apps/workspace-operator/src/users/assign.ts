@@ -1,0 +1,155 @@
+import {
+  ClusterUserSpecSchema,
+  FIRST_UID,
+  isFromSlurmCluster,
+  LAST_UID,
+  UserName,
+  userNameOf,
+  type AccountsNodeStatus,
+  type ClusterUserObject,
+} from "@cluster-os/api";
+import type { Ledger, LedgerEntry } from "./ledger.ts";
+
+/** Why a user is not ready. */
+export interface Refusal {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface AssignInput {
+  readonly users: readonly ClusterUserObject[];
+  /** The entries of SlurmCluster.spec.users. */
+  readonly slurmUsers: readonly LedgerEntry[];
+  readonly ledger: Ledger;
+  /** The nodes' reports, by node name. */
+  readonly reports: ReadonlyMap<string, AccountsNodeStatus>;
+}
+
+export interface Assignment {
+  /** The UID of each login name that has an account. */
+  readonly uids: ReadonlyMap<string, number>;
+  /** The ClusterUser of each login name. */
+  readonly owners: ReadonlyMap<string, ClusterUserObject>;
+  /** The ClusterUsers without an account, by object name. */
+  readonly refusals: ReadonlyMap<string, Refusal>;
+  /** Must be stored before any of these UIDs is published. */
+  readonly ledger: Ledger;
+}
+
+/** Gives each user a UID. Users who have one go first, and automatic UIDs last, so that they take nobody's. */
+export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput): Assignment {
+  const refusals = new Map<string, Refusal>();
+  const owners = new Map<string, ClusterUserObject>();
+  for (const user of users.toSorted(bySeniority)) {
+    const refusal = refusalOfName(user, owners.get(userNameOf(user)));
+    if (refusal) refusals.set(user.metadata.name, refusal);
+    else owners.set(userNameOf(user), user);
+  }
+  const table = new UidTable(ledger, reports);
+  const claim = (name: string, uid: number, conflict = table.currentConflict(name, uid)): void => {
+    const owner = owners.get(name);
+    if (conflict === undefined) table.assign(name, uid);
+    else if (owner) refusals.set(owner.metadata.name, { reason: "UidConflict", message: conflict });
+  };
+  const own = [...owners].filter(([, user]) => !isFromSlurmCluster(user));
+  for (const [name, { status }] of own) if (status?.uid !== undefined) claim(name, status.uid);
+  // As on the nodes, an entry of spec.users may take any UID that no current user has.
+  for (const { name, uid } of slurmUsers) if (!table.uids.has(name)) claim(name, uid);
+  const waiting = () =>
+    own.filter(([name, user]) => !table.uids.has(name) && !refusals.has(user.metadata.name));
+  for (const [name, { spec }] of waiting()) {
+    const uid = spec?.uid ?? table.formerUid(name);
+    if (uid !== undefined)
+      claim(name, uid, table.currentConflict(name, uid) ?? table.formerConflict(name, uid));
+  }
+  for (const [name, { metadata }] of waiting()) {
+    const uid = table.unusedUid();
+    const message = `all UIDs from ${FIRST_UID} to ${LAST_UID} have been used; add the user again with a lower uid`;
+    if (uid === undefined) refusals.set(metadata.name, { reason: "NoUidLeft", message });
+    else table.assign(name, uid);
+  }
+  return { uids: table.uids, owners, refusals, ledger: table.ledger };
+}
+
+function bySeniority(left: ClusterUserObject, right: ClusterUserObject): number {
+  const keyOf = ({ metadata, status }: ClusterUserObject): string =>
+    `${status?.uid === undefined ? 1 : 0} ${metadata.creationTimestamp ?? ""} ${metadata.name}`;
+  return keyOf(left) < keyOf(right) ? -1 : 1;
+}
+
+function refusalOfName(user: ClusterUserObject, owner: ClusterUserObject | undefined): Refusal | undefined {
+  if (owner) {
+    const message = `the login name ${userNameOf(user)} belongs to the ClusterUser ${owner.metadata.name}; delete one of the two`;
+    return { reason: "NameConflict", message };
+  }
+  // A user who has an account keeps it, even if a later release reserves the name.
+  if (user.status?.uid !== undefined) return undefined;
+  const error =
+    UserName.safeParse(userNameOf(user)).error ?? ClusterUserSpecSchema.safeParse(user.spec ?? {}).error;
+  return error && { reason: "InvalidSpec", message: error.issues.map(({ message }) => message).join("; ") };
+}
+
+/** The UIDs of the past, and those assigned so far in this pass. */
+class UidTable {
+  readonly uids = new Map<string, number>();
+  readonly #holders = new Map<number, string>();
+  readonly #reports: AssignInput["reports"];
+  readonly #used: Set<number>;
+  #ledger: LedgerEntry[];
+  #next = FIRST_UID;
+
+  constructor(ledger: Ledger, reports: AssignInput["reports"]) {
+    // Nodes remember the accounts that were created after the snapshot from which a cluster was restored.
+    const keyOf = ({ name, uid }: LedgerEntry): string => `${name}:${uid}`;
+    const known = new Set(ledger.map(keyOf));
+    const retained = [...reports.values()].flatMap((report) => report.retained ?? []);
+    const learned = new Map(retained.filter((one) => !known.has(keyOf(one))).map((one) => [keyOf(one), one]));
+    this.#ledger = [...learned.values(), ...ledger];
+    this.#reports = reports;
+    const localIds = [...reports.values()].flatMap((report) => report.localIds ?? []);
+    this.#used = new Set([...this.#ledger.map(({ uid }) => uid), ...localIds]);
+  }
+
+  get ledger(): Ledger {
+    return this.#ledger;
+  }
+
+  assign(name: string, uid: number): void {
+    this.uids.set(name, uid);
+    this.#holders.set(uid, name);
+    this.#used.add(uid);
+    if (this.formerUid(name) === uid) return;
+    this.#ledger = [
+      ...this.#ledger.filter((entry) => entry.name !== name || entry.uid !== uid),
+      { name, uid },
+    ];
+  }
+
+  formerUid(name: string): number | undefined {
+    return this.#ledger.findLast((entry) => entry.name === name)?.uid;
+  }
+
+  unusedUid(): number | undefined {
+    while (this.#used.has(this.#next)) this.#next += 1;
+    return this.#next <= LAST_UID ? this.#next : undefined;
+  }
+
+  currentConflict(name: string, uid: number): string | undefined {
+    const holder = this.#holders.get(uid);
+    if (holder === undefined) return undefined;
+    return `uid ${uid} belongs to the user ${holder}; remove ${name}, and add it again with another uid`;
+  }
+
+  formerConflict(name: string, uid: number): string | undefined {
+    const holders = this.#ledger.filter((entry) => entry.uid === uid).map((entry) => entry.name);
+    if (holders.length > 0 && !holders.includes(name))
+      return `uid ${uid} belonged to the user ${holders.join(", ")}, who may still own files; remove ${name}, and add it again without a uid`;
+    if (uid === this.formerUid(name)) return undefined;
+    for (const [node, { retained = [] }] of this.#reports) {
+      const old = retained.find((account) => account.name === name && account.uid !== uid);
+      if (old)
+        return `${name} has an account with uid ${old.uid} on ${node}; remove the user and add it again without a uid, or run "userdel ${name}" on every node and change the owner of the files`;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,86 @@
+import {
+  AccountList,
+  encodeSecretJson,
+  parseSecretJson,
+  USER_ACCOUNTS_KEY,
+  USER_ACCOUNTS_SECRET,
+  USER_PASSWORDS_SECRET,
+  userNameOf,
+  type ClusterNodeObject,
+  type ClusterUserObject,
+  type SlurmClusterObject,
+} from "@cluster-os/api";
+import { RESOURCES } from "@cluster-os/kube";
+import type { Clock } from "@cluster-os/std";
+import { renderAccountList } from "./account-list.ts";
+import { assignUids } from "./assign.ts";
+import { formatLedger, LEDGER_CONFIG_MAP, LEDGER_KEY, parseLedger } from "./ledger.ts";
+import { lastSlurmUsers, planSlurmUsers, slurmUsersOf } from "./slurm-users.ts";
+import { userStatus } from "./status.ts";
+import { inNamespace, UserWriter, type UserWriterOptions } from "./writer.ts";
+
+export interface UserReconcilerOptions extends UserWriterOptions {
+  readonly users: () => readonly ClusterUserObject[];
+  readonly nodes: () => readonly ClusterNodeObject[];
+  readonly slurmCluster: () => SlurmClusterObject | undefined;
+  readonly clock: Clock;
+}
+
+/**
+ * Reconciles all users in one pass. The ledger is read from the API and written at its resourceVersion before anything
+ * is published, so neither a stale cache nor a second leader can assign a UID twice.
+ */
+export async function reconcileUsers(options: UserReconcilerOptions, signal: AbortSignal): Promise<void> {
+  const writer = new UserWriter(options, signal);
+  const { client, clock } = options;
+  const [ledgerMap, accountsSecret, passwordsSecret] = await Promise.all([
+    client.find(RESOURCES.configMap, inNamespace(LEDGER_CONFIG_MAP), { signal }),
+    writer.findSecret(USER_ACCOUNTS_SECRET),
+    writer.findSecret(USER_PASSWORDS_SECRET),
+  ]);
+  const [users, nodes] = [options.users(), options.nodes()];
+  const previous = parseSecretJson(AccountList, accountsSecret?.data?.[USER_ACCOUNTS_KEY]);
+  const entries = slurmUsersOf(options.slurmCluster());
+  const slurmUsers = entries ?? lastSlurmUsers(users, previous);
+  const reports = new Map(
+    nodes.flatMap(({ metadata, status }) =>
+      status?.accounts ? [[metadata.name, status.accounts] as const] : [],
+    ),
+  );
+  const ledger = parseLedger(ledgerMap?.data?.[LEDGER_KEY] ?? "");
+  const assignment = assignUids({ users, slurmUsers, ledger, reports });
+  await writer.write(RESOURCES.configMap, LEDGER_CONFIG_MAP, ledgerMap, {
+    [LEDGER_KEY]: formatLedger(assignment.ledger),
+  });
+
+  const { list, problems } = renderAccountList({
+    assignment,
+    slurmUsers,
+    previous,
+    passwords: new Map(
+      Object.entries(passwordsSecret?.data ?? {}).map(([name, value]) => [name, atob(value).trim()]),
+    ),
+    observedRevision: Math.max(0, ...[...reports.values()].map((report) => report.observedRevision ?? 0)),
+  });
+  const removed = (previous?.accounts ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !assignment.uids.has(name));
+  await writer.dropPasswords(passwordsSecret, removed);
+  await writer.write(RESOURCES.secret, USER_ACCOUNTS_SECRET, accountsSecret, {
+    [USER_ACCOUNTS_KEY]: encodeSecretJson(list),
+  });
+
+  const nowIso = new Date(clock.wallTime()).toISOString();
+  const accounts = new Map(list.accounts.map((account) => [account.name, account]));
+  for (const user of users) {
+    const name = userNameOf(user);
+    const refused = assignment.refusals.get(user.metadata.name);
+    const account = refused ? undefined : accounts.get(name);
+    const refusal = refused ?? problems.get(name);
+    // A ClusterUser whose entry in spec.users is gone has neither, and is deleted below.
+    if (account ?? refusal)
+      await writer.writeStatus(user, userStatus({ user, account, refusal, nodes, nowIso }));
+  }
+  if (entries) await writer.changeUsers(planSlurmUsers(entries, users));
+  await writer.seed(new Set([...assignment.ledger.map(({ name }) => name), ...users.map(userNameOf)]));
+}

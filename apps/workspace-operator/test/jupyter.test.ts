@@ -1,0 +1,43 @@
+import { clusterNodeObject, type ClusterNodeObject } from "@cluster-os/api";
+import { expect } from "chai";
+import { operatorDeployment, placeOperator } from "../src/jupyter/deployment.ts";
+
+const OLD = "registry.local/cluster-os/jupyterhub-operator:0.9.0-aaaaaaaaaaaa";
+const NEW = "registry.local/cluster-os/jupyterhub-operator:0.10.0-bbbbbbbbbbbb";
+
+function node(operatorImage: string, status: "True" | "False" = "True"): ClusterNodeObject {
+  const ready = {
+    type: "Ready",
+    status,
+    reason: "Test",
+    message: "",
+    lastTransitionTime: "2026-01-01T00:00:00Z",
+  };
+  return {
+    ...clusterNodeObject("n-aaaaaaaaaa"),
+    status: { jupyter: { frontDoor: "Off", operatorImage }, conditions: [ready] },
+  };
+}
+
+describe("the Deployment of jupyterhub-operator", () => {
+  for (const [what, nodes, placement] of [
+    ["does not exist without the package", [clusterNodeObject("n-aaaaaaaaaa")], undefined],
+    ["never runs an image from elsewhere", [node("example.org/x:aaaaaaaaaaaa")], undefined],
+    ["has one replica on one node", [node(OLD)], { image: OLD, replicas: 1 }],
+    ["has two replicas at most", [node(OLD), node(OLD), node(OLD), node(NEW)], { image: OLD, replicas: 2 }],
+    ["takes the newer image in a tie", [node(OLD), node(NEW)], { image: NEW, replicas: 1 }],
+    ["prefers ready nodes", [node(NEW, "False"), node(NEW, "False"), node(OLD)], { image: OLD, replicas: 1 }],
+  ] as const) {
+    it(what, () => {
+      expect(placeOperator(nodes)).to.deep.equal(placement);
+    });
+  }
+
+  it("is probed less often and with longer timeouts on slow machines", () => {
+    const probe = "spec.template.spec.containers[0].livenessProbe";
+    expect(operatorDeployment({ image: NEW, replicas: 1 }, 2.5)).to.nested.include({
+      [`${probe}.periodSeconds`]: 25,
+      [`${probe}.timeoutSeconds`]: 13,
+    });
+  });
+});

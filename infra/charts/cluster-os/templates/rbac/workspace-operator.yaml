@@ -1,0 +1,104 @@
+{{- $it := dict "name" "workspace-operator" "root" $ }}
+# What workspace-operator may do. admission-policies.yaml limits the names of what it creates.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:workspace-operator
+  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
+rules:
+  - apiGroups: [cluster-os.dev]
+    resources: [clusternodes, slurmclusters]
+    verbs: [get, list, watch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterusers]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [cluster-os.dev]
+    resources: [sharedfilesystems]
+    verbs: [get, list, watch, create]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterusers/status, sharedfilesystems/status]
+    verbs: [update, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims/status]
+    verbs: [patch]
+  # After a node has mounted again, its pods that hold the previous mount are deleted.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, delete]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get, list, watch, create]
+  # The events of a claim are in the claim's namespace.
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:workspace-operator
+  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: cluster-os:workspace-operator
+subjects:
+  - kind: ServiceAccount
+    name: workspace-operator
+    namespace: {{ .Release.Namespace }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: cluster-os:workspace-operator
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [workspace-operator]
+    verbs: [get, update]
+  # Each node has its own storage Secrets, and RBAC has no name prefixes.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, create, update, patch, delete]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [user-accounts, user-passwords, user-seed]
+    verbs: [list, watch]
+  # It watches the revocations by label.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get, list, watch, create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [user-ids, storage-directories]
+    verbs: [update, patch]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [jupyterhub-operator]
+    verbs: [get, create, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: cluster-os:workspace-operator
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: cluster-os:workspace-operator
+subjects:
+  - kind: ServiceAccount
+    name: workspace-operator
+    namespace: {{ .Release.Namespace }}
