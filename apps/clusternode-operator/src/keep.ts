@@ -8,10 +8,14 @@ import { healthOf } from "./plan/kubernetes-node.ts";
  */
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
-  const { roles, conditions } = status;
+  const { roles, conditions, jupyter } = status;
   return {
     ...object,
-    status: { ...(roles !== undefined && { roles }), ...(conditions !== undefined && { conditions }) },
+    status: {
+      ...(roles !== undefined && { roles }),
+      ...(conditions !== undefined && { conditions }),
+      ...(jupyter !== undefined && { jupyter }),
+    },
   };
 }
 

@@ -66,11 +66,11 @@ export class Access implements Disposable {
   }
 
   /** Runs `act` with the API. */
-  async use(act: (kube: AgentKube) => Promise<void>): Promise<void> {
+  async use<T>(act: (kube: AgentKube) => Promise<T>): Promise<T> {
     const kube = this.#kube;
     invariant(kube, "the API client was used before it was opened");
     try {
-      await act(kube);
+      return await act(kube);
     } catch (error) {
       // Only the certificate it was refused with: another round may have brought a new one meanwhile.
       if (error instanceof KubeError && error.isUnauthorized && this.#kube === kube) this.#renewAt = 0;

@@ -1,4 +1,5 @@
 import type { ClusterNodeStatus } from "@cluster-os/api";
+import type { KubeClient } from "@cluster-os/kube";
 import type { SlurmKube } from "./roles/slurm/controller-role.ts";
 
 /** This machine's ClusterNode as the API has it. */
@@ -9,6 +10,8 @@ export interface SeenNode {
 
 /** All that node-agent may do with the Kubernetes API. Failures are {@link KubeError}s. */
 export interface AgentKube extends Disposable {
+  /** The connection itself, for the roles. */
+  readonly client: KubeClient;
   readNode(signal: AbortSignal): Promise<SeenNode>;
   /** Server-side apply of this agent's part of the status; returns what the API then has. */
   applyStatus(status: ClusterNodeStatus, signal: AbortSignal): Promise<SeenNode>;

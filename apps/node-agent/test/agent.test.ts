@@ -3,7 +3,9 @@ import {
   agentLeaseName,
   admissionPolicyObjects,
   baseObjects,
+  ClusterNode,
   clusterNodeObject,
+  crdOf,
   NAMESPACE,
   nodeLeaseObject,
   type ClusterNodeObject,
@@ -11,12 +13,14 @@ import {
   type NodeStatus,
 } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
+import { RESOURCES, type ConfigMap } from "@cluster-os/kube";
 import type { Logger, LogFields } from "@cluster-os/std";
 import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { expect } from "chai";
-import { runAgent } from "../src/agent.ts";
+import { runAgent, type AgentOptions } from "../src/agent.ts";
 import { openKube } from "../src/drivers/kube.ts";
+import type { NodeRole, OpenRole, Watched } from "../src/roles/role.ts";
 import { listenAsBootstrap, type BootstrapSocket } from "./bootstrap-socket.ts";
 import { CAPABILITIES, NODE_ID, NODE_NAME, nodeStatus, peer, VERSIONS, CLOCK } from "./fixtures.ts";
 
@@ -283,6 +287,96 @@ describe("node-agent on a real API server", function () {
     await kubectl(["create", "-f", "-"], clusterNodeObject(NODE_NAME));
     await reported("a report", isComplete);
   });
+
+  describe("with roles", () => {
+    const storage = { mount: { state: "Mounted" } } as const;
+    const role = (changes: Partial<NodeRole> = {}): NodeRole => ({
+      name: "storage",
+      loops: () => [],
+      status: () => ({ storage }),
+      conditions: () => [{ type: "StorageMounted", status: "True", reason: "Mounted", message: "" }],
+      stop: async () => {},
+      ...changes,
+    });
+    const start = (roles: AgentOptions["roles"]) => startAgent(bootstrap.path, undefined, undefined, roles);
+    const fail = (): never => {
+      throw new Error("a bug in a role");
+    };
+
+    it("runs and stops one role although the others fail", async () => {
+      let isStopped = false;
+      const loops = () => [{ name: "broken", everyMs: 100, round: fail }];
+      agent = start({
+        slurm: fail,
+        accounts: async () => role({ name: "accounts", loops, status: fail, conditions: fail, stop: fail }),
+        storage: async () => role({ stop: async () => void (isStopped = true) }),
+      });
+      const node = await reported("storage", ({ status }) => status?.storage !== undefined);
+      expect(node.status?.storage).to.deep.equal(storage);
+      expect(isStopped).to.equal(false);
+      await agent.stop();
+      expect(isStopped).to.equal(true);
+    });
+
+    it("keeps a role's watch across certificates, and says when the API refuses one", async () => {
+      const name = "storage-directories";
+      const write = (value: string) =>
+        kubectl(["apply", "--server-side", "-f", "-"], {
+          apiVersion: "v1",
+          kind: "ConfigMap",
+          metadata: { name, namespace: NAMESPACE },
+          data: { value },
+        });
+      await write("1");
+      certificateSeconds = 3;
+      const watches: Watched<ConfigMap | undefined>[] = [];
+      const open: OpenRole = async ({ watch }) => {
+        watches.push(watch(RESOURCES.configMap, name), watch(RESOURCES.configMap, "node-index-1"));
+        return role();
+      };
+      agent = start({ storage: open });
+      const until = (what: string, look: () => boolean | undefined) =>
+        waitFor(look, { what, timeoutMs: 30_000, everyMs: 5 });
+      const value = () => watches[0]?.value?.data?.["value"];
+      await until("the first value", () => value() === "1");
+      const before = issued;
+      const seen = new Set<string | undefined>();
+      await until("two renewals", () => seen.add(value()) && issued >= before + 2);
+      expect([...seen]).to.deep.equal(["1"]);
+      await write("2");
+      await until("the second value", () => value() === "2");
+      await until("the refusal", () => watches[1]?.isRefused);
+      expect(watches.map(({ hasSynced }) => hasSynced)).to.deep.equal([true, false]);
+    });
+
+    it("reports the rest if a role's status is invalid", async () => {
+      const invalid = { storage: { ...storage, availableBytes: -1 } };
+      agent = start({ storage: async () => role({ status: () => invalid }) });
+      const node = await reported("a report", ({ status }) => status?.nodeID !== undefined);
+      expect(node.status).to.not.have.property("storage");
+    });
+
+    it("reports the rest to a CRD that has no fields for the roles", async () => {
+      const older = { ...ClusterNode, status: ClusterNode.status.omit({ accounts: true, storage: true }) };
+      await kubectl(["apply", "--server-side", "-f", "-"], crdOf(older));
+      try {
+        const probe = ["apply", "--server-side", "--subresource=status", "--dry-run=server", "-f", "-"];
+        const { apiVersion, kind } = clusterNodeObject(NODE_NAME);
+        const input = { apiVersion, kind, metadata: { name: NODE_NAME }, status: { storage } };
+        await waitFor(async () => !(await api.kubectl(probe, { input })).isDone, {
+          what: "the older CRD",
+          timeoutMs: 30_000,
+        });
+        const accounts = role({ name: "accounts", status: () => ({ accounts: {} }), conditions: () => [] });
+        agent = start({ storage: async () => role(), accounts: async () => accounts });
+        const node = await reported("a report", ({ status }) => status?.nodeID !== undefined);
+        expect(node.status?.conditions?.map(({ type }) => type)).to.include("KubernetesReady");
+        expect(agent.warnings().join()).to.contain("field not declared in schema");
+      } finally {
+        await kubectl(["apply", "--server-side", "-f", "-"], crdOf(ClusterNode));
+      }
+    });
+  });
 });
 
 interface RunningAgent {
@@ -292,7 +386,12 @@ interface RunningAgent {
 }
 
 /** The agent as main.ts runs it, ten times as fast, and with a machine that is known. */
-function startAgent(socketPath: string, kubelet = async () => true, firstReportMs = 300): RunningAgent {
+function startAgent(
+  socketPath: string,
+  kubelet = async () => true,
+  firstReportMs = 300,
+  roles: AgentOptions["roles"] = {},
+): RunningAgent {
   const stopping = new AbortController();
   const lines: {
     readonly level: string;
@@ -315,6 +414,7 @@ function startAgent(socketPath: string, kubelet = async () => true, firstReportM
           logger: recorder(lines),
           bootId: "boot-1",
         }),
+      roles,
       clock: systemClock,
       rng: systemRng,
       logger: recorder(lines),

@@ -216,6 +216,7 @@ function observed(changes: Partial<ReportObserved> = {}): ReportObserved {
     isStale: false,
     kubelet: { isHealthy: true, unhealthyForMs: 0 },
     clock: CLOCK,
+    roles: [],
     generation: 1,
     current: undefined,
     ...changes,

@@ -5,10 +5,11 @@ import { expect } from "chai";
 import { KubeError } from "@cluster-os/kube";
 import type { AgentKube } from "../src/kube.ts";
 import { Reporter } from "../src/report/reporter.ts";
+import type { RoleReport } from "../src/report/status.ts";
 import { CAPABILITIES, nodeStatus, NOW_MS, VERSIONS, CLOCK } from "./fixtures.ts";
 
 /** The API as one node-agent sees it, with a count of what it was asked. */
-class InMemoryKube implements AgentKube {
+class InMemoryKube implements Pick<AgentKube, "readNode" | "applyStatus"> {
   status: ClusterNodeStatus | undefined;
   generation = 1;
   reads = 0;
@@ -27,16 +28,6 @@ class InMemoryKube implements AgentKube {
     return this.#answer();
   }
 
-  async renewLease(): Promise<void> {
-    this.#reach();
-  }
-
-  slurm(): never {
-    throw new Error("the reporter does not ask for SLURM's part");
-  }
-
-  [Symbol.dispose](): void {}
-
   #answer() {
     this.#reach();
     return { generation: this.generation, status: this.status };
@@ -53,6 +44,7 @@ describe("reporter", () => {
   let now: number;
   let node: NodeStatus | undefined;
   let slurm: SlurmNodeStatus | undefined;
+  let others: RoleReport[];
   let chrony: ClockObserved;
   let reporter: Reporter;
 
@@ -61,24 +53,26 @@ describe("reporter", () => {
     now = 0;
     node = nodeStatus();
     slurm = undefined;
+    others = [];
     chrony = CLOCK;
     reporter = start();
   });
 
   /** As node-agent does when it starts, again and again. */
-  function start(): Reporter {
+  function start(machine = {}): Reporter {
     return new Reporter({
       machine: {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
         isKubeletHealthy: async () => true,
         clock: async () => chrony,
+        ...machine,
       },
       bootstrapStatus: async () => {
         if (!node) throw new Error("bootstrap is not running");
         return node;
       },
-      slurm: () => slurm,
+      roles: () => [{ name: "slurm", status: slurm && { slurm }, conditions: undefined }, ...others],
       rereadMs: 30_000,
       patience: 1,
       clock: { now: () => now, wallTime: () => NOW_MS },
@@ -92,6 +86,24 @@ describe("reporter", () => {
       now += 5000;
     }
   }
+
+  it("shows the condition Ready in the round after it is set", async () => {
+    const shown: unknown[] = [];
+    reporter = start({ showReady: async (ready?: { status: string }) => shown.push(ready?.status) });
+    await rounds(1);
+    const lastTransitionTime = new Date(NOW_MS).toISOString();
+    const ready = {
+      type: "Ready",
+      status: "True",
+      reason: "NodeReady",
+      message: "",
+      lastTransitionTime,
+    } as const;
+    await rounds(1);
+    kube.status = { ...kube.status, conditions: [...(kube.status?.conditions ?? []), ready] };
+    await rounds(1);
+    expect(shown).to.deep.equal([undefined, undefined, "True"]);
+  });
 
   it("writes once, and looks twice a minute", async () => {
     await rounds(24);
@@ -124,6 +136,42 @@ describe("reporter", () => {
     await rounds(8);
     expect(kube.writes).to.equal(1);
     expect(kube.status?.slurm).to.deep.equal({ slurmd: { state: "Running" } });
+  });
+
+  describe("with the storage role", () => {
+    const osd = { uuid: "u", state: "Running", bytes: 1, device: "file" } as const;
+    const mounted = { type: "StorageMounted", status: "True", reason: "Mounted", message: "" } as const;
+    const storage = { mount: { state: "Mounted" }, osd } as const;
+    const types = () => kube.status?.conditions?.map(({ type }) => type);
+
+    beforeEach(async () => {
+      others = [{ name: "storage", status: { storage }, conditions: [mounted] }];
+      await rounds(1);
+    });
+
+    it("reports its status and condition, and the role storage last", () => {
+      expect(kube.status).to.deep.include({ storage, rolesText: "control-plane,worker,storage" });
+      expect(types()).to.include("StorageMounted");
+    });
+
+    it("keeps them while the role has not observed the node", async () => {
+      others = [{ name: "storage", status: undefined, conditions: undefined }];
+      await rounds(2);
+      expect(kube.writes).to.equal(1);
+    });
+
+    for (const [when, roles] of [
+      ["the role leaves them out", [{ name: "storage", status: {}, conditions: [] }]],
+      ["the package is removed", []],
+    ] as const) {
+      it(`removes them when ${when}`, async () => {
+        others = [...roles];
+        await rounds(1);
+        expect(kube.status).to.not.have.property("storage");
+        expect(kube.status?.roles).to.not.include("storage");
+        expect(types()).to.not.include("StorageMounted");
+      });
+    }
   });
 
   it("writes again what somebody took away, and follows the spec", async () => {

@@ -9,8 +9,11 @@ import type { Heartbeat } from "@cluster-os/reconcile";
 import { isDeepStrictEqual } from "node:util";
 import type { Node } from "@cluster-os/kube";
 import type { EventText, NodeAction } from "./actions.ts";
+import { jupyterLabels } from "./jupyter-labels.ts";
 import { nodeWish, planNodePatch, type NodePatch } from "./node-patch.ts";
 import { planReadiness } from "./readiness.ts";
+import { roleProblems } from "./roles.ts";
+import { storageLabel } from "./storage-label.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** Conditions that are the operator's alone. */
@@ -41,16 +44,23 @@ export function planNode(observed: NodeObserved, nowIso: string): readonly NodeA
 function planPresent(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
   const { clusterNode, node } = observed;
   const wish = nodeWish(clusterNode.spec, clusterNode.status?.roles ?? []);
-  const patch = node && planNodePatch(wish, node);
+  const labels = {
+    ...wish.labels,
+    ...storageLabel(clusterNode.status?.conditions ?? [], node),
+    ...jupyterLabels(clusterNode.status?.jupyter),
+  };
+  const patch = node && planNodePatch({ ...wish, labels }, node);
   const actions: NodeAction[] = patch ? [{ kind: "patch-node", patch, events: eventsOf(patch) }] : [];
-  const applied: Verdict = node
-    ? {
-        status: "True",
-        reason: "Applied",
-        message: "labels, taints and cordon are applied to the Kubernetes Node",
-      }
-    : { status: "False", reason: "NodeMissing", message: "the Kubernetes Node does not exist" };
-  return [...actions, ...planConditions(observed, applied, nowIso)];
+  return [...actions, ...planConditions(observed, specApplied(observed), nowIso)];
+}
+
+function specApplied({ clusterNode, node }: NodeObserved): Verdict {
+  if (!node) return { status: "False", reason: "NodeMissing", message: "the Kubernetes Node does not exist" };
+  const problems = roleProblems(clusterNode);
+  if (problems.length > 0)
+    return { status: "False", reason: "RolesNotApplied", message: problems.join("; ") };
+  const message = "labels, taints and cordon are applied to the Kubernetes Node";
+  return { status: "True", reason: "Applied", message };
 }
 
 /**

@@ -37,12 +37,13 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
   const { server, caPem, certificatePem, keyPem, nodeName: name } = credentials;
   const client = new KubeClient(
     { server, ca: caPem, credentials: { cert: certificatePem, key: keyPem } },
-    { timeoutMs: CALL_TIMEOUT_MS * patience, userAgent: FIELD_MANAGER },
+    { timeoutMs: CALL_TIMEOUT_MS * patience, patience, userAgent: FIELD_MANAGER },
   );
   const node = { apiVersion: CLUSTER_NODE_API_VERSION, kind: ClusterNode.kind, metadata: { name } };
   const lease = { name: agentLeaseName(name), namespace: NAMESPACE };
   let slurm: SlurmWatch | undefined;
   return {
+    client,
     readNode: async (signal) => seen(await client.get(CLUSTER_NODES, { name }, { signal })),
     applyStatus: async (status, signal) => {
       const options = { fieldManager: FIELD_MANAGER, force: true, subresource: "status", signal };

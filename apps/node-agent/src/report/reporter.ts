@@ -1,11 +1,19 @@
-import type { MeshStatus, NodeCapabilities, NodeStatus, SlurmNodeStatus } from "@cluster-os/api";
+import {
+  findCondition,
+  type Condition,
+  type MeshStatus,
+  type NodeCapabilities,
+  type NodeStatus,
+} from "@cluster-os/api";
 import type { MachineVersions } from "@cluster-os/hardware";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import type { ClockObserved } from "@cluster-os/time";
 import type { AgentKube, SeenNode } from "../kube.ts";
+import type { RoleName } from "../roles/role.ts";
 import { changedParts, isReported } from "./difference.ts";
 import { Handshakes } from "./handshakes.ts";
-import { planStatus, type ReportObserved } from "./status.ts";
+import { refusedRoles } from "./refusal.ts";
+import { planStatus, type ReportObserved, type RoleReport } from "./status.ts";
 
 /** The machine, as far as the reporter looks at it. */
 export interface MachineReader {
@@ -13,13 +21,15 @@ export interface MachineReader {
   readonly versions: () => Promise<MachineVersions>;
   readonly isKubeletHealthy: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: (signal: AbortSignal) => Promise<ClockObserved>;
+  /** Passes the ClusterNode's condition Ready to the status screen. */
+  readonly showReady?: (ready: Condition | undefined) => Promise<unknown>;
 }
 
 export interface ReporterOptions {
   readonly machine: MachineReader;
   readonly bootstrapStatus: (signal: AbortSignal) => Promise<NodeStatus>;
-  /** SLURM on this machine, absent where it is not installed; undefined before it was looked at. */
-  readonly slurm?: () => SlurmNodeStatus | undefined;
+  /** The reports of the installed roles. */
+  readonly roles: () => readonly RoleReport[];
   /** How often the API is asked whether the ClusterNode is still as it was left, in milliseconds. */
   readonly rereadMs: number;
   /** How many times slower than usual the machine is. */
@@ -36,6 +46,10 @@ const CLOCK_MS = 30_000;
 const BOOTSTRAP_MS = 10_000;
 /** A restart of bootstrap takes seconds; only a longer silence is worth a report. */
 const STALE_MS = 30_000;
+/** A role's status that the API server refused is sent again after this time. The CRD may have been upgraded by then. */
+const REFUSED_MS = 30_000;
+
+type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
 /**
  * Keeps this machine's ClusterNode as the machine is. It writes only what differs from what the API has, so a machine on
@@ -48,6 +62,7 @@ export class Reporter {
   readonly #clock = new Kept<ClockObserved>(CLOCK_MS);
   readonly #handshakes = new Handshakes();
   readonly #node: Kept<SeenNode>;
+  readonly #refusedAt = new Map<RoleName, Instant>();
   #bootstrap: { readonly status: NodeStatus; readonly at: Instant } | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
   /** Whether the mesh's interface was gone, or without any peer, at the last look. */
@@ -62,19 +77,40 @@ export class Reporter {
   }
 
   /** One round: look at the machine, and write if the API has it otherwise. Throws if either cannot be reached. */
-  async round(kube: AgentKube, signal: AbortSignal): Promise<void> {
+  async round(kube: ReporterKube, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     const seen = await this.#node.get(clock.now(), () => kube.readNode(signal));
-    const wanted = planStatus(await this.#observe(seen, signal), clock.wallTime());
+    await this.#showReady(seen);
+    const observed = await this.#observe(seen, signal);
+    const wanted = planStatus(observed, clock.wallTime());
     if (isReported(wanted, seen.status)) return;
     try {
       this.#node.set(await kube.applyStatus(wanted, signal), clock.now());
     } catch (error) {
       // What the API has is not what was thought: look again before the next write.
       this.#node.forget();
-      throw error;
+      const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
+      const refused = refusedRoles(error, sent);
+      if (refused.length === 0) throw error;
+      logger.warn("the API server refuses the status of a role; reporting the rest", {
+        roles: refused,
+        error: describeError(error),
+      });
+      for (const name of refused) this.#refusedAt.set(name, clock.now());
+      return this.round(kube, signal);
     }
     logger.info("reported", { changed: changedParts(wanted, seen.status) });
+  }
+
+  async #showReady({ status }: SeenNode): Promise<void> {
+    const { machine, logger } = this.#options;
+    if (!machine.showReady) return;
+    const ready = findCondition(status?.conditions, "Ready");
+    // A user may be watching the console, so the next round reads the ClusterNode again.
+    if (ready?.status !== "True") this.#node.forget();
+    await machine.showReady(ready).catch((error: unknown) => {
+      logger.warn("cannot update the status screen", { error: describeError(error) });
+    });
   }
 
   async #observe(seen: SeenNode, signal: AbortSignal): Promise<ReportObserved> {
@@ -89,12 +125,17 @@ export class Reporter {
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
       isStale: now - at > STALE_MS * this.#options.patience,
       clock: await this.#clock.get(now, () => this.#askChrony(signal)),
-      // Until it was looked at, nothing newer is known than what was reported: to take that back would be two writes.
-      slurm: this.#options.slurm && (this.#options.slurm() ?? seen.status?.slurm),
+      roles: this.#options.roles().map((role) => this.#withoutRefused(role)),
       kubelet: { isHealthy, unhealthyForMs: now - this.#kubeletHealthyAt },
       generation: seen.generation,
       current: seen.status,
     };
+  }
+
+  #withoutRefused(role: RoleReport): RoleReport {
+    const { clock, patience } = this.#options;
+    const refusedAt = this.#refusedAt.get(role.name) ?? Number.NEGATIVE_INFINITY;
+    return clock.now() - refusedAt < REFUSED_MS * patience ? { ...role, status: undefined } : role;
   }
 
   /** Where a member is in the mesh, as its bootstrap said last; undefined for who is none, or none any more. */

@@ -1,30 +1,40 @@
 import {
   findCondition,
   setCondition,
+  STORAGE_MOUNTED_CONDITION,
+  STORAGE_ROLE,
   type ClusterNodeStatus,
   type Condition,
   type NodeCapabilities,
   type NodeStatus,
-  type SlurmNodeStatus,
 } from "@cluster-os/api";
 import type { MachineVersions } from "@cluster-os/hardware";
 import { judgeClock, type ClockObserved } from "@cluster-os/time";
-import {
-  judgeKubernetes,
-  judgeMesh,
-  judgeSlurm,
-  type Judgement,
-  type KubeletObserved,
-} from "./conditions.ts";
+import type { RoleCondition, RoleName, RoleStatus } from "../roles/role.ts";
+import { judgeKubernetes, judgeMesh, type KubeletObserved } from "./conditions.ts";
 import { meshReach, meshReport } from "./mesh.ts";
+
+const NODE_CONDITIONS: readonly string[] = ["MeshConnected", "KubernetesReady", "ClockSynchronized"];
+
+const ROLE_CONDITIONS: Readonly<Record<RoleName, readonly string[]>> = {
+  accounts: [],
+  jupyter: [],
+  slurm: ["SlurmRegistered"],
+  storage: [STORAGE_MOUNTED_CONDITION],
+};
 
 /** Conditions that node-agent writes; the servers own the others. */
 export const OWN_CONDITIONS: readonly string[] = [
-  "MeshConnected",
-  "KubernetesReady",
-  "ClockSynchronized",
-  "SlurmRegistered",
+  ...NODE_CONDITIONS,
+  ...Object.values(ROLE_CONDITIONS).flat(),
 ];
+
+/** What an installed role reports. Where a part is undefined, the value that the API has is kept. */
+export interface RoleReport {
+  readonly name: RoleName;
+  readonly status: RoleStatus | undefined;
+  readonly conditions: readonly RoleCondition[] | undefined;
+}
 
 /** Everything a report is made from, as it is now. */
 export interface ReportObserved {
@@ -36,7 +46,7 @@ export interface ReportObserved {
   readonly isStale: boolean;
   readonly kubelet: KubeletObserved;
   readonly clock: ClockObserved;
-  readonly slurm?: SlurmNodeStatus | undefined;
+  readonly roles: readonly RoleReport[];
   /** Generation of the ClusterNode, and its status as the API has it. */
   readonly generation: number;
   readonly current: ClusterNodeStatus | undefined;
@@ -46,20 +56,28 @@ export interface ReportObserved {
 export function planStatus(observed: ReportObserved, wallTimeMs: number): ClusterNodeStatus {
   const { node, capabilities, versions, generation } = observed;
   const { mesh } = node;
+  const parts = roleStatus(observed);
+  // Last, so that the first role is still server or worker.
+  const roles = [...node.roles.toSorted(), ...(parts.storage?.osd ? [STORAGE_ROLE] : [])];
   return {
     nodeID: node.nodeId,
     ...(node.index !== undefined && { index: node.index }),
     ...(node.label !== undefined && { label: node.label }),
-    roles: [...node.roles].sort(),
-    rolesText: [...node.roles].sort().join(","),
+    roles,
+    rolesText: roles.join(","),
     capabilities,
     addresses: addressesOf(node),
     ...(mesh && { mesh: meshReport(mesh, wallTimeMs) }),
     versions: { clusterOs: node.version, ...versions },
-    ...(observed.slurm && { slurm: observed.slurm }),
+    ...parts,
     conditions: conditionsOf(observed, wallTimeMs),
     observedGeneration: generation,
   };
+}
+
+function roleStatus({ roles, current }: ReportObserved): RoleStatus {
+  const parts = roles.map(({ name, status = current }) => [name, status?.[name]] as const);
+  return Object.fromEntries(parts.filter(([, part]) => part !== undefined));
 }
 
 function addressesOf(node: NodeStatus): NonNullable<ClusterNodeStatus["addresses"]> {
@@ -71,24 +89,29 @@ function addressesOf(node: NodeStatus): NonNullable<ClusterNodeStatus["addresses
 }
 
 function conditionsOf(observed: ReportObserved, wallTimeMs: number): Condition[] {
-  const { node, isStale, kubelet, generation } = observed;
-  const own = (observed.current?.conditions ?? []).filter(({ type }) => OWN_CONDITIONS.includes(type));
+  const { node, isStale, kubelet, roles, generation } = observed;
+  const kept = [...NODE_CONDITIONS, ...roles.flatMap(keptConditions)];
+  const own = (observed.current?.conditions ?? []).filter(({ type }) => kept.includes(type));
   const reach = node.mesh && !isStale ? meshReach(node.mesh, wallTimeMs) : undefined;
   const judgements = [
     judgeMesh(reach),
     judgeKubernetes(node.kubernetes.state, kubelet),
     judgeClock(observed.clock),
-    judgeSlurm(observed.slurm),
+    ...roles.flatMap(({ conditions = [] }) => conditions),
   ];
   const nowIso = new Date(Math.floor(wallTimeMs / 1000) * 1000).toISOString().replace(".000Z", "Z");
   return judgements
-    .filter((judgement): judgement is Judgement => judgement !== undefined)
+    .filter((judgement) => judgement !== undefined)
     .reduce(
       (conditions, judgement) => {
         return setCondition(conditions, { ...judgement, observedGeneration: generation }, nowIso);
       },
       carriedOver(own, generation),
     );
+}
+
+function keptConditions({ name, conditions }: RoleReport): readonly string[] {
+  return conditions?.map(({ type }) => type) ?? ROLE_CONDITIONS[name];
 }
 
 /** What is not judged again this time stands as it was, for the spec as it is. */

@@ -107,7 +107,6 @@ export const BARE: SlurmObserved = {
   units: { "munge.service": "inactive", "sackd.service": "inactive", "slurmd.service": "inactive" },
   limits: { MemoryMax: "infinity", AllowedCPUs: "" },
   processors: 4,
-  people: { accounts: [], groups: [] },
 };
 
 export function fencer(changes: Partial<FencerStatus> = {}): FencerStatus {

@@ -11,7 +11,8 @@ import {
 import { jobLimits } from "../../src/roles/slurm/limits.ts";
 import { kubeletReservation } from "../../src/roles/slurm/reservation.ts";
 import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
-import { NO_PART, wishOf, type Self, type SlurmSeen, type SlurmWish } from "../../src/roles/slurm/wish.ts";
+import type { Self } from "../../src/roles/role.ts";
+import { NO_PART, wishOf, type SlurmSeen, type SlurmWish } from "../../src/roles/slurm/wish.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
 
@@ -25,6 +26,12 @@ function wishFor(api: SlurmSeen, self: Self = ME): SlurmWish {
 const at = (offsetMs: number): string => new Date(NOW_MS + offsetMs).toISOString();
 
 describe("slurm: what the API wants of this machine", () => {
+  it("slurmrestd, if the rendered configuration accepts tokens", () => {
+    const files = { ...CONFIG.files, "slurm.conf": `${CONFIG.files["slurm.conf"]}\nAuthAltTypes=auth/jwt\n` };
+    expect(wishFor(seen({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(ME.address);
+    expect(wishFor(seen()).controller).not.to.have.property("restAddress");
+  });
+
   it("all of it, where it is the controller", () => {
     expect(wishFor(seen())).to.deep.include({
       settings: CONFIG.nodes[ME.name],

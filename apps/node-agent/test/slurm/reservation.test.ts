@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { observeReservation, release, reserve, type Kubelet } from "../../src/drivers/kubelet-reservation.ts";
+import { kubeletReservation } from "../../src/roles/slurm/reservation.ts";
 
 const SIGNAL = new AbortController().signal;
 
@@ -53,5 +54,35 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     }
     await release({ ...kubelet, ...cutOff }, SIGNAL).catch(() => {});
     expect(await observed()).to.equal("");
+  });
+});
+
+describe("slurm: what the kubelet withholds from pods", () => {
+  const of = (...args: Parameters<typeof kubeletReservation>): unknown =>
+    JSON.parse(kubeletReservation(...args));
+  const type = { apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration" };
+
+  it("is the jobs' share alone if the operator names nothing else", () => {
+    expect(of({ cpus: 3, memoryMib: 6144 }, 4)).to.deep.equal({
+      ...type,
+      systemReserved: { cpu: "3", memory: "6144Mi" },
+    });
+  });
+
+  it("includes the host's daemons in the automatic split", () => {
+    expect(of({ cpus: 2, memoryMib: 3136, reserved: { milliCpus: 2400, memoryMib: 4608 } }, 4)).to.deep.equal(
+      {
+        ...type,
+        systemReserved: { cpu: "2400m", memory: "3136Mi" },
+        kubeReserved: { memory: "1472Mi" },
+      },
+    );
+  });
+
+  it("is only the jobs' memory on the smallest node", () => {
+    expect(of({ cpus: 1, memoryMib: 512, reserved: { milliCpus: 0, memoryMib: 512 } }, 1)).to.deep.equal({
+      ...type,
+      systemReserved: { memory: "512Mi" },
+    });
   });
 });

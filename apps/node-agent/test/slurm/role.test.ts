@@ -57,10 +57,12 @@ class World implements SlurmMachine, SlurmKube {
   /** What the last renewal said. */
   lasting: Renewal["leaseSeconds"] | undefined;
   isGoingDown = false;
+  waitingFor: string[] = [];
   readonly role = new SlurmRole({
     machine: this,
     state: this.state,
     self: async () => ME,
+    waitingFor: () => this.waitingFor,
     patience: 1,
     clock: { now: () => this.now, wallTime: () => NOW_MS + this.now },
     logger: silentLogger,
@@ -81,10 +83,8 @@ class World implements SlurmMachine, SlurmKube {
   hasNoFilter = false;
   /** What this machine cannot do. */
   broken: SlurmAction["kind"] | undefined;
-  brokenUser: string | undefined;
   async act(action: SlurmAction): Promise<void> {
-    if (action.kind === this.broken || ("name" in action && action.name === this.brokenUser))
-      throw new Error(`no ${action.kind} here`);
+    if (action.kind === this.broken) throw new Error(`no ${action.kind} here`);
     this.acts.push(action.kind);
     if (action.kind === "write-environment") this.machine = { ...this.machine, environment: action.text };
     if (action.kind === "restart-unit" && action.unit === "slurmd.service") this.slurmdRestarts += 1;
@@ -406,15 +406,26 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.slurmd?.message ?? "").to.include("no write-redirect here");
   });
 
-  it("takes its part though a user's account cannot be made, makes the others', and says so", async () => {
+  it("starts slurmd as soon as the accounts exist, and not before", async () => {
     const world = new World();
-    const [ada, bob] = ["ada", "bob"].map((name, at) => ({ name, uid: 2000 + at }));
-    world.api = seen({ users: [ada, bob].flatMap((user) => user ?? []) });
-    world.brokenUser = "ada";
+    world.waitingFor = ["accounts"];
     await world.round();
-    expect(world.acts.filter((act) => act === "make-home")).to.have.length(1);
+    expect(world.machine.units["slurmd.service"]).to.not.equal("active");
+    expect(world.role.report()?.slurmd?.message).to.equal(
+      "slurmd waits for the node's accounts to be set up",
+    );
+    world.waitingFor = [];
+    await world.round();
     expect(world.machine.units["slurmd.service"]).to.equal("active");
-    expect(world.role.report()?.slurmd?.message ?? "").to.include("user ada: no add-account here");
+  });
+
+  it("leaves a running slurmd alone while the accounts are not ready, as after a restart of node-agent", async () => {
+    const world = new World();
+    world.machine = { ...world.machine, units: RUNNING };
+    world.waitingFor = ["accounts"];
+    await world.round();
+    expect(world.acts).to.not.include("stop-unit");
+    expect(world.role.report()?.slurmd).to.deep.equal({ state: "Running" });
   });
 
   it("does nothing that stands on what it could not do", async () => {

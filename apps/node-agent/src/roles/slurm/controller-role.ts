@@ -14,7 +14,8 @@ import {
   vouching,
   type Vouching,
 } from "./vouching.ts";
-import type { ControllerWish, Self, SlurmSeen, SlurmWish } from "./wish.ts";
+import type { Self } from "../role.ts";
+import type { ControllerWish, SlurmSeen, SlurmWish } from "./wish.ts";
 
 /** This machine, as far as SLURM's controller touches it. */
 export interface ControllerMachine {

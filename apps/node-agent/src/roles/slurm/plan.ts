@@ -1,6 +1,5 @@
 import { isSameRuleset, planRedirect, type Ruleset } from "@cluster-os/firewall";
 import { SLURM_CONTROLLER_PORT } from "@cluster-os/api";
-import { planAccounts, type AccountAction, type AccountsObserved } from "./accounts.ts";
 import { slurmdEnvironment, withSlurmNames } from "./files.ts";
 import { planJwks, type JwksAction, type JwksSeen } from "./jwks.ts";
 import { planKeys, type KeyAction, type KeyFiles } from "./keys.ts";
@@ -30,7 +29,8 @@ export interface SlurmObserved {
   readonly reservation?: string | undefined;
   /** Logical processors of the machine. */
   readonly processors: number;
-  readonly people: AccountsObserved;
+  /** Roles that have not prepared the node for jobs yet, such as accounts. slurmd does not start before they have. */
+  readonly waitingFor?: readonly string[] | undefined;
   /** Where this machine's connections to a controller go instead of where they mean to; undefined where they are left alone. */
   readonly redirect?: Ruleset | undefined;
   /** Why that is not known: a machine without it is a part of SLURM all the same. */
@@ -42,7 +42,6 @@ export interface SlurmObserved {
 export type SlurmAction =
   | KeyAction
   | JwksAction
-  | AccountAction
   | { readonly kind: "write-hosts"; readonly text: string }
   | { readonly kind: "write-environment"; readonly text: string }
   | { readonly kind: "limit-jobs"; readonly limits: JobLimits }
@@ -65,9 +64,10 @@ export function planSlurm(
   wallTimeMs: number,
 ): SlurmPlan {
   if (!wish) return { actions: stopAll(observed), problems: [] };
-  const { units, hosts, redirectProblem } = observed;
+  const { units, hosts, redirectProblem, waitingFor = [] } = observed;
   const signer = planSigner(observed, wish, wallTimeMs);
-  const { actions: accounts, problems } = planAccounts(observed.people, wish.users);
+  const isHeld = waitingFor.length > 0 && !isUp(units["slurmd.service"]);
+  const problems = isHeld ? [`slurmd waits for the node's ${waitingFor.join(" and ")} to be set up`] : [];
   const names = withSlurmNames(hosts, wish.controllerAddress);
   const environment = slurmdEnvironment(wish.nodeName, wish.settings, wish.auth);
   const isNewEnvironment = environment !== observed.environment;
@@ -76,14 +76,15 @@ export function planSlurm(
       ...signer.before,
       ...(names === hosts ? [] : [{ kind: "write-hosts", text: names } as const]),
       ...planRedirection(observed, wish),
-      ...accounts,
       ...(isNewEnvironment ? [{ kind: "write-environment", text: environment } as const] : []),
       ...planLimits(observed, wish),
-      ...planSlurmd(
-        units["slurmd.service"],
-        names,
-        isNewEnvironment ? "restart-unit" : observed.registration,
-      ),
+      ...(isHeld
+        ? []
+        : planSlurmd(
+            units["slurmd.service"],
+            names,
+            isNewEnvironment ? "restart-unit" : observed.registration,
+          )),
       ...signer.after,
       ...planReservation(observed, wish),
     ],
@@ -170,23 +171,17 @@ function planRedirection(
   return isSameRuleset(redirect, ruleset) ? [] : [{ kind: "write-redirect", ruleset }];
 }
 
-function stopAll({ units, redirect, reservation, people }: SlurmObserved): readonly SlurmAction[] {
+function stopAll({ units, redirect, reservation }: SlurmObserved): readonly SlurmAction[] {
   return [
     ...SLURM_UNITS.flatMap((unit) => planStop(units, unit)),
-    // Nobody would take away the key of a user who is removed later.
-    ...planAccounts(people, []).actions,
     ...(redirect ? [{ kind: "remove-redirect" } as const] : []),
     ...(reservation === undefined ? [] : [{ kind: "release" } as const]),
   ];
 }
 
-/**
- * What stands on an action that could not be done: all after it, unless it is told here. Without the redirect a machine takes its part all the
- * same, and one user's account is nobody else's matter.
- */
-export function standsOn(failed: SlurmAction, next: SlurmAction): boolean {
-  if (failed.kind === "write-redirect") return false;
-  return !("name" in failed) || ("name" in next && next.name === failed.name);
+/** Whether the later actions are skipped if this one fails. Only the redirect is optional. */
+export function blocksNext(failed: SlurmAction): boolean {
+  return failed.kind !== "write-redirect";
 }
 
 /** An action for the log: what it is about, and never a key. */
@@ -203,14 +198,6 @@ export function describeAction(action: SlurmAction): Readonly<Record<string, str
     case "reload-unit":
     case "stop-unit":
       return { action: action.kind, unit: action.unit };
-    case "add-account":
-    case "remove-half-account":
-    case "make-home":
-    case "rename-person":
-    case "set-ssh-keys":
-    case "unlock-account":
-    case "lock-account":
-      return { action: action.kind, user: action.name };
     case "limit-jobs":
       return { action: action.kind, ...action.limits };
     case "reserve":

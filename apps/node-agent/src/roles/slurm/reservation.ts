@@ -1,21 +1,29 @@
 import type { SlurmNodeSettings } from "@cluster-os/api";
 
+type Settings = Pick<SlurmNodeSettings, "cpus" | "memoryMib" | "reserved">;
+
 /**
- * What the kubelet is told of the jobs' share: it belongs to no pod. A part of a KubeletConfiguration (kubelet.config.k8s.io/v1beta1),
- * as JSON; a kubelet adds it to its own. The scheduler then places no more pods than fit beside all jobs, and the kernel holds all
- * pods together to the memory that is left ("Reserve Compute Resources for System Daemons" in Kubernetes' documentation).
- *
- * A machine's only processor is shared by the two: a kubelet without any would refuse the control plane's own pods.
+ * What the kubelet withholds from pods, as a part of a KubeletConfiguration in JSON. The scheduler then places only the pods that
+ * fit beside all jobs, and the kernel limits all pods together to the memory that is left ("Reserve Compute Resources for System
+ * Daemons" in Kubernetes' documentation).
  */
-export function kubeletReservation(
-  { cpus, memoryMib }: Pick<SlurmNodeSettings, "cpus" | "memoryMib">,
-  processors: number,
-): string {
-  const isShared = cpus >= processors;
+export function kubeletReservation(settings: Settings, processors: number): string {
   const configuration = {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
-    systemReserved: { ...(!isShared && { cpu: String(cpus) }), memory: `${memoryMib}Mi` },
+    ...reservedOf(settings, processors),
   };
   return `${JSON.stringify(configuration, null, 2)}\n`;
+}
+
+/** The jobs' memory is `systemReserved`, and that of the host's daemons is `kubeReserved`. The kubelet adds them up. */
+function reservedOf({ cpus, memoryMib, reserved }: Settings, processors: number): object {
+  const memory = `${memoryMib}Mi`;
+  // A node's only CPU is shared: a kubelet without any would refuse the control plane's own pods.
+  if (!reserved) return { systemReserved: { ...(cpus < processors && { cpu: String(cpus) }), memory } };
+  const hostMib = reserved.memoryMib - memoryMib;
+  return {
+    systemReserved: { ...(reserved.milliCpus > 0 && { cpu: `${reserved.milliCpus}m` }), memory },
+    ...(hostMib > 0 && { kubeReserved: { memory: `${hostMib}Mi` } }),
+  };
 }

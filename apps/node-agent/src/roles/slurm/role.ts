@@ -1,14 +1,15 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
 import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import type { Self } from "../role.ts";
 import { ControllerRole, type ControllerMachine, type SlurmKube } from "./controller-role.ts";
 import { switchInMs } from "./keys.ts";
-import { describeAction, planSlurm, standsOn, type SlurmAction, type SlurmObserved } from "./plan.ts";
+import { blocksNext, describeAction, planSlurm, type SlurmAction, type SlurmObserved } from "./plan.ts";
 import { RegistrationWatch } from "./registration.ts";
 import { isReportWhole, slurmReport, type ControllerView } from "./report.ts";
 import type { NodeSight } from "./node-sight.ts";
 import type { SlurmState } from "./state.ts";
-import { NO_PART, wishOf, type ControllerWish, type Self, type SlurmSeen, type SlurmWish } from "./wish.ts";
+import { NO_PART, wishOf, type ControllerWish, type SlurmSeen, type SlurmWish } from "./wish.ts";
 
 /** This machine, as far as SLURM's roles touch it. */
 export interface SlurmMachine extends ControllerMachine {
@@ -27,6 +28,8 @@ export interface SlurmRoleOptions {
   /** This machine's copy of the controller's state. */
   readonly state: SlurmState;
   readonly self: (signal: AbortSignal) => Promise<Self>;
+  /** The roles that must prepare the node before slurmd starts. Default: none. */
+  readonly waitingFor?: () => readonly string[];
   /** How many times slower than usual the machine is. */
   readonly patience: number;
   readonly clock: Clock;
@@ -98,7 +101,8 @@ export class SlurmRole {
     const seen = kube.seen();
     if (!seen) return;
     const wallTimeMs = clock.wallTime();
-    const known = [versionsOf(seen), this.#controller.progress(this.#wish?.controller)].join();
+    const waitingFor = this.#options.waitingFor?.() ?? [];
+    const known = [versionsOf(seen), this.#controller.progress(this.#wish?.controller), ...waitingFor].join();
     const switchMs = this.#wish && switchInMs(this.#wish.keys, wallTimeMs);
     const isNear = switchMs !== undefined && switchMs < SWITCH_MS;
     const hasPassed = this.#awaitsSwitch && switchMs === undefined;
@@ -115,7 +119,7 @@ export class SlurmRole {
     this.#wish = wish === NO_PART ? undefined : wish;
     this.#awaitsSwitch =
       this.#wish !== undefined && switchInMs(this.#wish.keys, clock.wallTime()) !== undefined;
-    const problems = await this.#playNode(signal);
+    const problems = await this.#playNode(waitingFor, signal);
     await quiet.disposeAsync();
     this.#problems = [...problems, ...(await this.#controller.play(kube, this.#wish, signal))];
     this.#known = known;
@@ -232,26 +236,22 @@ export class SlurmRole {
     }
   }
 
-  async #playNode(signal: AbortSignal): Promise<readonly string[]> {
+  async #playNode(waitingFor: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const { machine, clock, logger } = this.#options;
     const registration = this.#registration.due(clock.now());
-    const observed = { ...(await machine.observe(signal)), registration };
+    const observed = { ...(await machine.observe(signal)), registration, waitingFor };
     const { actions, problems } = planSlurm(observed, this.#wish, clock.wallTime());
     if (registration) this.#registration.begun(registration);
     const failures: string[] = [];
-    const failed: SlurmAction[] = [];
     for (const action of actions) {
-      if (failed.some((one) => standsOn(one, action))) continue;
       logger.info("applying a SLURM change", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
       try {
         await machine.act(action, signal);
       } catch (error) {
         signal.throwIfAborted();
-        failed.push(action);
-        failures.push(
-          "name" in action ? `user ${action.name}: ${describeError(error)}` : describeError(error),
-        );
+        failures.push(describeError(error));
         logger.warn("cannot apply a SLURM change", { error: describeError(error) });
+        if (blocksNext(action)) break;
       }
     }
     return [...problems, ...failures];

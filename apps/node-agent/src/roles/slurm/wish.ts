@@ -1,4 +1,5 @@
 import {
+  hasRestApi,
   readSlurmConfig,
   readSlurmKeys,
   readSlurmLease,
@@ -9,9 +10,9 @@ import {
   type SlurmKeys,
   type SlurmLease,
   type SlurmNodeSettings,
-  type SlurmUser,
 } from "@cluster-os/api";
 import { signerOf } from "@cluster-os/slurm";
+import type { Self } from "../role.ts";
 import { databaseWishOf, type DatabaseWish } from "./database.ts";
 
 /** What the API has of SLURM, as far as a node-agent looks at it. Nothing that is missing is known to be wished away. */
@@ -25,15 +26,6 @@ export interface SlurmSeen {
   readonly databaseLogin?: unknown;
 }
 
-/** This machine. */
-export interface Self {
-  readonly name: string;
-  /** Its address in the mesh; absent before the mesh is up. */
-  readonly address?: string | undefined;
-  /** The mesh's network, as a CIDR; absent before the mesh is up. */
-  readonly meshNetwork?: string | undefined;
-}
-
 /** What this machine is to be in SLURM. */
 export interface SlurmWish {
   readonly nodeName: string;
@@ -45,7 +37,6 @@ export interface SlurmWish {
   /** Grows with every election of a controller; absent before the first. */
   readonly controllerEpoch?: number;
   readonly meshNetwork?: string;
-  readonly users: readonly SlurmUser[];
   /** Only where this machine may run the controller. */
   readonly controller?: ControllerWish;
 }
@@ -84,6 +75,7 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
   if (!settings) return NO_PART;
   const lease = readSlurmLease(seen.lease);
   const { activeController, drains = [] } = seen.cluster.status ?? {};
+  const hasRest = spec.rest.enabled || hasRestApi(config);
   const isHolder = lease?.holder === self.name;
   const database = isHolder ? databaseWishOf(spec, seen.databaseLogin) : undefined;
   // The Lease decides; the status only has the address of whom it names, and may be a moment behind.
@@ -100,7 +92,6 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
     ...(address !== undefined && { controllerAddress: address }),
     ...(lease && { controllerEpoch: lease.epoch }),
     ...(self.meshNetwork !== undefined && { meshNetwork: self.meshNetwork }),
-    users: spec.users,
     ...(isHolder && {
       controller: {
         config,
@@ -108,7 +99,7 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
         leaseSeconds: spec.controller.leaseSeconds,
         drains,
         tokenKey: keys.jwt,
-        ...(spec.rest.enabled && self.address !== undefined && { restAddress: self.address }),
+        ...(hasRest && self.address !== undefined && { restAddress: self.address }),
         ...(database && { database }),
       },
     }),

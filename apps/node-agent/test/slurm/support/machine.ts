@@ -83,7 +83,6 @@ export class Machine implements SlurmMachine {
       units,
       limits,
       processors: 4,
-      people: { accounts: [], groups: [] },
     };
   }
   async act(): Promise<void> {}

@@ -31,8 +31,6 @@ export const SLURM_PATHS = {
   databaseEnvironment: "/var/lib/cluster-os/slurmdbd.env",
   /** Environment of slurmrestd's unit: where it listens. */
   restEnvironment: "/var/lib/cluster-os/slurmrestd.env",
-  /** Public keys by user; see sshd.conf in the package. */
-  sshKeys: "/etc/ssh/authorized_keys.d",
 } as const;
 
 export interface Owner {
@@ -127,16 +125,4 @@ export async function readTokenKeyDigest(folder: string): Promise<string | undef
 
 export async function writeTokenKeyDigest(folder: string, digest: string): Promise<void> {
   await writeFileAtomic(join(folder, TOKEN_KEY), `${digest}\n`, { mode: 0o600 });
-}
-
-/** Public keys of a user, a line each; no file for none. */
-export async function writeSshKeys(user: string, keys: readonly string[]): Promise<void> {
-  const path = join(SLURM_PATHS.sshKeys, user);
-  if (keys.length === 0) await rm(path, { force: true });
-  else await writeFileAtomic(path, keys.map((key) => `${key}\n`).join(""), { mode: 0o644 });
-}
-
-export async function readSshKeys(user: string): Promise<readonly string[]> {
-  const text = (await readFileIfExists(join(SLURM_PATHS.sshKeys, user)))?.toString("utf8") ?? "";
-  return text.split("\n").filter((line) => line !== "");
 }

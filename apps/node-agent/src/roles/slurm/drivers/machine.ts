@@ -6,7 +6,6 @@ import { cpus } from "node:os";
 import { controllerAddressIn, withSlurmNames } from "../files.ts";
 import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../plan.ts";
 import type { SlurmMachine } from "../role.ts";
-import { actAccount, readAccounts } from "./accounts.ts";
 import { applyConfig, noteConfig, putInPlace } from "./configuration.ts";
 import { manage, observeController, useTokenKey, viewOf } from "./controller.ts";
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
@@ -30,7 +29,7 @@ export async function hasSlurm(): Promise<boolean> {
   );
 }
 
-/** This machine's SLURM: files, accounts and units. */
+/** This machine's SLURM: files and units. */
 export function slurmMachine(logger: Logger): SlurmMachine {
   const registered = new RegisteredNodes(logger);
   return {
@@ -94,7 +93,6 @@ async function observe(signal: AbortSignal): Promise<SlurmObserved> {
     ...(await statesAndLimits(SLURM_UNITS, "slurmd.service", signal)),
     reservation: await observeReservation(await localKubelet()),
     processors: cpus().length,
-    people: await readAccounts(),
     ...(await observeRedirect()),
   };
 }
@@ -136,7 +134,7 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     case "stop-unit":
       return actUnit("stop", action.unit, signal);
     default:
-      return actAccount(action);
+      return action satisfies never;
   }
 }
 

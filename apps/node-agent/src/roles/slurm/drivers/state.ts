@@ -13,7 +13,7 @@ import {
 import { bootTimeMs } from "@cluster-os/fencer";
 import { describeError, invariant } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
-import type { StateSurroundings } from "../../../agent.ts";
+import type { StateSurroundings } from "../index.ts";
 import type { SlurmState, StateObserved } from "../state.ts";
 import { ownerOf, SLURM_PATHS, type Owner } from "./files.ts";
 

@@ -1,0 +1,45 @@
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { execa } from "execa";
+import { AccountList, HOME_SWITCH_FILE, parseSecretJson, SHARED_HOME_FILE } from "@cluster-os/api";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import type { AccountsHost } from "../role.ts";
+import { changeAccount, readAccounts } from "./accounts.ts";
+import { writeRootKeys } from "./ssh-keys.ts";
+
+const SAVED_LIST_FILE = "/var/lib/cluster-os-accounts/accounts.json";
+/** Written by the homes unit. */
+const LOCAL_FILES_RECORD = "/var/lib/cluster-os-accounts/has-local-files";
+const HOMES_UNIT = "cluster-os-homes.service";
+const TIMEOUT_MS = 30_000;
+
+export function systemHost(patience: number): AccountsHost {
+  const timeout = TIMEOUT_MS * patience;
+  return {
+    observe: readAccounts,
+    act: (action) => changeAccount(action, timeout),
+    writeRootKeys,
+    async createHomes(cancelSignal) {
+      if (await exists(SHARED_HOME_FILE)) return true;
+      if (await exists(HOME_SWITCH_FILE)) return false;
+      await execa("systemctl", ["restart", HOMES_UNIT], { timeout, cancelSignal });
+      return !(await exists(HOME_SWITCH_FILE));
+    },
+    hasLocalFiles: () => exists(LOCAL_FILES_RECORD),
+    async loadList() {
+      const content = await readFileIfExists(SAVED_LIST_FILE);
+      const list = parseSecretJson(AccountList, content?.toString("base64"));
+      if (content && !list)
+        throw new Error(`${SAVED_LIST_FILE} is damaged; it is replaced as soon as workspace-operator runs`);
+      return list;
+    },
+    async saveList(list) {
+      await mkdir(dirname(SAVED_LIST_FILE), { recursive: true, mode: 0o700 });
+      await writeFileIfChanged(SAVED_LIST_FILE, JSON.stringify(list), { mode: 0o600 });
+    },
+  };
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await readFileIfExists(path)) !== undefined;
+}

@@ -1,0 +1,22 @@
+import {
+  SLURM_CLUSTER_NAME,
+  SlurmCluster,
+  USER_ACCOUNTS_SECRET,
+  type SlurmClusterObject,
+} from "@cluster-os/api";
+import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
+import type { OpenRole } from "../role.ts";
+import { systemHost } from "./drivers/host.ts";
+import { AccountsRole } from "./role.ts";
+
+/** Accounts belong to the base package, so every node has this role. */
+export const openAccountsRole: OpenRole = (context) =>
+  Promise.resolve(
+    new AccountsRole({
+      secret: context.watch(RESOURCES.secret, USER_ACCOUNTS_SECRET),
+      slurmCluster: context.watch(resourceOfDefinition<SlurmClusterObject>(SlurmCluster), SLURM_CLUSTER_NAME),
+      host: systemHost(context.patience),
+      clock: context.clock,
+      logger: context.logger,
+    }),
+  );

@@ -1,0 +1,30 @@
+import {
+  AccountName,
+  FIRST_UID,
+  LAST_UID,
+  MAX_REPORTED_ACCOUNTS,
+  type AccountsNodeStatus,
+} from "@cluster-os/api";
+import type { DesiredAccount } from "./desired.ts";
+import type { ObservedAccounts } from "./plan.ts";
+
+/** Reports the IDs in use that the cluster may not know, for example after a restore of an older snapshot. */
+export function reportIds(
+  { accounts, groups }: ObservedAccounts,
+  users: readonly DesiredAccount[],
+): Pick<AccountsNodeStatus, "retained" | "localIds"> {
+  const desired = new Map(users.map(({ name, uid }) => [name, uid]));
+  const managed = accounts.filter(({ isManaged }) => isManaged !== false);
+  // The newest accounts are the most likely to be missing from a snapshot.
+  const retained = managed
+    .filter(({ name, uid }) => desired.get(name) !== uid && AccountName.safeParse(name).success)
+    .map(({ name, uid }) => ({ name, uid }))
+    .sort((left, right) => right.uid - left.uid)
+    .slice(0, MAX_REPORTED_ACCOUNTS);
+  const managedIds = new Set(managed.map(({ uid }) => uid));
+  const localIds = [...new Set([...accounts.map(({ uid }) => uid), ...groups.map(({ gid }) => gid)])]
+    .filter((id) => id >= FIRST_UID && id <= LAST_UID && !managedIds.has(id))
+    .sort((left, right) => left - right)
+    .slice(0, MAX_REPORTED_ACCOUNTS);
+  return { ...(retained.length > 0 && { retained }), ...(localIds.length > 0 && { localIds }) };
+}

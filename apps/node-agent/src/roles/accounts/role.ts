@@ -1,0 +1,172 @@
+import {
+  AccountList,
+  MAX_REPORTED_ACCOUNTS,
+  parseSecretJson,
+  SlurmUsers,
+  USER_ACCOUNTS_KEY,
+  USER_ACCOUNTS_SECRET,
+  type AccountsNodeStatus,
+  type SlurmClusterObject,
+} from "@cluster-os/api";
+import type { Secret } from "@cluster-os/kube";
+import { describeError, type Clock, type Logger } from "@cluster-os/std";
+import type { NodeRole, RoleCondition, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import { desiredAccounts, type DesiredAccount } from "./desired.ts";
+import {
+  planAccounts,
+  rootKeysOf,
+  type AccountAction,
+  type AccountProblem,
+  type ObservedAccounts,
+} from "./plan.ts";
+import { reportIds } from "./report.ts";
+
+/** What the role reads and changes on the node. */
+export interface AccountsHost {
+  observe(): Promise<ObservedAccounts>;
+  act(action: AccountAction): Promise<void>;
+  writeRootKeys(keys: readonly string[]): Promise<void>;
+  /** Creates the missing local homes. Resolves to false if that has to be repeated later. */
+  createHomes(signal: AbortSignal): Promise<boolean>;
+  /** Whether the last call of `createHomes` found a user's files in a local home. */
+  hasLocalFiles(): Promise<boolean>;
+  loadList(): Promise<AccountList | undefined>;
+  saveList(list: AccountList): Promise<void>;
+}
+
+export interface AccountsRoleOptions {
+  readonly secret: Watched<Secret | undefined>;
+  readonly slurmCluster: Watched<SlurmClusterObject | undefined>;
+  readonly host: AccountsHost;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** How often the accounts and the homes are checked while their sources do not change. */
+const ACCOUNTS_INTERVAL_MS = 10_000;
+const HOMES_INTERVAL_MS = 300_000;
+/** A user's first file must be noticed soon, because it protects the cluster from the automatic merge. */
+const EMPTY_HOMES_INTERVAL_MS = 20_000;
+
+/** Applies the cluster's users to this node's accounts. */
+export class AccountsRole implements NodeRole {
+  readonly name = "accounts";
+  readonly #options: AccountsRoleOptions;
+  #status: AccountsNodeStatus | undefined;
+  #lastPass: { readonly at: number; readonly inputs: string } | undefined;
+  #lastHomes: { readonly at: number; readonly names: string } | undefined;
+
+  constructor(options: AccountsRoleOptions) {
+    this.#options = options;
+  }
+
+  loops(): readonly RoleLoop[] {
+    return [{ name: "accounts", everyMs: 500, round: (signal) => this.round(signal) }];
+  }
+
+  status(): RoleStatus | undefined {
+    return this.#status && { accounts: this.#status };
+  }
+
+  conditions(): readonly RoleCondition[] {
+    return [];
+  }
+
+  isReadyForJobs(): boolean {
+    return this.#status !== undefined;
+  }
+
+  stop(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async round(signal: AbortSignal): Promise<void> {
+    const { secret, slurmCluster, clock, logger } = this.#options;
+    if (![secret, slurmCluster].every(({ hasSynced, isRefused }) => hasSynced || isRefused)) return;
+    const { uid, generation } = slurmCluster.value?.metadata ?? {};
+    const inputs = JSON.stringify([secret.value?.metadata.resourceVersion, uid, generation]);
+    if (this.#lastPass?.inputs === inputs && clock.now() - this.#lastPass.at < ACCOUNTS_INTERVAL_MS) return;
+    const status = await this.#pass(signal).catch((error: unknown): AccountsNodeStatus => {
+      signal.throwIfAborted();
+      return {
+        ...this.#status,
+        message: `cannot update the accounts: ${describeError(error)}`.slice(0, 1024),
+      };
+    });
+    const logged = new Set(messagesOf(this.#status));
+    for (const message of messagesOf(status).filter((one) => !logged.has(one)))
+      logger.warn("accounts are not in the desired state", { problem: message });
+    this.#status = status;
+    this.#lastPass = { at: clock.now(), inputs };
+  }
+
+  async #pass(signal: AbortSignal): Promise<AccountsNodeStatus> {
+    const { secret, slurmCluster, host } = this.#options;
+    const list = parseSecretJson(AccountList, secret.value?.data?.[USER_ACCOUNTS_KEY]);
+    const spec = slurmCluster.value && ((slurmCluster.value.spec ?? {}) as { readonly users?: unknown });
+    const slurmUsers = spec && SlurmUsers.safeParse(spec.users).data;
+    if (secret.value && !list)
+      throw new Error(
+        `the Secret ${USER_ACCOUNTS_SECRET} is damaged or of a newer version; upgrade this node, or delete the Secret to have it written again`,
+      );
+    const users = desiredAccounts({ list, savedList: list ? undefined : await host.loadList(), slurmUsers });
+    if (users === undefined) return {};
+    const failures: string[] = [];
+    // A full disk must not keep an account from being locked, so each step runs whatever became of the others.
+    const attempt = (what: string, step: Promise<void>): Promise<void> =>
+      step.catch((error: unknown) => void failures.push(`cannot ${what}: ${describeError(error)}`));
+    if (list) await attempt("save the list of accounts", host.saveList(list));
+    await attempt("write the administrators' keys", host.writeRootKeys(rootKeysOf(users)));
+    const observed = await host.observe();
+    const plan = planAccounts(observed, users);
+    const problems = [...plan.problems, ...(await this.#apply(plan.actions, signal))];
+    await attempt("create home directories", this.#createHomes(users, problems, signal));
+    signal.throwIfAborted();
+    return {
+      ...(list && { observedRevision: list.revision }),
+      ...(problems.length > 0 && { problems: problems.slice(0, MAX_REPORTED_ACCOUNTS) }),
+      ...reportIds(observed, users),
+      ...((await host.hasLocalFiles()) && { hasLocalFiles: true }),
+      ...(failures.length > 0 && { message: failures.join("; ").slice(0, 1024) }),
+    };
+  }
+
+  /** A failed action skips the remaining actions for the same user only. */
+  async #apply(actions: readonly AccountAction[], signal: AbortSignal): Promise<readonly AccountProblem[]> {
+    const { host, logger } = this.#options;
+    const problems: AccountProblem[] = [];
+    for (const action of actions) {
+      const { kind, name } = action;
+      signal.throwIfAborted();
+      if (problems.some(({ user }) => user === name)) continue;
+      try {
+        await host.act(action);
+        logger.info("changed an account", { action: kind, user: name });
+      } catch (error) {
+        const message = `user ${name}: ${kind} failed: ${describeError(error)}`;
+        problems.push({ user: name.slice(0, 31), message: message.slice(0, 512) });
+      }
+    }
+    return problems;
+  }
+
+  async #createHomes(
+    users: readonly DesiredAccount[],
+    problems: readonly AccountProblem[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { host, clock } = this.#options;
+    const names = users
+      .filter(({ name, disabled }) => disabled !== true && !problems.some(({ user }) => user === name))
+      .map(({ name }) => name)
+      .join();
+    const last = this.#lastHomes;
+    const intervalMs = this.#status?.hasLocalFiles === true ? HOMES_INTERVAL_MS : EMPTY_HOMES_INTERVAL_MS;
+    if (last?.names === names && clock.now() - last.at < intervalMs) return;
+    if (names === "" || (await host.createHomes(signal))) this.#lastHomes = { at: clock.now(), names };
+  }
+}
+
+function messagesOf({ problems = [], message }: AccountsNodeStatus = {}): readonly string[] {
+  return [...problems.map((problem) => problem.message), ...(message === undefined ? [] : [message])];
+}

@@ -1,0 +1,105 @@
+import { FRONT_DOOR_HOST, MDNS_UNIT, type FrontDoorSpec, type JupyterNodeStatus } from "@cluster-os/api";
+import { describeError, type Instant } from "@cluster-os/std";
+import type { RoleContext } from "../role.ts";
+import { AVAHI_CONFIG, AVAHI_CONFIG_FILE, avahiState } from "./avahi.ts";
+import { isElected, nextOutcome, shouldAnnounce, type Ballot, type Outcome } from "./election.ts";
+import type { JupyterHost } from "./host.ts";
+
+const PROBE_TIMEOUT_MS = 2000;
+const RETRY_MS = 15_000;
+/** How often the name of a running Avahi is checked, because each check starts a process. */
+const CHECK_MS = 15_000;
+
+type AnnouncerContext = Pick<RoleContext, "self" | "clock" | "logger" | "patience">;
+export type AnnouncerStatus = Pick<JupyterNodeStatus, "mdns" | "message">;
+
+const FAILED: AnnouncerStatus = {
+  mdns: "Failed",
+  message: `Avahi does not run, so ${FRONT_DOOR_HOST} is not announced; see \`journalctl -u ${MDNS_UNIT}\``,
+};
+const NAME_IN_USE: AnnouncerStatus = {
+  mdns: "NameInUse",
+  message: `another machine on the network, perhaps of another cluster, announces ${FRONT_DOOR_HOST}; open a node's address instead`,
+};
+
+/** Runs Avahi while this node is elected to announce cluster-os.local. */
+export class Announcer {
+  readonly #context: AnnouncerContext;
+  readonly #host: JupyterHost;
+  #name: string | undefined;
+  #outcome: Outcome | undefined;
+  #startedAt: Instant = -Infinity;
+  #checkedAt: Instant = -Infinity;
+  #status: AnnouncerStatus = {};
+
+  constructor(context: AnnouncerContext, host: JupyterHost) {
+    this.#context = context;
+    this.#host = host;
+  }
+
+  get status(): AnnouncerStatus {
+    return this.#status;
+  }
+
+  /** `spec` is undefined while this node's front door is closed. */
+  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
+    const { clock, logger, patience } = this.#context;
+    const elected = spec !== undefined && isElected(await this.#ballot(spec, signal));
+    const unit = await this.#host.unitState(MDNS_UNIT, signal);
+    const isRunning = unit === "active" || unit === "activating";
+    this.#outcome = nextOutcome(this.#outcome, elected, clock.now());
+    if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), patience))
+      return isRunning ? this.#check(signal) : this.#start(FAILED, signal);
+    if (isRunning) {
+      await this.#host.actUnit("stop", MDNS_UNIT, signal);
+      logger.info("stopped announcing the name", { name: FRONT_DOOR_HOST });
+    }
+    this.#status = {};
+    this.#startedAt = -Infinity;
+  }
+
+  async #ballot({ announcers, backend }: FrontDoorSpec, signal: AbortSignal): Promise<Ballot> {
+    const self = (this.#name ??= (await this.#context.self(signal)).name);
+    const candidates = announcers.map(({ name }) => name);
+    if (!candidates.includes(self)) return { self, candidates, answering: [], reachesProxy: false };
+    const timeoutMs = PROBE_TIMEOUT_MS * this.#context.patience;
+    const others = announcers.filter(({ name }) => name !== self);
+    const answers = await Promise.all(
+      others.map(({ address }) => this.#host.answers(address, 443, timeoutMs)),
+    );
+    const answering = others.filter((_, index) => answers[index]).map(({ name }) => name);
+    const isAlone = others.length > 0 && answering.length === 0;
+    const reachesProxy =
+      isAlone &&
+      backend !== undefined &&
+      (await this.#host.answers(backend.address, backend.port, timeoutMs));
+    return { self, candidates, answering, reachesProxy };
+  }
+
+  async #check(signal: AbortSignal): Promise<void> {
+    const now = this.#context.clock.now();
+    if (this.#status.mdns === "Announcing" && now - this.#checkedAt < CHECK_MS) return;
+    this.#checkedAt = now;
+    const state = avahiState(await this.#host.processTitle(MDNS_UNIT, signal));
+    if (state === "announcing") this.#status = { mdns: "Announcing" };
+    if (state === "renamed") await this.#start(NAME_IN_USE, signal);
+  }
+
+  /** Avahi probes for the name at each start, and never takes it from a machine that has it. */
+  async #start(problem: AnnouncerStatus, signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#context;
+    if (this.#startedAt > -Infinity) this.#status = problem;
+    if (clock.now() - this.#startedAt < RETRY_MS) return;
+    this.#startedAt = clock.now();
+    this.#checkedAt = -Infinity;
+    await this.#host.write(AVAHI_CONFIG_FILE, AVAHI_CONFIG);
+    try {
+      await this.#host.actUnit("restart", MDNS_UNIT, signal);
+      logger.info("probing for the name", { name: FRONT_DOOR_HOST });
+    } catch (error) {
+      signal.throwIfAborted();
+      logger.error("cannot start Avahi", { error: describeError(error) });
+      this.#status = FAILED;
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import { basename } from "node:path";
+import {
+  FRONT_DOOR_RUNNING_PATH,
+  FRONT_DOOR_UNIT,
+  parseRunningFrontDoor,
+  type FrontDoorSpec,
+  type JupyterNodeStatus,
+} from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
+import type { RoleContext } from "../role.ts";
+import { HAPROXY_FILES } from "./haproxy.ts";
+import type { JupyterHost } from "./host.ts";
+import { planDoor } from "./plan.ts";
+
+const RUNNING = basename(FRONT_DOOR_RUNNING_PATH);
+const RETRY_MS = 15_000;
+
+/** Runs haproxy with the desired state. */
+export class Door {
+  readonly #context: Pick<RoleContext, "logger">;
+  readonly #host: JupyterHost;
+  #status: JupyterNodeStatus | undefined;
+
+  constructor(context: Pick<RoleContext, "logger">, host: JupyterHost) {
+    this.#context = context;
+    this.#host = host;
+  }
+
+  get status(): JupyterNodeStatus | undefined {
+    return this.#status;
+  }
+
+  /** After a failure, returns the pause before the next attempt. */
+  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+    const host = this.#host;
+    const unit = await host.unitState(FRONT_DOOR_UNIT, signal);
+    const running = parseRunningFrontDoor(await host.read(RUNNING));
+    // Reading the socket tables is slow on a busy node, and only matters while a port is not ours.
+    const hasBothPorts = unit === "active" && running?.ports.includes("80/tcp") === true;
+    const listening = !spec || hasBothPorts ? [] : await host.listeningPorts();
+    const plan = planDoor({ spec, unit, running, listening });
+    if (plan.action === "wait") return undefined;
+    // The firewall closes before another program can take the port.
+    if (plan.action === "close" || plan.action === "start") await host.remove(RUNNING);
+    if (plan.action === "close") {
+      if (unit === "active" || unit === "activating") await host.actUnit("stop", FRONT_DOOR_UNIT, signal);
+      for (const name of HAPROXY_FILES) await host.remove(name);
+    }
+    if (plan.action === "start" || plan.action === "reload") {
+      for (const [name, content] of plan.files) await host.write(name, content);
+      try {
+        await host.actUnit(plan.action, FRONT_DOOR_UNIT, signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        this.#fail(plan.action, error);
+        return RETRY_MS;
+      }
+      await host.write(RUNNING, JSON.stringify(plan.running));
+      for (const name of HAPROXY_FILES) if (!plan.files.has(name)) await host.remove(name);
+      this.#context.logger.info("configured the front door", {
+        action: plan.action,
+        ports: plan.running.ports,
+      });
+    }
+    this.#status = plan.status;
+    return undefined;
+  }
+
+  #fail(action: "start" | "reload", error: unknown): void {
+    const problem =
+      action === "start"
+        ? "haproxy does not start"
+        : "haproxy refused the new configuration and keeps the old one";
+    this.#context.logger.error(problem, { error: describeError(error) });
+    this.#status = {
+      frontDoor: action === "start" ? "Failed" : "Serving",
+      message: `${problem}; see \`journalctl -u ${FRONT_DOOR_UNIT}\``,
+    };
+  }
+}

@@ -1,0 +1,49 @@
+import { mkdir, rm } from "node:fs/promises";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { FRONT_DOOR_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { actUnit, mainPid, unitStates } from "../../slurm/drivers/units.ts";
+import type { JupyterHost } from "../host.ts";
+
+/** The local port of a socket in the state LISTEN, in /proc/net/tcp. */
+const LISTENER = /^\s*\d+: [0-9A-F]+:([0-9A-F]{4}) \S+ 0A /gm;
+
+export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
+  return {
+    unitState: async (unit, signal) => (await unitStates([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
+    actUnit: (verb, unit, signal) => actUnit(verb, unit, signal, true),
+    processTitle: async (unit, signal) =>
+      (await readText(`/proc/${await mainPid(unit, signal)}/cmdline`)) ?? "",
+    listeningPorts,
+    answers,
+    read: (name) => readText(join(directory, name)),
+    write: async (name, content) => {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      await writeFileIfChanged(join(directory, name), content, { mode: 0o600 });
+    },
+    remove: (name) => rm(join(directory, name), { force: true }),
+  };
+}
+
+async function listeningPorts(): Promise<readonly number[]> {
+  const tables = await Promise.all(["tcp", "tcp6"].map((name) => readText(`/proc/net/${name}`)));
+  return [...tables.join("\n").matchAll(LISTENER)].map(([, port = ""]) => Number.parseInt(port, 16));
+}
+
+function answers(host: string, port: number, timeout: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout });
+    const end = (hasAnswered: boolean): void => {
+      socket.destroy();
+      resolve(hasAnswered);
+    };
+    socket.on("connect", () => end(true));
+    socket.on("timeout", () => end(false));
+    socket.on("error", () => end(false));
+  });
+}
+
+async function readText(path: string): Promise<string | undefined> {
+  return (await readFileIfExists(path))?.toString("utf8");
+}

@@ -1,0 +1,41 @@
+/** Who announces cluster-os.local. It needs no API: each candidate probes the other candidates' front doors. */
+import type { Instant } from "@cluster-os/std";
+
+/** A node that yields is quicker than one that takes over, so that the two do not compete for the name. */
+const TAKE_OVER_MS = 10_000;
+const YIELD_MS = 4000;
+
+export interface Ballot {
+  readonly self: string;
+  /** In order of precedence. Empty if this node's front door is closed. */
+  readonly candidates: readonly string[];
+  /** The other candidates whose front doors answer. */
+  readonly answering: readonly string[];
+  readonly reachesProxy: boolean;
+}
+
+/** The first candidate that answers is elected, unless it is cut off from the rest of the cluster. */
+export function isElected({ self, candidates, answering, reachesProxy }: Ballot): boolean {
+  const isCutOff = candidates.length > 1 && answering.length === 0 && !reachesProxy;
+  return !isCutOff && candidates.find((name) => name === self || answering.includes(name)) === self;
+}
+
+export interface Outcome {
+  readonly isElected: boolean;
+  readonly since: Instant;
+}
+
+export function nextOutcome(last: Outcome | undefined, elected: boolean, now: Instant): Outcome {
+  return last?.isElected === elected ? last : { isElected: elected, since: now };
+}
+
+/** An outcome takes effect once it has lasted, so a lost probe moves nothing. */
+export function shouldAnnounce(
+  outcome: Outcome,
+  isAnnouncing: boolean,
+  now: Instant,
+  patience: number,
+): boolean {
+  const hasLasted = now - outcome.since >= (outcome.isElected ? TAKE_OVER_MS : YIELD_MS) * patience;
+  return hasLasted ? outcome.isElected : isAnnouncing;
+}

@@ -1,0 +1,115 @@
+import type { CertifiedKey, FrontDoorSpec } from "@cluster-os/api";
+
+export const HAPROXY_CONFIG = "haproxy.cfg";
+export const HAPROXY_FILES: readonly string[] = [
+  "cluster.pem",
+  "ca.crt",
+  "site.pem",
+  "away.html",
+  HAPROXY_CONFIG,
+];
+
+export interface Layout {
+  /** Where the files will be. */
+  readonly directory: string;
+  /** Listen addresses. Without `http` there is no redirect. */
+  readonly https: string;
+  readonly http: string | undefined;
+  /** The account of the worker processes. */
+  readonly user: string | undefined;
+}
+
+const AWAY_PAGE = `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<meta http-equiv="refresh" content="10">
+<title>JupyterHub is not available</title>
+<body style="font-family: system-ui, sans-serif; max-width: 36em; margin: 15vh auto; padding: 0 1em">
+<h1>JupyterHub is not available right now</h1>
+<p>It is starting, or moving to another node. This usually takes less than two minutes, and this page reloads by itself.</p>
+<p>If it takes longer, an administrator can find the reason with <code>cluster-os doctor</code>.</p>
+</body>
+</html>
+`;
+
+/** Headers by which a client could claim another address, scheme or host. */
+const UNTRUSTED_HEADERS = ["Forwarded", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-Ip", "X-Scheme"];
+
+/** haproxy's files by name. The config file is last. No text of a user gets into it. */
+export function renderHaproxy(spec: FrontDoorSpec, layout: Layout): ReadonlyMap<string, string> {
+  const { cluster, site } = spec;
+  return new Map([
+    ...(cluster ? [["cluster.pem", bundle(cluster)] as const, ["ca.crt", cluster.ca] as const] : []),
+    ...(site ? [["site.pem", bundle(site)] as const] : []),
+    ["away.html", AWAY_PAGE] as const,
+    [HAPROXY_CONFIG, config(spec, layout)] as const,
+  ]);
+}
+
+function bundle({ certificate, key }: CertifiedKey): string {
+  return `${certificate.trim()}\n${key.trim()}\n`;
+}
+
+function config({ cluster, site, backend }: FrontDoorSpec, { directory, https, http, user }: Layout): string {
+  // The first is the default, for clients that connect by address.
+  const certificates = [...(cluster ? ["cluster.pem"] : []), ...(site ? ["site.pem"] : [])];
+  const away = `content-type "text/html; charset=utf-8" file ${directory}/away.html hdr Cache-Control no-store hdr Retry-After 10`;
+  const serveCa =
+    cluster &&
+    `  http-request return status 200 content-type application/x-x509-ca-cert file ${directory}/ca.crt if { path /ca.crt }`;
+  const lines = [
+    "# Written by cluster-os-node-agent. There is no access log, because URLs can hold tokens.",
+    "global",
+    user !== undefined && `  user ${user}\n  group ${user}`,
+    "  maxconn 4000",
+    "  # Never share a port with another program.",
+    "  noreuseport",
+    "  ssl-default-bind-options ssl-min-ver TLSv1.2",
+    "",
+    "defaults",
+    "  mode http",
+    "  # An idle connection to a proxy on a dead node would swallow the next request.",
+    "  option http-server-close",
+    "  option srvtcpka",
+    "  srvtcpka-idle 20s",
+    "  srvtcpka-intvl 5s",
+    "  srvtcpka-cnt 4",
+    "  option clitcpka",
+    "  retries 1",
+    "  timeout connect 4s",
+    "  timeout http-request 30s",
+    "  timeout http-keep-alive 60s",
+    "  timeout client 10m",
+    "  timeout client-fin 30s",
+    "  timeout server 10m",
+    "  timeout tunnel 24h",
+    `  http-error status 503 ${away}`,
+    "",
+    "frontend https",
+    `  bind ${https} ssl alpn http/1.1 ${certificates.map((name) => `crt ${directory}/${name}`).join(" ")}`,
+    serveCa,
+    ...UNTRUSTED_HEADERS.map((name) => `  http-request del-header ${name}`),
+    "  http-request set-header X-Forwarded-For %[src]",
+    "  http-request set-header X-Forwarded-Proto https",
+    "  default_backend hub",
+    "",
+    "backend hub",
+    "  # Replace the proxy's bare error while the hub is away. The errors of the hub and of notebooks pass.",
+    "  http-request set-var(txn.is_page) bool(true) if { req.fhdr(accept) -m sub text/html } !{ path_beg /user/ }",
+    `  http-response return status 503 ${away} if { status 503 } { var(txn.is_page) -m found } !{ res.hdr(x-jupyterhub-version) -m found }`,
+    backend && `  server proxy ${backend.address}:${backend.port}`,
+    ...(http === undefined
+      ? []
+      : [
+          "",
+          "frontend http",
+          `  bind ${http}`,
+          "  maxconn 500",
+          serveCa,
+          "  http-request redirect scheme https",
+        ]),
+  ];
+  return `${lines.filter((line) => typeof line === "string").join("\n")}\n`;
+}

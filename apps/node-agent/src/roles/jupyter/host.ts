@@ -1,0 +1,20 @@
+import type { FRONT_DOOR_UNIT, MDNS_UNIT } from "@cluster-os/api";
+import type { UnitState } from "../slurm/unit-state.ts";
+
+export type DoorUnit = typeof FRONT_DOOR_UNIT | typeof MDNS_UNIT;
+
+/** What the role needs of the node. Files are named within its run directory. */
+export interface JupyterHost {
+  unitState(unit: DoorUnit, signal: AbortSignal): Promise<UnitState>;
+  /** Waits for the result, and rejects if it is a failure. */
+  actUnit(verb: "start" | "restart" | "reload" | "stop", unit: DoorUnit, signal: AbortSignal): Promise<void>;
+  /** The command line of a unit's main process. Empty if there is none. */
+  processTitle(unit: DoorUnit, signal: AbortSignal): Promise<string>;
+  listeningPorts(): Promise<readonly number[]>;
+  /** Whether a TCP connection succeeds. */
+  answers(address: string, port: number, timeoutMs: number): Promise<boolean>;
+  read(name: string): Promise<string | undefined>;
+  /** Only root can read the file. */
+  write(name: string, content: string): Promise<void>;
+  remove(name: string): Promise<void>;
+}

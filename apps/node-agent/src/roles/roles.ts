@@ -1,0 +1,76 @@
+import { once } from "node:events";
+import { repeat } from "@cluster-os/reconcile/drivers";
+import { describeError } from "@cluster-os/std";
+import type { RoleReport } from "../report/status.ts";
+import type { NodeRole, OpenRole, RoleContext, RoleName } from "./role.ts";
+
+type RolesOptions = Pick<RoleContext, "clock" | "rng" | "logger">;
+
+/** The roles of this node. A role that throws is logged, and affects neither the other roles nor the node's report. */
+export class Roles {
+  readonly #options: RolesOptions;
+  readonly #roles: NodeRole[] = [];
+  /** Roles that could not be opened. Their last report stays, because a missing one would mean "not installed". */
+  readonly #failed: RoleName[] = [];
+
+  constructor(options: RolesOptions) {
+    this.#options = options;
+  }
+
+  async open(name: RoleName, open: OpenRole, context: RoleContext): Promise<void> {
+    try {
+      const role = await open(context);
+      if (role) this.#roles.push(role);
+    } catch (error) {
+      this.#failed.push(name);
+      this.#logError(name, "cannot start the role; restart cluster-os-node-agent to try again", error);
+    }
+  }
+
+  /** Runs the roles until `signal` is aborted. Each stops as soon as its own loops have ended. */
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all(this.#roles.map((role) => this.#run(role, signal)));
+  }
+
+  reports(): readonly RoleReport[] {
+    return [
+      ...this.#roles.map((role) => ({
+        name: role.name,
+        status: this.#ask(role, () => role.status()),
+        conditions: this.#ask(role, () => role.conditions()),
+      })),
+      ...this.#failed.map((name) => ({ name, status: undefined, conditions: undefined })),
+    ];
+  }
+
+  /** The roles that have not yet prepared the node for jobs. */
+  notReadyForJobs(): readonly RoleName[] {
+    return this.#roles
+      .filter((role) => this.#ask(role, () => role.isReadyForJobs?.()) === false)
+      .map(({ name }) => name);
+  }
+
+  async #run(role: NodeRole, signal: AbortSignal): Promise<void> {
+    const loops = this.#ask(role, () => role.loops()) ?? [];
+    await Promise.all(loops.map((loop) => repeat({ ...loop, ...this.#options }, signal)));
+    if (!signal.aborted) await once(signal, "abort");
+    try {
+      await role.stop();
+    } catch (error) {
+      this.#logError(role.name, "cannot stop the role cleanly", error);
+    }
+  }
+
+  #ask<T>(role: NodeRole, question: () => T): T | undefined {
+    try {
+      return question();
+    } catch (error) {
+      this.#logError(role.name, "the role failed", error);
+      return undefined;
+    }
+  }
+
+  #logError(role: RoleName, message: string, error: unknown): void {
+    this.#options.logger.error(message, { role, error: describeError(error) });
+  }
+}
