@@ -1,10 +1,12 @@
 import type { ClusterNodeObject } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 
+const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
+
 /** What of a ClusterNode is looked at here: not its mesh, disks and links, which are most of it. */
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
-  const { capabilities, addresses, slurm, conditions } = status;
+  const { capabilities, addresses, slurm, storage, conditions } = status;
   const { cpu, memory, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
@@ -14,7 +16,13 @@ export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): Clu
         : {}),
       ...(addresses && { addresses: addresses.filter(({ type }) => type === "Mesh") }),
       ...(slurm && { slurm }),
-      ...(conditions && { conditions: conditions.filter(({ type }) => type === "Ready") }),
+      ...(storage && {
+        storage: {
+          mount: { state: storage.mount.state },
+          ...(storage.home && { home: { state: storage.home.state } }),
+        },
+      }),
+      ...(conditions && { conditions: conditions.filter(({ type }) => CONDITIONS.includes(type)) }),
     },
   };
 }

@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   ClusterNode,
+  ClusterUser,
+  isEnabledUser,
+  JupyterHub,
   NAMESPACE,
   REVOKED_LABEL,
   SLURM_CLUSTER_NAME,
@@ -8,6 +11,7 @@ import {
   readSlurmLease,
   slurmLeaseName,
   type ClusterNodeObject,
+  type ClusterUserObject,
   type SlurmClusterObject,
   type SlurmTokenObject,
 } from "@cluster-os/api";
@@ -30,6 +34,7 @@ import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
 import { keepOfClusterNode, keepOfNode } from "./keep.ts";
 import { slurmMetrics } from "./metrics.ts";
+import { withRestForJupyter } from "./plan/rest.ts";
 import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.ts";
 import { Silence } from "./silence.ts";
 import { SLURM_TOKEN, TokenReconciler } from "./token-reconciler.ts";
@@ -77,6 +82,16 @@ export function createOperator(context: OperatorContext): Manager {
     selection: { namespace: NAMESPACE, labelSelector: REVOKED_LABEL },
   });
   const tokens = new Informer<SlurmTokenObject>({ ...watching, resource: SLURM_TOKEN, pageSize: PAGE_SIZE });
+  const clusterUsers = new Informer({
+    ...watching,
+    resource: resourceOfDefinition<ClusterUserObject>(ClusterUser),
+    pageSize: PAGE_SIZE,
+  });
+  const jupyterHubs = new Informer({ ...watching, resource: resourceOfDefinition(JupyterHub) });
+  const effectiveClusters = {
+    get: (key: string) =>
+      withRestForJupyter(slurmClusters.store.get(key), jupyterHubs.store.list().length > 0),
+  };
   const silence = new Silence(patience);
   const events = new EventRecorder({
     ...common,
@@ -85,7 +100,7 @@ export function createOperator(context: OperatorContext): Manager {
   });
   const { reconcile } = new SlurmReconciler({
     ...common,
-    slurmClusters: slurmClusters.store,
+    slurmClusters: effectiveClusters,
     clusterNodes: clusterNodes.store,
     nodes: nodes.store,
     leases: leases.store,
@@ -120,8 +135,9 @@ export function createOperator(context: OperatorContext): Manager {
     reconcile: new TokenReconciler({
       ...common,
       tokens: tokens.store,
-      slurmClusters: slurmClusters.store,
+      slurmClusters: effectiveClusters,
       clusterNodes: clusterNodes.store,
+      clusterUsers: clusterUsers.store,
     }).reconcile,
     timeoutMs: 30_000 * patience,
     clock,
@@ -136,6 +152,12 @@ export function createOperator(context: OperatorContext): Manager {
   // Users come and go, the REST API is switched, and keys are replaced, which its status tells.
   slurmClusters.store.onChange(onDifference(lookAtTokens, viewForTokens));
   clusterNodes.store.onChange(onDifference(lookAtTokens, believedGenerationOf));
+  clusterUsers.store.onChange(onDifference(lookAtTokens, accessOf));
+  jupyterHubs.store.onChange(({ kind }) => {
+    if (kind === "updated") return;
+    look();
+    lookAtTokens();
+  });
   const elector = new LeaderElector({
     ...common,
     namespace: NAMESPACE,
@@ -155,7 +177,16 @@ export function createOperator(context: OperatorContext): Manager {
   ))
     metrics.show(observable);
   const manager = new Manager({ logger, elector, metrics, listen });
-  manager.addInformer(slurmClusters, clusterNodes, nodes, leases, revocations, tokens);
+  manager.addInformer(
+    slurmClusters,
+    clusterNodes,
+    nodes,
+    leases,
+    revocations,
+    tokens,
+    clusterUsers,
+    jupyterHubs,
+  );
   manager.addController(
     whileLeading(controller, look, () => events.flush()),
     whileLeading(tokenController, lookAtTokens),
@@ -201,6 +232,11 @@ function wholeView({ metadata: { resourceVersion: _, ...metadata }, ...rest }: K
 function viewForTokens({ spec, status }: KubeObject & Pick<SlurmClusterObject, "spec" | "status">): unknown {
   const { current, madeAt } = status?.keys ?? {};
   return { spec, current, madeAt, controller: status?.activeController?.node };
+}
+
+/** The part of a ClusterUser that tokens depend on. */
+function accessOf(user: ClusterUserObject): unknown {
+  return [isEnabledUser(user), user.spec?.disabled];
 }
 
 /** Of the keys by which the slurmctld of a node believes tokens; undefined where none runs. */

@@ -8,6 +8,7 @@ import {
   SlurmToken,
   slurmTokenSecretObject,
   type ClusterNodeObject,
+  type ClusterUserObject,
   type SlurmClusterObject,
   type SlurmTokenObject,
   type SlurmTokenStatus,
@@ -38,6 +39,7 @@ export interface TokenReconcilerOptions {
   readonly tokens: Pick<Store<SlurmTokenObject>, "get">;
   readonly slurmClusters: Pick<Store<SlurmClusterObject>, "get">;
   readonly clusterNodes: Pick<Store<ClusterNodeObject>, "get">;
+  readonly clusterUsers: Pick<Store<ClusterUserObject>, "list">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -55,7 +57,7 @@ export class TokenReconciler {
 
   /** `key` is NAMESPACE/NAME. */
   readonly reconcile = async (key: string, signal: AbortSignal): Promise<Outcome> => {
-    const { tokens, slurmClusters, clock } = this.#options;
+    const { tokens, slurmClusters, clusterUsers, clock } = this.#options;
     const token = tokens.get(key);
     // What goes takes its Secret with it.
     if (!token || token.metadata.deletionTimestamp !== undefined) return DONE;
@@ -66,6 +68,7 @@ export class TokenReconciler {
       generation: token.metadata.generation ?? 0,
       before: token.status,
       cluster: cluster && SlurmClusterSpecSchema.safeParse(cluster.spec ?? {}).data,
+      clusterUsers: clusterUsers.list(),
       keyGeneration: keys?.current.generation,
       believedGeneration: this.#believedGeneration(cluster),
       nowMs: Math.floor(clock.wallTime()),

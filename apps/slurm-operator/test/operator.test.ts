@@ -1,6 +1,9 @@
 import {
   ClusterNode,
   clusterNodeObject,
+  ClusterUser,
+  hasRestApi,
+  JupyterHub,
   NAMESPACE,
   readSlurmConfig,
   readSlurmKeys,
@@ -28,6 +31,7 @@ import { SLURM_CLUSTER } from "../src/reconciler.ts";
 import { SLURM_TOKEN } from "../src/token-reconciler.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
+const JUPYTERHUBS = resourceOfDefinition(JupyterHub);
 const ready = {
   type: "Ready",
   status: "True",
@@ -54,7 +58,7 @@ describe("slurm-operator on an API server in memory", function () {
   let renewals: NodeJS.Timeout;
 
   before(async () => {
-    const own = [CLUSTER_NODES, SLURM_CLUSTER, SLURM_TOKEN];
+    const own = [CLUSTER_NODES, SLURM_CLUSTER, SLURM_TOKEN, resourceOfDefinition(ClusterUser), JUPYTERHUBS];
     fake = await FakeApiServer.start([...own, ...Object.values(RESOURCES)] as never);
     for (const name of ["n-a", "n-b", "n-c"]) report(name, {});
     client = new KubeClient(fake.connection, { userAgent: "test", timeoutMs });
@@ -238,6 +242,26 @@ describe("slurm-operator on an API server in memory", function () {
       await set({ rest: { enabled: false } });
       const slice = () => client.get(RESOURCES.endpointSlice, inNamespace(SLURM_REST_SERVICE));
       await waitFor(async () => (await slice()).endpoints?.length === 0, { what: "no endpoints", timeoutMs });
+    });
+
+    it("runs while a JupyterHub exists, without a change to the SlurmCluster", async () => {
+      const becomes = (isOn: boolean) => async () => {
+        const map = await client.get(RESOURCES.configMap, inNamespace(slurmConfigName(SLURM_CLUSTER_NAME)));
+        const slice = await client.get(RESOURCES.endpointSlice, inNamespace(SLURM_REST_SERVICE));
+        const config = readSlurmConfig(map) ?? expect.fail("no configuration");
+        return hasRestApi(config) === isOn && slice.endpoints?.length === Number(isOn);
+      };
+      const metadata = { name: "default" };
+      await client.create(JUPYTERHUBS, {
+        apiVersion: "cluster-os.dev/v1alpha1",
+        kind: "JupyterHub",
+        metadata,
+      });
+      await waitFor(becomes(true), { what: "the REST API", timeoutMs });
+      await waitFor(() => stateOf("Issued"), { what: "a token", timeoutMs });
+      expect((await cluster())?.spec).to.deep.include({ rest: { enabled: false } });
+      await client.delete(JUPYTERHUBS, metadata);
+      await waitFor(becomes(false), { what: "the end of the REST API", timeoutMs });
     });
   });
 

@@ -1,6 +1,8 @@
 import {
   slurmKeysObject,
+  clusterUserObject,
   type ClusterNodeObject,
+  type ClusterUserObject,
   type SlurmClusterObject,
   type SlurmNodeStatus,
   type SlurmTokenObject,
@@ -26,6 +28,7 @@ class Site {
   cluster: object = { rest: { enabled: true }, users: [{ name: "ada", uid: 2000 }] };
   /** As its node-agent reports it. */
   controller: SlurmNodeStatus["controller"] = { epoch: 1, running: true, tokenKeyGeneration: 1 };
+  users: ClusterUserObject[] = [];
   status: SlurmTokenStatus | undefined;
   secret: Readonly<Record<string, string>> | undefined;
   refusal: KubeError | undefined;
@@ -49,6 +52,7 @@ class Site {
           ? ({ status: { slurm: { controller: this.controller } } } as ClusterNodeObject)
           : undefined,
     },
+    clusterUsers: { list: () => this.users },
     clock: { now: () => 0, wallTime: () => NOW },
     logger: silentLogger,
   });
@@ -149,5 +153,19 @@ describe("the Secret of a SlurmToken", () => {
     site.cluster = withdraw;
     await site.round();
     expect(site.secret).to.deep.equal({});
+  });
+});
+
+describe("a token of a ClusterUser", () => {
+  it("is issued while the user is enabled, and withdrawn when the user is disabled", async () => {
+    const site = new Site();
+    site.cluster = { rest: { enabled: true } };
+    site.users = [{ ...clusterUserObject("ada", {}), status: { uid: 10_000 } }];
+    await site.round();
+    expect(site.reason).to.equal("Issued");
+    site.users = [{ ...clusterUserObject("ada", { disabled: true }), status: { uid: 10_000 } }];
+    await site.round();
+    expect(site.reason).to.equal("UserUnknown");
+    expect(site.status?.user).to.equal(undefined);
   });
 });

@@ -131,7 +131,7 @@ describe("planToken", () => {
       name: "somebody whom the SlurmCluster does not have",
       change: { spec: { user: "mallory" } },
       reason: "UserUnknown",
-      message: /mallory is not in spec.users of SlurmCluster default: it has ada, eve$/,
+      message: /mallory is not an enabled user; add or enable the ClusterUser: the users are ada, eve$/,
     },
     {
       name: "a user of the system",
@@ -139,7 +139,12 @@ describe("planToken", () => {
       reason: "UserOfSystem",
       message: /eve has uid 999/,
     },
-    { name: "root", change: { spec: { user: "root" } }, reason: "UserUnknown", message: /root is not in/ },
+    {
+      name: "root",
+      change: { spec: { user: "root" } },
+      reason: "UserUnknown",
+      message: /root is not an enabled user/,
+    },
     {
       name: "a REST API that is off",
       change: { cluster: { ...CLUSTER, rest: { enabled: false } } },
@@ -164,7 +169,7 @@ describe("planToken", () => {
       name: "a user with a line of its own",
       change: { spec: { user: "ada\nroot" } },
       reason: "SpecInvalid",
-      message: /^spec\.user: user must be a name from/,
+      message: /^spec\.user: user must be the login name/,
     },
     {
       name: "a lifetime of a week",

@@ -17,6 +17,8 @@ export interface SlurmNode {
   readonly cpus: number;
   readonly memoryMib: number;
   readonly gpus: readonly SlurmGpu[];
+  /** Whether the node has the package cluster-os-storage. */
+  readonly hasStorage?: boolean;
 }
 
 const KIB: Readonly<Record<string, number>> = { "": 1 / 1024, Ki: 1, Mi: 1024, Gi: 1024 ** 2, Ti: 1024 ** 3 };
@@ -36,6 +38,7 @@ export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): Slur
       // The API server refuses others as well.
       ...(file !== undefined && GPU_FILE.test(file) && { file }),
     })),
+    ...(status?.storage && { hasStorage: true }),
   };
 }
 

@@ -25,6 +25,12 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   TaskPlugin: "task/none",
 };
 
+/**
+ * A process that waits for stalled storage may not be killable. SLURM drains its node permanently after this many seconds, 60 by
+ * default. Until then the job is only completing, and ends when the storage responds.
+ */
+const WITH_STORAGE = { UnkillableStepTimeout: "43200" };
+
 /** Either says what memory a job has that asks for none: SLURM takes one of them. */
 const MEMORY_OF_JOBS = ["defmempercpu", "defmempernode"];
 
@@ -35,10 +41,15 @@ const MEMORY_OF_JOBS = ["defmempercpu", "defmempernode"];
 export function parametersOf(
   extra: SlurmClusterSpec["extraConfiguration"],
   memoryPerCpu: number | undefined,
+  hasStorage = false,
 ): readonly Parameter[] {
   const given = new Set(extra.map(({ name }) => name.toLowerCase()));
   const isOurs = memoryPerCpu !== undefined && !MEMORY_OF_JOBS.some((name) => given.has(name));
-  const defaults = { ...DEFAULTS, ...(isOurs && { DefMemPerCPU: String(memoryPerCpu) }) };
+  const defaults = {
+    ...DEFAULTS,
+    ...(hasStorage && WITH_STORAGE),
+    ...(isOurs && { DefMemPerCPU: String(memoryPerCpu) }),
+  };
   const kept = Object.entries(defaults)
     .filter(([name]) => !given.has(name.toLowerCase()))
     .map(([name, value]) => ({ name, value }));

@@ -73,7 +73,11 @@ function filesOf(
       maxNodes: MAX_NODES,
       database: spec.database,
       isTree: switches !== undefined,
-      parameters: parametersOf(spec.extraConfiguration, memoryPerCpu(shares)),
+      parameters: parametersOf(
+        spec.extraConfiguration,
+        memoryPerCpu(shares),
+        nodes.some(({ hasStorage }) => hasStorage === true),
+      ),
       nodeSets: nodeSetsOf(spec.partitions),
       partitions: partitionLines(spec.partitions),
     }),
@@ -82,9 +86,14 @@ function filesOf(
 }
 
 function settingsOf(node: SlurmNode, spec: SlurmClusterSpec): SlurmNodeSettings {
-  const { jobs } = shareOf(node, spec.resources);
+  const { jobs, reserved } = shareOf(node, spec.resources);
   const gpus = gpusOfJobs(node, spec.resources).length;
-  return { ...jobs, features: [...featuresOf(node, spec)], ...(gpus > 0 && { gres: `gpu:${gpus}` }) };
+  return {
+    ...jobs,
+    features: [...featuresOf(node, spec)],
+    ...(gpus > 0 && { gres: `gpu:${gpus}` }),
+    ...(reserved && { reserved }),
+  };
 }
 
 function checked(written: unknown): SlurmClusterSpec {

@@ -1,30 +1,92 @@
-import type { SlurmClusterSpec } from "@cluster-os/api";
+import type { SlurmClusterSpec, SlurmNodeSettings } from "@cluster-os/api";
 import type { SlurmNode } from "./nodes.ts";
 
-/** A machine's processors and memory, divided between jobs and pods. */
+/** A node's CPUs and memory, divided between jobs and pods. */
 export interface Share {
   readonly jobs: { readonly cpus: number; readonly memoryMib: number };
+  /** Everything that is not the jobs'. */
   readonly pods: { readonly cpus: number; readonly memoryMib: number };
+  /** What the kubelet withholds from pods. Absent where both percentages are explicit: then it is the jobs' share. */
+  readonly reserved?: NonNullable<SlurmNodeSettings["reserved"]>;
 }
 
-/** What pods keep whatever jobs may have: the control plane's own are among them. Of memory, three quarters of a small machine at most. */
+/** One resource of a node: what jobs get, and what the kubelet withholds. */
+interface Split {
+  readonly jobs: number;
+  readonly reserved: number;
+}
+
+/*
+ * Every node budgets for every role. Any node can become a server or store data at any time, and a share that shrank then would
+ * end running jobs. The control plane runs in pods, so other pods can use its budget on a worker.
+ */
+/** The kernel, our host daemons, the kubelet, containerd and SLURM's daemons. */
+const SYSTEM = { milliCpus: 200, memoryMib: 768 };
+/** Ceph's daemons and its client. */
+const STORAGE = { milliCpus: 200, memoryMib: 704 };
+/** The requests of the static pods, CoreDNS and the operators, and the kubelet's eviction threshold. */
+const CONTROL_PLANE = { milliCpus: 800, memoryMib: 1024 };
+
+/** The most that jobs get of what those leave. */
+const JOBS_FRACTION = 0.75;
+/** Room for a notebook and its hub, which pods get first. Of memory, they get at most half of what is left this way. */
+const USER_PODS = { milliCpus: 800, memoryMib: 2048 };
+/** What jobs, and pods beside the control plane, still get on a node that is too small for all budgets. */
+const LEAST_MEMORY_MIB = 512;
+
+/** What pods keep under an explicit percentage. Of memory, three quarters of a small node at most. */
 const PODS_KEEP = { cpus: 1, memoryMib: 2048, memoryPercent: 75 };
 
 /**
- * Whole processors. Pods, and the system, have the rest. The two never add up to more than there is; the only processor of a machine
- * is the jobs', and pods use it as well.
+ * Divides a node by its hardware alone. An explicit percentage is one of the whole node. Without one, the budgets of the system,
+ * the control plane and storage come off first. Jobs get whole CPUs, and at least one.
  */
 export function shareOf(
   { cpus, memoryMib }: Pick<SlurmNode, "cpus" | "memoryMib">,
   { cpuPercent, memoryPercent }: Omit<SlurmClusterSpec["resources"], "gpuPercent">,
 ): Share {
-  const mostMemoryMib =
-    memoryMib - Math.min(PODS_KEEP.memoryMib, Math.floor((memoryMib * PODS_KEEP.memoryPercent) / 100));
-  const jobs = {
-    cpus: atLeastOne(Math.min(Math.floor((cpus * cpuPercent) / 100), cpus - PODS_KEEP.cpus)),
-    memoryMib: atLeastOne(Math.min(Math.floor((memoryMib * memoryPercent) / 100), mostMemoryMib)),
+  const cpu = cpuPercent === undefined ? automaticCpu(cpus) : explicitCpu(cpus, cpuPercent);
+  const memory =
+    memoryPercent === undefined ? automaticMemory(memoryMib) : explicitMemory(memoryMib, memoryPercent);
+  const jobs = { cpus: cpu.jobs / 1000, memoryMib: memory.jobs };
+  const isExplicit = cpuPercent !== undefined && memoryPercent !== undefined;
+  return {
+    jobs,
+    pods: { cpus: cpus - jobs.cpus, memoryMib: Math.max(0, memoryMib - jobs.memoryMib) },
+    ...(!isExplicit && { reserved: { milliCpus: cpu.reserved, memoryMib: memory.reserved } }),
   };
-  return { jobs, pods: { cpus: cpus - jobs.cpus, memoryMib: Math.max(0, memoryMib - jobs.memoryMib) } };
+}
+
+/** In thousandths of a CPU. With one or two CPUs, pods are also scheduled onto the jobs' CPU: that slows both, but stops neither. */
+function automaticCpu(cpus: number): Split {
+  const host = SYSTEM.milliCpus + STORAGE.milliCpus;
+  const left = cpus * 1000 - host - CONTROL_PLANE.milliCpus;
+  const most = Math.min(left * JOBS_FRACTION, left - USER_PODS.milliCpus);
+  const jobs = atLeastOne(Math.floor(most / 1000)) * 1000;
+  const spare = cpus * 1000 - CONTROL_PLANE.milliCpus - USER_PODS.milliCpus;
+  return { jobs, reserved: Math.max(0, Math.min(jobs + host, spare)) };
+}
+
+/** In MiB. On a small node the host's budget gives way, because the kubelet refuses a control plane that does not fit. */
+function automaticMemory(memoryMib: number): Split {
+  const host = SYSTEM.memoryMib + STORAGE.memoryMib;
+  const left = memoryMib - host - CONTROL_PLANE.memoryMib;
+  const most = Math.min(left * JOBS_FRACTION, left - Math.min(USER_PODS.memoryMib, left / 2));
+  const jobs = atLeastOne(Math.floor(Math.max(most, Math.min(LEAST_MEMORY_MIB, memoryMib / 4))));
+  const spare = memoryMib - CONTROL_PLANE.memoryMib - LEAST_MEMORY_MIB;
+  return { jobs, reserved: Math.max(jobs, Math.min(jobs + host, spare)) };
+}
+
+/** In thousandths of a CPU. A node's only CPU is shared. */
+function explicitCpu(cpus: number, percent: number): Split {
+  const jobs = atLeastOne(Math.min(Math.floor((cpus * percent) / 100), cpus - PODS_KEEP.cpus)) * 1000;
+  return { jobs, reserved: cpus > 1 ? jobs : 0 };
+}
+
+function explicitMemory(memoryMib: number, percent: number): Split {
+  const kept = Math.min(PODS_KEEP.memoryMib, Math.floor((memoryMib * PODS_KEEP.memoryPercent) / 100));
+  const jobs = atLeastOne(Math.min(Math.floor((memoryMib * percent) / 100), memoryMib - kept));
+  return { jobs, reserved: jobs };
 }
 
 /**

@@ -45,9 +45,12 @@ slurmd on_b
 both_idle() { [ "$(inside sinfo --noheader --Node --states=idle | wc -l)" = 2 ]; }
 patiently both_idle
 
+# While the epilog of the last job runs, srun would report that it is queued.
+is_empty() { [ -z "$(inside squeue --noheader)" ]; }
 # check NAME COMMAND: runs a shell command on n-a with an empty environment, and records its output and exit code.
 check() {
   local code=0
+  patiently is_empty
   timeout --kill-after=5 90 chroot "$root" env -i PATH=/usr/bin:/usr/sbin HOME=/root OMPI_ALLOW_RUN_AS_ROOT=1 \
     OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1 bash -c "$2" >"$seen/$1" 2>&1 </dev/null || code=$?
   echo "exit $code" >>"$seen/$1"

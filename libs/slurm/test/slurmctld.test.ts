@@ -106,7 +106,7 @@ describe("the real slurmctld", function () {
   });
 
   it("counts memory: a job has its processor's part of the smallest machine, and none has more than its machine", async () => {
-    expect(await seen("job")).to.match(/ ReqTRES=cpu=1,mem=2G,/);
+    expect(await seen("job")).to.match(/ ReqTRES=cpu=1,mem=1792M,/);
     expect(await seen("memory")).to.contain("Memory specification can not be satisfied");
   });
 

@@ -34,12 +34,20 @@ export interface ControllerObserved {
 }
 
 /** What is to be done so that one machine, and one only, runs slurmctld. Sticky: it moves for a reason only. */
-export function planController(observed: ControllerObserved): ControllerAction | undefined {
+export function planController(given: ControllerObserved): ControllerAction | undefined {
+  const observed = withCandidates(given);
   const { lease, isSilent } = observed;
   if (lease === undefined) return found(observed);
   if (lease.holder === undefined) return elect(observed, lease, "the previous controller released its lease");
   if (isSilent) return elect(observed, lease, `${lease.holder} did not renew its lease`);
   return keep(observed, lease);
+}
+
+/** Ignores the nodes' roles if they leave no candidate: SLURM cannot run without a controller. */
+function withCandidates(observed: ControllerObserved): ControllerObserved {
+  const { machines, policy } = observed;
+  if (machines.some((machine) => hasSlurm(machine) && isCandidate(machine, policy))) return observed;
+  return { ...observed, machines: machines.map((machine) => ({ ...machine, refusesController: false })) };
 }
 
 /** There was none. What machines keep from before counts: the object may have been deleted. */

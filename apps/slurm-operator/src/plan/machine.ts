@@ -1,6 +1,7 @@
 import {
   findCondition,
   KUBERNETES_NODE_REASONS,
+  wantsRole,
   type ClusterNodeObject,
   type SlurmNodeStatus,
 } from "@cluster-os/api";
@@ -20,6 +21,14 @@ export interface Machine {
   readonly isGone: boolean;
   /** It lacks the SlurmCluster's `nodeLabels`. A copy of the state that it has answers all the same. */
   readonly isExcluded: boolean;
+  /** Its `spec.roles` leaves out slurm-worker. */
+  readonly refusesJobs?: boolean;
+  /** Its `spec.roles` leaves out slurm-controller. */
+  readonly refusesController?: boolean;
+  /** What keeps it from using /home, if anything. */
+  readonly storageProblem?: "MountFailed" | "Unavailable" | "Copying" | undefined;
+  /** Whether it has shared storage installed and enabled. */
+  readonly hasStorage?: boolean;
   /** What it reports of SLURM. */
   readonly slurm: SlurmNodeStatus | undefined;
 }
@@ -43,8 +52,19 @@ export function machineOf(
     isCordoned: isCordoned || spec?.unschedulable === true,
     isGone: isLeaving || ready?.reason === "Left",
     isExcluded: !hasLabels({ labels }, nodeLabels),
+    refusesJobs: !wantsRole(node, "slurm-worker"),
+    refusesController: !wantsRole(node, "slurm-controller"),
+    ...storageOf(node),
     slurm: status?.slurm,
   };
+}
+
+function storageOf({ status }: ClusterNodeObject): Pick<Machine, "hasStorage" | "storageProblem"> {
+  const mounted = findCondition(status?.conditions, "StorageMounted");
+  const reason = mounted?.status === "False" ? mounted.reason : undefined;
+  const hasStorage = mounted !== undefined;
+  if (reason === "MountFailed" || reason === "Unavailable") return { hasStorage, storageProblem: reason };
+  return { hasStorage, storageProblem: status?.storage?.home?.state === "Copying" ? "Copying" : undefined };
 }
 
 /** Those that take part in SLURM. The controller's machine does until it has handed over, whatever its labels are. */

@@ -105,7 +105,7 @@ export function isCandidate(
   machine: Machine,
   { candidates, candidateLabels }: SlurmClusterSpec["controller"],
 ): boolean {
-  if (machine.isExcluded) return false;
+  if (machine.isExcluded || machine.refusesController === true) return false;
   return (candidates?.includes(machine.name) ?? true) && hasLabels(machine, candidateLabels);
 }
 

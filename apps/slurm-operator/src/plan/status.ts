@@ -2,7 +2,6 @@ import {
   RECOVER_EPOCH_ANNOTATION,
   setCondition,
   SLURM_CLUSTER_NAME,
-  SLURM_REASON_OWNER,
   type Condition,
   type SlurmClusterCondition,
   type SlurmClusterStatus,
@@ -10,6 +9,7 @@ import {
   type SlurmKeys,
   type SlurmLease,
 } from "@cluster-os/api";
+import { desiredDrains } from "./drains.ts";
 import { lacking } from "./keys.ts";
 import { hasSlurm, takingPart, type Machine } from "./machine.ts";
 import { agreedReplicas, hasCopyOf, hasMajority } from "./replicas.ts";
@@ -52,10 +52,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
   const isSameEpoch = before?.activeController?.epoch === lease?.epoch;
   const since = isSameEpoch ? before?.activeController?.since : nowIso;
   const parts = takingPart(machines, lease?.holder);
-  const drains = parts.flatMap((machine) => {
-    const why = whyDrained(machine, observed.behind);
-    return why === undefined ? [] : [{ node: machine.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
-  });
+  const drains = desiredDrains(parts, machines, observed.behind);
   return {
     ...(lease && {
       activeController: {
@@ -83,15 +80,6 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
     ),
     observedGeneration: generation,
   };
-}
-
-function whyDrained(
-  { name, isCordoned, isExcluded }: Machine,
-  behind: readonly string[],
-): string | undefined {
-  if (isCordoned) return "cordoned in Kubernetes";
-  if (isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
-  return behind.includes(name) ? "does not have the newest key" : undefined;
 }
 
 function replicaOf(name: string, machines: readonly Machine[]) {

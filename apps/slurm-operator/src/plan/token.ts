@@ -3,11 +3,13 @@ import {
   setCondition,
   SLURM_CLUSTER_NAME,
   SlurmTokenSpecSchema,
+  type ClusterUserObject,
   type SlurmClusterSpec,
   type SlurmTokenSpec,
   type SlurmTokenStatus,
 } from "@cluster-os/api";
 import type { TokenClaims } from "@cluster-os/slurm";
+import { tokenUsers, type TokenUser } from "./users.ts";
 
 /** People's numbers begin here; below are the system's own users, which get no token whatever a spec says. */
 const FIRST_UID = 1000;
@@ -23,6 +25,7 @@ export interface TokenObserved {
   readonly before: SlurmTokenStatus | undefined;
   /** Of the SlurmCluster; undefined where there is none, or it cannot be read. */
   readonly cluster: Pick<SlurmClusterSpec, "users" | "rest"> | undefined;
+  readonly clusterUsers?: readonly ClusterUserObject[];
   /** Generation of the SlurmCluster's keys; undefined where there are none. */
   readonly keyGeneration: number | undefined;
   /** Generation of the keys by which slurmctld believes tokens; undefined while none runs that says. */
@@ -102,7 +105,10 @@ function pending(user: string, generation: number | undefined): Refusal {
   return { reason: "KeyPending", message };
 }
 
-function whyNot({ cluster, keyGeneration }: TokenObserved, { user }: SlurmTokenSpec): Refusal | undefined {
+function whyNot(
+  { cluster, clusterUsers = [], keyGeneration }: TokenObserved,
+  { user }: SlurmTokenSpec,
+): Refusal | undefined {
   if (!cluster) {
     const message = "the SlurmCluster is missing or invalid";
     return { reason: "NoSlurmCluster", message, isUnknown: true };
@@ -111,8 +117,9 @@ function whyNot({ cluster, keyGeneration }: TokenObserved, { user }: SlurmTokenS
     const message = `SLURM's REST API is off: set spec.rest.enabled of SlurmCluster ${SLURM_CLUSTER_NAME}`;
     return { reason: "RestDisabled", message };
   }
-  const declared = cluster.users.find(({ name }) => name === user);
-  if (!declared) return { reason: "UserUnknown", message: unknownUser(user, cluster.users) };
+  const users = tokenUsers(cluster.users, clusterUsers);
+  const declared = users.find(({ name }) => name === user);
+  if (!declared) return { reason: "UserUnknown", message: unknownUser(user, users) };
   if (declared.uid < FIRST_UID) {
     const message = `${user} has uid ${declared.uid}: system users cannot have a token`;
     return { reason: "UserOfSystem", message };
@@ -124,11 +131,11 @@ function whyNot({ cluster, keyGeneration }: TokenObserved, { user }: SlurmTokenS
   return undefined;
 }
 
-function unknownUser(user: string, users: SlurmClusterSpec["users"]): string {
+function unknownUser(user: string, users: readonly TokenUser[]): string {
   const names = users.slice(0, NAMED_USERS).map(({ name }) => name);
   const more = users.length > NAMED_USERS ? ", ..." : "";
-  const there = names.length === 0 ? "it has none" : `it has ${names.join(", ")}${more}`;
-  return `${user} is not in spec.users of SlurmCluster ${SLURM_CLUSTER_NAME}: ${there}`;
+  const there = names.length === 0 ? "there are no users" : `the users are ${names.join(", ")}${more}`;
+  return `${user} is not an enabled user; add or enable the ClusterUser: ${there}`;
 }
 
 /** The claims of the token that is there, if those are what is wished for and it need not be replaced yet. */
