@@ -1,0 +1,1 @@
+"""JupyterHub for Cluster-OS. Notebook servers import this package too, so it imports nothing here."""

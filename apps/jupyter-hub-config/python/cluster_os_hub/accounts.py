@@ -1,0 +1,85 @@
+"""Client of the operator's accounts service, the hub's only access to ClusterUsers."""
+
+import re
+from pathlib import Path
+
+from .config import Model
+from .web_client import Answer, Unavailable, request
+
+LOGIN_NAME = re.compile(r"[a-z_][a-z0-9_.-]{0,63}")
+
+
+class Account(Model):
+    name: str
+    uid: int | None = None
+    admin: bool
+    ready: bool
+    #: Why the account is not ready.
+    message: str | None = None
+
+
+class Refused(Exception):
+    """The service refused a request. The message is meant for the user."""
+
+    def __init__(self, status: int, message: str) -> None:
+        super().__init__(message)
+        self.status = status
+
+
+class Accounts:
+    """Every method raises Unavailable if the answer is unknown."""
+
+    def __init__(self, url: str, token_file: Path) -> None:
+        self._url = url.rstrip("/")
+        self._token_file = token_file
+
+    async def login(self, name: str, password: str, client: str) -> Account:
+        return await self._account("/v1/login", {"name": name, "password": password, "client": client})
+
+    async def set_up(self, code: str, name: str, full_name: str, password: str, client: str) -> Account:
+        body = {"code": code, "name": name, "password": password, "client": client}
+        return await self._account("/v1/setup", body | ({"fullName": full_name} if full_name else {}))
+
+    async def set_password(self, token: str, password: str, client: str) -> Account:
+        return await self._account("/v1/password", {"token": token, "password": password, "client": client})
+
+    async def find(self, name: str) -> Account | None:
+        """None if the user is unknown or disabled."""
+        answer = await self._get(f"/v1/users/{name}") if LOGIN_NAME.fullmatch(name) else None
+        return None if answer is None else Account.model_validate(answer.json())
+
+    async def needs_setup(self) -> bool:
+        answer = await self._get("/v1/setup")
+        return answer is not None and answer.json().get("needed") is True
+
+    async def ca_certificate(self) -> bytes | None:
+        answer = await self._get("/v1/ca.crt")
+        return None if answer is None else answer.body
+
+    async def slurm_token(self, name: str) -> str:
+        answer = await self._call("POST", f"/v1/users/{name}/slurm-token", {}, timeout=10)
+        return str(answer.json()["token"])
+
+    async def _account(self, path: str, body: dict[str, str]) -> Account:
+        # Setup waits up to 25 seconds for the new user's UID.
+        return Account.model_validate((await self._call("POST", path, body, timeout=40)).json())
+
+    async def _get(self, path: str) -> Answer | None:
+        try:
+            return await self._call("GET", path, None, timeout=5)
+        except Refused as refusal:
+            if refusal.status == 404:
+                return None
+            raise Unavailable(str(refusal)) from None
+
+    async def _call(self, method: str, path: str, body: object, timeout: float) -> Answer:
+        # The kubelet replaces the token before it expires.
+        headers = {"Authorization": f"Bearer {self._token_file.read_text().strip()}"}
+        answer = await request(method, self._url + path, headers, body, timeout)
+        if answer.status < 300:
+            return answer
+        message = str(answer.json().get("message", f"HTTP status {answer.status}"))
+        # 403 is about the hub's own token and says nothing about the user.
+        if answer.status == 403 or answer.status >= 500:
+            raise Unavailable(message)
+        raise Refused(answer.status, message)

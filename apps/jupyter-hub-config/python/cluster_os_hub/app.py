@@ -1,0 +1,130 @@
+"""Configures and runs JupyterHub."""
+
+import os
+import signal
+import sys
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+
+from jupyterhub.app import JupyterHub
+from jupyterhub.dbutil import upgrade_if_needed
+from traitlets.config import Config
+
+from .accounts import Accounts
+from .authenticator import PasswordAuthenticator
+from .cluster import Cluster
+from .config import Oidc, Runtime, read_config
+from .database import open_database
+from .job_api import JobReportHandler
+from .lock import hold_lock
+from .pages import ADMINISTRATORS
+from .spawner import START_SECONDS, ClusterSpawner
+
+OPERATOR = "cluster-os-operator"
+CULLER = "idle-culler"
+
+
+class Hub(JupyterHub):
+    def init_db(self) -> None:
+        # The migration runs in another process, so it comes before the exclusive lock.
+        upgrade_if_needed(self.db_url, log=self.log)
+        self.db_kwargs = {"creator": partial(open_database, Path(self.db_url.removeprefix("sqlite:///")))}
+        super().init_db()
+
+    def init_handlers(self) -> None:
+        super().init_handlers()
+        self.handlers.insert(0, (f"{self.hub_prefix}api/cluster-os/job", JobReportHandler))
+
+
+def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
+    config, runtime = cluster.config, cluster.runtime
+    c = Config()
+    c.JupyterHub.hub_bind_url = f"http://{runtime.host}:{runtime.port}"
+    c.JupyterHub.hub_connect_url = config.hub_connect_url
+    c.JupyterHub.db_url = f"sqlite:///{runtime.state_directory}/jupyterhub.sqlite"
+    c.JupyterHub.cleanup_servers = False
+    c.JupyterHub.template_paths = [str(Path(__file__).parent / "templates")]
+    c.JupyterHub.tornado_settings = {"slow_spawn_timeout": 0, "cookie_options": {"secure": True}}
+    # A restarted proxy has no routes until the hub's next check.
+    c.JupyterHub.last_activity_interval = 10
+    c.JupyterHub.allow_named_servers = True
+    c.JupyterHub.named_server_limit_per_user = 2
+    c.ConfigurableHTTPProxy.should_start = False
+    c.ConfigurableHTTPProxy.api_url = runtime.proxy_api_url
+
+    c.JupyterHub.authenticator_class = PasswordAuthenticator
+    c.ClusterUserAuthenticator.cluster = cluster
+    # The accounts service decides who may log in.
+    c.Authenticator.allow_all = True
+    c.Authenticator.manage_groups = True
+    c.Authenticator.auth_refresh_age = 60
+    c.Authenticator.auth_refresh_strict = True
+    if config.oidc:
+        _add_oidc(c, config.oidc, environ)
+
+    c.JupyterHub.spawner_class = ClusterSpawner
+    c.ClusterSpawner.cluster = cluster
+    c.Spawner.default_url = "/lab"
+    c.Spawner.env_keep = []
+    c.Spawner.environment = {"JUPYTERHUB_ACTIVITY_INTERVAL": "30"}
+    # ClusterSpawner gives up first, and says why.
+    c.Spawner.start_timeout = START_SECONDS + 60
+    # After a restart, the hub stops every server that does not answer within this time.
+    c.Spawner.http_timeout = 120
+    c.Spawner.poll_interval = 10
+
+    _add_services(c, cluster, environ)
+    return c
+
+
+def _add_oidc(c: Config, oidc: Oidc, environ: Mapping[str, str]) -> None:
+    from .oidc import OidcAuthenticator
+
+    if not (secret := environ.get("CLUSTER_OS_OIDC_CLIENT_SECRET", "").strip()):
+        raise SystemExit("The OIDC client secret is empty. Put it into the Secret's key client-secret.")
+    c.JupyterHub.authenticator_class = OidcAuthenticator
+    c.OidcAuthenticator.login_service = oidc.display_name
+    c.OidcAuthenticator.client_id = oidc.client_id
+    c.OidcAuthenticator.client_secret = secret
+    c.OidcAuthenticator.authorize_url = oidc.authorize_url
+    c.OidcAuthenticator.token_url = oidc.token_url
+    c.OidcAuthenticator.userdata_url = oidc.user_info_url
+    c.OidcAuthenticator.oauth_callback_url = oidc.callback_url
+    c.OidcAuthenticator.username_claim = oidc.username_claim
+    c.OidcAuthenticator.scope = oidc.scopes
+
+
+def _add_services(c: Config, cluster: Cluster, environ: Mapping[str, str]) -> None:
+    servers = ["list:users", "read:users", "read:servers", "delete:servers"]
+    services: list[dict[str, object]] = []
+    roles = [{"name": ADMINISTRATORS, "groups": [ADMINISTRATORS], "scopes": ["admin-ui", *servers]}]
+    if token := environ.get("CLUSTER_OS_OPERATOR_TOKEN"):
+        services.append({"name": OPERATOR, "api_token": token})
+        scopes = ["admin:users", "admin:servers", "read:hub", *servers]
+        roles.append({"name": OPERATOR, "services": [OPERATOR], "scopes": scopes})
+    if timeout := cluster.config.idle_timeout_seconds:
+        arguments = [
+            f"--url=http://127.0.0.1:{cluster.runtime.port}/hub/api",
+            f"--timeout={timeout}",
+            f"--cull-every={min(60, max(1, timeout // 4))}",
+        ]
+        services.append(
+            {"name": CULLER, "command": [sys.executable, "-m", "jupyterhub_idle_culler", *arguments]}
+        )
+        roles.append({"name": CULLER, "services": [CULLER], "scopes": servers})
+    c.JupyterHub.services = services
+    c.JupyterHub.load_roles = roles
+
+
+def run(runtime: Runtime) -> None:
+    # Process 1 of a container ignores signals that have no handler. JupyterHub installs its own later.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+    os.umask(0o077)
+    config = read_config(runtime.config_file)
+    cluster = Cluster(config, runtime, Accounts(config.accounts_url, runtime.token_file))
+    settings = hub_settings(cluster, os.environ)
+    hold_lock(runtime.state_directory / "hub.lock")
+    os.chdir(runtime.state_directory)
+    Hub.instance(config=settings)
+    Hub.launch_instance([])

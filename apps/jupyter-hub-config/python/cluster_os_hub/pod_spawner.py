@@ -1,0 +1,169 @@
+"""Runs a notebook server in a pod."""
+
+import asyncio
+import json
+import secrets
+import time
+from collections.abc import Awaitable
+from typing import Any
+
+from aiohttp import ClientError
+from kubernetes_asyncio.client import ApiException
+from kubespawner import KubeSpawner
+from kubespawner.slugs import safe_slug
+
+from .backend import Launch, Progress, SpawnFailure
+from .cluster import Cluster
+from .pod_settings import PORT, account_annotations, pod_settings
+from .web_client import PATIENCE, Unavailable
+
+#: The admission policy learns a new user's UID a moment after the hub does.
+ADMISSION_SECONDS = 10 * PATIENCE
+#: A pod that was just stopped may still hold the room that this one needs.
+SCHEDULING_SECONDS = 20 * PATIENCE
+IMAGE_ERRORS = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull")
+
+
+class PodSpawner(KubeSpawner):
+    """KubeSpawner builds the pod. Its state is read from the API server instead of KubeSpawner's cache,
+    which stops updating for good after an outage of a minute."""
+
+    def __init__(self, cluster: Cluster, owner: Any, state: dict[str, Any]) -> None:
+        super().__init__(
+            user=owner.user,
+            hub=owner.hub,
+            orm_spawner=owner.orm_spawner,
+            namespace=cluster.runtime.namespace,
+        )
+        self._cluster = cluster
+        # A pod that is stuck on a dead node must not block the user's next one.
+        fresh = f"jupyter-{safe_slug(owner.user.name)}-{secrets.token_hex(3)}"
+        self.pod_name: str = state.get("pod", fresh)
+        self._environment: dict[str, str] = {}
+        self._created = False
+        self._began = time.monotonic()
+
+    def saved(self) -> dict[str, Any]:
+        return {"spawner": "kubernetes", "pod": self.pod_name}
+
+    def get_env(self) -> dict[str, str]:
+        return dict(self._environment)
+
+    async def advance(self, launch: Launch) -> Progress:
+        if not self._created:
+            return await self._create(launch)
+        pod = await self._read()
+        if pod is None or pod.metadata.deletion_timestamp:
+            raise SpawnFailure("The pod was deleted while it started. Try again.")
+        progress = pod_progress(pod, time.monotonic() - self._began)
+        return progress if progress.url or not pod.spec.node_name else await self._with_warning(progress)
+
+    async def is_alive(self) -> bool:
+        pod = await self._read()
+        if pod is None or pod.metadata.deletion_timestamp:
+            return False
+        return pod.status.phase not in ("Succeeded", "Failed")
+
+    async def remove(self) -> None:
+        await _unless_missing(self.api.delete_namespaced_pod(self.pod_name, self.namespace))
+        for _ in range(40):
+            if await self._read() is None:
+                return
+            await asyncio.sleep(0.25)
+
+    async def _create(self, launch: Launch) -> Progress:
+        self._environment = launch.environment | {
+            "JUPYTERHUB_SERVICE_URL": f"http://0.0.0.0:{PORT}{launch.environment['JUPYTERHUB_SERVICE_PREFIX']}",
+        }
+        for name, value in pod_settings(self._cluster, launch).items():
+            if not self.has_trait(name):
+                raise AttributeError(f"KubeSpawner has no setting {name}")
+            setattr(self, name, value)
+        pod = await self.get_pod_manifest()
+        pod.metadata.annotations |= account_annotations(self.user.name, launch)
+        try:
+            await _call(self.api.create_namespaced_pod(self.namespace, pod))
+        except ApiException as error:
+            # 409: an earlier request whose answer was lost created it.
+            if error.status != 409:
+                if time.monotonic() - self._began > ADMISSION_SECONDS:
+                    raise SpawnFailure(f"Kubernetes refused the pod: {_message(error)}") from None
+                await asyncio.sleep(1)
+                return Progress("Waiting for Kubernetes to admit the pod.")
+        self._created, self._began = True, time.monotonic()
+        return Progress("The pod was created.")
+
+    async def _read(self) -> Any:
+        return await _unless_missing(self.api.read_namespaced_pod(self.pod_name, self.namespace))
+
+    async def _with_warning(self, progress: Progress) -> Progress:
+        """Only events tell why a scheduled pod does not start, for example a failed mount."""
+        if time.monotonic() - self._began < SCHEDULING_SECONDS:
+            return progress
+        await asyncio.sleep(1)
+        selector = f"involvedObject.name={self.pod_name},type=Warning,reason!=FailedScheduling"
+        found = await _unless_missing(self.api.list_namespaced_event(self.namespace, field_selector=selector))
+        return (
+            Progress(f"{progress.message} {found.items[-1].message}") if found and found.items else progress
+        )
+
+
+def pod_progress(pod: Any, age_seconds: float) -> Progress:
+    """Raises SpawnFailure if the pod will not start."""
+    status = pod.status
+    for condition in status.conditions or []:
+        if condition.type == "PodScheduled" and condition.status == "False":
+            if age_seconds > SCHEDULING_SECONDS:
+                raise SpawnFailure(
+                    "No node has room for this profile. Choose a smaller one, or try again later. "
+                    f"Kubernetes says: {condition.message}"
+                )
+            return Progress("Waiting for a node with enough room.")
+    for container in status.container_statuses or []:
+        waiting, ended = container.state.waiting, container.state.terminated
+        if waiting and waiting.reason in IMAGE_ERRORS:
+            raise SpawnFailure(
+                f"The image {pod.spec.containers[0].image} cannot be pulled. Choose another profile, or ask "
+                f"an administrator to correct this one. Kubernetes says: {waiting.message or waiting.reason}"
+            )
+        if waiting and waiting.reason in ("CreateContainerConfigError", "RunContainerError"):
+            raise SpawnFailure(f"The container cannot start: {waiting.message or waiting.reason}")
+        if ended and ended.reason == "OOMKilled":
+            raise SpawnFailure("The server ran out of memory while it started. Choose a larger profile.")
+        if ended:
+            detail = (ended.message or "").strip()[-1000:] or f"It exited with status {ended.exit_code}."
+            raise SpawnFailure(f"The server ended while it started. {detail}")
+    if status.phase in ("Succeeded", "Failed"):
+        raise SpawnFailure(f"The pod ended while it started: {status.message or status.reason}")
+    if not pod.spec.node_name:
+        return Progress("The pod was created.")
+    url = f"http://{status.pod_ip}:{PORT}" if status.pod_ip and status.phase == "Running" else None
+    return Progress(f"Starting the server on {pod.spec.node_name}.", url)
+
+
+async def _call(request: Awaitable[Any]) -> Any:
+    """Raises ApiException only for a definite refusal."""
+    try:
+        return await asyncio.wait_for(request, 10 * PATIENCE)
+    except (ClientError, OSError) as error:
+        raise Unavailable(str(error) or "no answer") from None
+    except ApiException as error:
+        if error.status in (400, 403, 404, 409, 422):
+            raise
+        raise Unavailable(_message(error)) from None
+
+
+async def _unless_missing(request: Awaitable[Any]) -> Any:
+    try:
+        return await _call(request)
+    except ApiException as error:
+        if error.status == 404:
+            return None
+        raise Unavailable(_message(error)) from None
+
+
+def _message(error: Any) -> str:
+    try:
+        return str(json.loads(error.body)["message"])
+    except (ValueError, KeyError, TypeError):
+        return f"{error.status} {error.reason}"

@@ -1,0 +1,225 @@
+"""Loopback stand-ins for the accounts service, an OIDC provider, slurmrestd and the Kubernetes API.
+
+Jobs and pods run their real command as a local process."""
+
+import json
+import os
+import random
+import signal
+import subprocess
+import threading
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import urlsplit
+
+HUB_TOKEN = "service-account-token"
+CODE = "7K2M-Q9XD-04TB-HW5E"
+PASSWORD = " correct 'horse' $(id) "
+
+
+def start(command, environment):
+    return subprocess.Popen(command, env=environment, cwd="/", start_new_session=True)
+
+
+def end(process):
+    if process and process.poll() is None:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGTERM)
+        process.wait()
+
+
+class Mock:
+    #: Connections are closed without an answer.
+    down = False
+
+    def __init__(self):
+        mock = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def respond(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                value = json.loads(body) if body.startswith(b"{") else None
+                path = urlsplit(self.path).path
+                answer = None if mock.down else mock.answer(self.command, path, value, self.headers)
+                if answer is None:
+                    return
+                data = answer[1] if isinstance(answer[1], bytes) else json.dumps(answer[1]).encode()
+                self.send_response(answer[0])
+                self.send_header("Content-Type", "application/json")
+                self.send_header("Content-Length", str(len(data)))
+                self.end_headers()
+                self.wfile.write(data)
+
+            do_GET = do_POST = do_DELETE = respond
+
+            def log_message(self, *args):
+                pass
+
+        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def close(self):
+        self.server.shutdown()
+        self.server.server_close()
+
+
+class Accounts(Mock):
+    def __init__(self):
+        super().__init__()
+        self.users = {}
+        self.links = {}
+        self.clients = []
+        self.key = 1
+
+    def add(self, name, admin=False):
+        self.users[name] = {"name": name, "uid": 10000 + len(self.users), "admin": admin, "ready": True}
+        return self.users[name]
+
+    def slurm_token(self, name):
+        return f"{name}:{self.key}"
+
+    def answer(self, method, path, body, headers):
+        if headers["Authorization"] != f"Bearer {HUB_TOKEN}":
+            return 403, {"message": "wrong service account"}
+        if body and "client" in body:
+            self.clients.append(body["client"])
+        match method, path.split("/")[2:]:
+            case "GET", ["setup"]:
+                return 200, {"needed": not any(user["admin"] for user in self.users.values())}
+            case "POST", ["setup"] if body["code"] == CODE:
+                return 200, self.add(body["name"], admin=True)
+            case "POST", ["login"] if body["name"] == "limited":
+                return 429, {"message": "Too many attempts: 100% <b>blocked</b>."}
+            case "POST", ["login"] if body["name"] in self.users and body["password"] == PASSWORD:
+                return 200, self.users[body["name"]]
+            case "POST", ["password"] if body["token"] in self.links:
+                return 200, self.users[self.links.pop(body["token"])]
+            case "POST", ["setup" | "login" | "password"]:
+                return 401, {"message": "That is wrong."}
+            case "GET", ["users", name] if name in self.users:
+                return 200, self.users[name]
+            case "POST", ["users", name, "slurm-token"] if name in self.users:
+                return 200, {"token": self.slurm_token(name)}
+            case "GET", ["ca.crt"]:
+                return 200, b"-----BEGIN CERTIFICATE-----\n"
+        return 404, {"message": "There is no such user."}
+
+
+class Provider(Mock):
+    claim = ""
+
+    def answer(self, method, path, body, headers):
+        if path == "/token":
+            return 200, {"access_token": "access", "token_type": "Bearer"}
+        return 200, {"preferred_username": self.claim}
+
+
+class Slurm(Mock):
+    #: What happens to the next submissions: "unanswered" or "lost".
+    faults = ()
+
+    def __init__(self, accounts):
+        super().__init__()
+        self.accounts = accounts
+        self.jobs = {}
+        self.last_id = 0
+
+    def alive(self):
+        return [id for id in self.jobs if self.view(id)["job_state"][0] in ("PENDING", "RUNNING")]
+
+    def view(self, id):
+        job = self.jobs[id]
+        status = job["process"].poll() if job["process"] else None
+        state = "PENDING" if not job["process"] else "RUNNING" if status is None else "FAILED"
+        return {
+            "job_id": id,
+            "user_name": job["user"],
+            "comment": job["comment"],
+            "job_state": ["CANCELLED" if job.get("cancelled") else state],
+            "state_reason": {"down": "PartitionDown", "busy": "Resources"}.get(job.get("partition"), "None"),
+            "batch_host": "node-a" if job["process"] else "",
+            "exit_code": {"return_code": {"set": True, "number": status or 0}},
+        }
+
+    def submit(self, user, job):
+        if job["cpus_per_task"] > 8:
+            return 500, {
+                "errors": [{"error_number": 2014, "error": "Requested node configuration is not available"}]
+            }
+        fault, self.faults = self.faults[:1], self.faults[1:]
+        self.last_id += 1
+        if fault != ("lost",):
+            environment = dict(entry.split("=", 1) for entry in job["environment"])
+            environment |= {"SLURM_JOB_ID": str(self.last_id), "SLURM_MEM_PER_NODE": "512"}
+            process = None if "partition" in job else start(["sh", "-c", job["script"]], environment)
+            self.jobs[self.last_id] = {**job, "user": user, "process": process}
+        return None if fault == ("unanswered",) else (200, {"job_id": self.last_id, "errors": []})
+
+    def answer(self, method, path, body, headers):
+        user = headers["X-SLURM-USER-NAME"]
+        if headers["X-SLURM-USER-TOKEN"] != self.accounts.slurm_token(user):
+            return 511, {"errors": [{"error_number": 1007, "error": "Protocol authentication error"}]}
+        match method, path.split("/")[3:]:
+            case "POST", ["job", "submit"]:
+                return self.submit(user, body["job"])
+            case "GET", ["jobs", ""]:
+                return 200, {"jobs": [self.view(id) for id in self.jobs]}
+            case "GET", ["node", "node-a"]:
+                return 200, {"nodes": [{"address": "127.0.0.1"}]}
+            case "GET", ["job", id] if int(id) in self.jobs:
+                return 200, {"jobs": [self.view(int(id))]}
+            case "DELETE", ["job", id] if int(id) in self.jobs:
+                self.jobs[int(id)]["cancelled"] = True
+                end(self.jobs[int(id)]["process"])
+                return 200, {"errors": []}
+        return 404, {"errors": [{"error_number": 2017, "error": "Invalid job id specified"}]}
+
+    def close(self):
+        for job in self.jobs.values():
+            end(job["process"])
+        super().close()
+
+
+class Kubernetes(Mock):
+    def __init__(self):
+        super().__init__()
+        self.pods = {}
+
+    def create(self, pod):
+        container = pod["spec"]["containers"][0]
+        address = f"127.{random.randrange(1, 255)}.{random.randrange(255)}.{random.randrange(1, 255)}"
+        environment = {
+            entry["name"]: entry.get("value", "").replace("0.0.0.0", address) for entry in container["env"]
+        }
+        process = start(container["command"], environment) if "command" in container else None
+        self.pods[pod["metadata"]["name"]] = {"pod": pod, "address": address, "process": process}
+        return 201, pod
+
+    def view(self, name):
+        pod, address, process = self.pods[name].values()
+        if process is None:
+            phase, state = "Pending", {"waiting": {"reason": "ErrImagePull", "message": "<i>not found</i>"}}
+        elif process.poll() is None:
+            phase, state = "Running", {"running": {}}
+        else:
+            phase, state = "Failed", {"terminated": {"exitCode": process.poll()}}
+        container = {"name": "notebook", "image": "", "imageID": "", "ready": True, "restartCount": 0}
+        status = {"phase": phase, "podIP": address, "containerStatuses": [{**container, "state": state}]}
+        return {**pod, "spec": {**pod["spec"], "nodeName": "node-a"}, "status": status}
+
+    def answer(self, method, path, body, headers):
+        match method, path.split("/")[4:]:
+            case "POST", ["jupyterhub", "pods"]:
+                return self.create(body)
+            case "GET", ["jupyterhub", "pods", name] if name in self.pods:
+                return 200, self.view(name)
+            case "DELETE", ["jupyterhub", "pods", name] if name in self.pods:
+                end(self.pods[name]["process"])
+                return 200, self.pods.pop(name)["pod"]
+        return 404, {"message": "not found"}
+
+    def close(self):
+        for pod in self.pods.values():
+            end(pod["process"])
+        super().close()

@@ -1,0 +1,95 @@
+from contextlib import closing
+from urllib.parse import parse_qs, urlsplit
+
+from harness import HOSTILE, Browser, Hub, eventually
+from mocks import CODE, PASSWORD, Provider
+
+
+def test_the_setup_code_creates_the_first_administrator(hub):
+    for user in hub.accounts.users.values():
+        user["admin"] = False
+    browser = Browser(hub)
+    assert urlsplit(browser.open("/").url).path == "/hub/setup"
+    fields = {"username": "first", "fullname": HOSTILE, "password": PASSWORD, "confirm": PASSWORD}
+    wrong = browser.submit("/hub/setup", code="wrong", **fields)
+    assert wrong.status_code == 401 and "That is wrong." in wrong.text
+    assert "<script>alert" not in wrong.text and "&lt;script&gt;alert" in wrong.text
+    assert "differ" in browser.submit("/hub/setup", code=CODE, **fields | {"confirm": "other"}).text
+    page = browser.submit("/hub/setup", code=CODE, **fields)
+    assert urlsplit(page.url).path == "/hub/spawn"
+    assert "Secure" in page.history[0].headers["Set-Cookie"]
+    assert browser.open("/hub/admin").ok
+    assert urlsplit(Browser(hub).open("/hub/setup").url).path == "/hub/login"
+    assert CODE not in hub.log.read_text() and PASSWORD not in hub.log.read_text()
+
+
+def test_a_link_sets_the_password_once(hub):
+    hub.accounts.add("linked")
+    hub.accounts.links["secret"] = "linked"
+    fields = {"password": PASSWORD, "confirm": PASSWORD}
+    assert "incomplete" in Browser(hub).submit("/hub/set-password", **fields).text
+    browser = Browser(hub)
+    assert browser.submit("/hub/set-password", token="secret", **fields).url.endswith("/hub/spawn")
+    assert browser.open("/hub/admin").status_code == 403
+    assert Browser(hub).submit("/hub/set-password", token="secret", **fields).status_code == 401
+
+
+def test_a_failed_login_says_why(hub):
+    def log_in(name):
+        return Browser(hub).submit("/hub/login?existing=1", username=name, password="wrong")
+
+    assert "Invalid username or password" in log_in("nobody").text
+    assert hub.accounts.clients[-1] == "192.0.2.7"
+    limited = log_in("limited")
+    assert limited.status_code == 429 and "100% &lt;b&gt;blocked" in limited.text
+    hub.accounts.down = True
+    try:
+        assert "accounts service is not available" in log_in("nobody").text
+    finally:
+        hub.accounts.down = False
+
+
+def test_a_disabled_user_starts_nothing(hub):
+    browser = hub.user("disabled")
+    del hub.accounts.users["disabled"]
+    assert "disabled or does not exist" in browser.start("slurm")
+    assert hub.slurm.alive() == []
+
+
+def test_the_ca_certificate_needs_no_login(hub):
+    assert Browser(hub).open("/hub/ca.crt").text.startswith("-----BEGIN CERTIFICATE-----")
+
+
+def test_oidc_admits_only_cluster_users_and_idle_servers_are_culled(tmp_path):
+    provider = Provider()
+    oidc = {
+        "displayName": HOSTILE,
+        "clientId": "hub",
+        "usernameClaim": "preferred_username",
+        "scopes": ["openid"],
+    }
+    oidc |= {"authorizeUrl": f"{provider.url}/authorize", "tokenUrl": f"{provider.url}/token"}
+    oidc |= {
+        "userInfoUrl": f"{provider.url}/user",
+        "callbackUrl": "https://cluster-os.local/hub/oauth_callback",
+    }
+    with closing(provider), closing(Hub(tmp_path, oidc=oidc, idleTimeoutSeconds=4)) as hub:
+        hub.wait().accounts.add("ada", admin=True)
+        (hub.homes / "ada").mkdir(parents=True)
+
+        def log_in(claim):
+            provider.claim, browser = claim, Browser(hub, claim)
+            target = browser.open("/hub/oauth_login", allow_redirects=False).headers["Location"]
+            state = parse_qs(urlsplit(target).query)["state"][0]
+            return browser, browser.open("/hub/oauth_callback", params={"code": "code", "state": state})
+
+        page = Browser(hub).open("/hub/login").text
+        assert "&lt;script&gt;alert" in page and "password_input" not in page
+        for claim in ("Ada", "stranger", "../setup", HOSTILE):
+            _, refused = log_in(claim)
+            assert refused.status_code == 403 and "<script>alert" not in refused.text
+        browser, page = log_in("ada")
+        assert page.url.endswith("/hub/spawn") and browser.open("/hub/admin").ok
+        browser.submit("/hub/spawn", profile="slurm")
+        eventually(lambda: hub.slurm.jobs.get(1, {}).get("cancelled"))
+        eventually(lambda: "Culling server ada" in hub.log.read_text())

@@ -1,0 +1,113 @@
+/** The JSON that the Python module cluster_os_hub reads. Its config.py has the same types. */
+import {
+  durationSeconds,
+  JUPYTER_LABEL,
+  JUPYTER_LABEL_VALUE,
+  jupyterHubUrl,
+  STORAGE_LABEL,
+  STORAGE_LABEL_VALUE,
+  storageBytes,
+  type JupyterHubSpec,
+  type JupyterProfile,
+  type JupyterSpawner,
+} from "@cluster-os/api";
+
+/** What the hub needs to know about the cluster. */
+export interface HubSite {
+  /** The image of pod profiles that name none. */
+  readonly notebookImage: string;
+  readonly accountsUrl: string;
+  /** The hub's address for the proxy and for notebook pods. */
+  readonly hubConnectUrl: string;
+  readonly slurmRestUrl: string;
+}
+
+export interface HubProfile {
+  readonly name: string;
+  readonly displayName: string;
+  readonly description: string;
+  readonly spawner: JupyterSpawner;
+  readonly cpus: number;
+  readonly memoryMiB: number;
+  readonly gpus: number;
+  readonly partition?: string;
+  readonly timeLimitSeconds?: number;
+  readonly image?: string;
+}
+
+export interface HubOidc {
+  readonly displayName: string;
+  readonly clientId: string;
+  readonly authorizeUrl: string;
+  readonly tokenUrl: string;
+  readonly userInfoUrl: string;
+  readonly callbackUrl: string;
+  readonly usernameClaim: string;
+  readonly scopes: readonly string[];
+}
+
+export interface HubConfig extends HubSite {
+  readonly version: 1;
+  readonly nodeSelector: Readonly<Record<string, string>>;
+  readonly profiles: readonly HubProfile[];
+  /** Absent if idle servers keep running. */
+  readonly idleTimeoutSeconds?: number;
+  readonly oidc?: HubOidc;
+}
+
+/** The result holds no secret, so it can go into a ConfigMap. */
+export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
+  const oidc = spec.authenticator?.oidc;
+  return {
+    version: 1,
+    notebookImage: site.notebookImage,
+    accountsUrl: site.accountsUrl,
+    hubConnectUrl: site.hubConnectUrl,
+    slurmRestUrl: site.slurmRestUrl,
+    nodeSelector: { [JUPYTER_LABEL]: JUPYTER_LABEL_VALUE, [STORAGE_LABEL]: STORAGE_LABEL_VALUE },
+    profiles: spec.profiles.map(hubProfile),
+    ...(spec.culling.disabled !== true && {
+      idleTimeoutSeconds: seconds("culling.idleTimeout", spec.culling.idleTimeout),
+    }),
+    ...(oidc && {
+      oidc: {
+        displayName: oidc.displayName ?? "OpenID Connect",
+        clientId: oidc.clientId,
+        authorizeUrl: oidc.authorizeUrl,
+        tokenUrl: oidc.tokenUrl,
+        userInfoUrl: oidc.userInfoUrl,
+        callbackUrl: `${jupyterHubUrl(spec)}/hub/oauth_callback`,
+        usernameClaim: oidc.usernameClaim,
+        scopes: oidc.scopes,
+      },
+    }),
+  };
+}
+
+function hubProfile(profile: JupyterProfile): HubProfile {
+  const { name, partition, timeLimit, image } = profile;
+  const bytes = storageBytes(profile.memory);
+  if (bytes === undefined) {
+    throw new Error(`memory of the profile ${name} is "${profile.memory}"; use a size such as 4Gi`);
+  }
+  return {
+    name,
+    displayName: profile.displayName ?? name,
+    description: profile.description ?? "",
+    spawner: profile.spawner,
+    cpus: profile.cpus,
+    memoryMiB: Math.ceil(bytes / 2 ** 20),
+    gpus: profile.gpus ?? 0,
+    ...(partition !== undefined && { partition }),
+    ...(timeLimit !== undefined && {
+      timeLimitSeconds: seconds(`timeLimit of the profile ${name}`, timeLimit),
+    }),
+    ...(image !== undefined && { image }),
+  };
+}
+
+function seconds(field: string, text: string): number {
+  const value = durationSeconds(text);
+  if (value === undefined) throw new Error(`${field} is "${text}"; use a duration such as 30m or 8h`);
+  return value;
+}

@@ -1,0 +1,60 @@
+/** The HTTP side of the accounts service. Request bodies hold secrets, so no part of one is logged or quoted. */
+import { createServer, type IncomingMessage, type Server } from "node:http";
+import { describeError, type Logger } from "@cluster-os/std";
+import type { CallerCheck } from "./caller.ts";
+import { Refusal } from "./refusal.ts";
+
+const MAX_BODY_BYTES = 8192;
+
+/** `route` is the method and the path. Text is sent as a PEM file, anything else as JSON. */
+export type Router = (route: string, body: unknown) => Promise<object | string>;
+
+export function createAccountsServer(
+  caller: Pick<CallerCheck, "require">,
+  router: Router,
+  logger: Logger,
+): Server {
+  const handle = async (request: IncomingMessage): Promise<object | string> => {
+    await caller.require(request.headers.authorization);
+    const [path = ""] = (request.url ?? "").split("?");
+    return router(`${request.method ?? ""} ${path}`, await readJson(request));
+  };
+  const refusalOf = (error: unknown): Refusal => {
+    if (error instanceof Refusal) return error;
+    logger.warn("cannot answer the hub", { error: describeError(error) });
+    return new Refusal(503, "The cluster's accounts cannot be reached right now. Try again in a minute.");
+  };
+  return createServer({ requestTimeout: 15_000, headersTimeout: 10_000 }, (request, response) => {
+    const send = (status: number, body: object | string): void => {
+      const isPem = typeof body === "string";
+      response.statusCode = status;
+      response.setHeader("content-type", isPem ? "application/x-pem-file" : "application/json");
+      response.setHeader("cache-control", "no-store");
+      // The next request then goes to a live replica.
+      response.setHeader("connection", "close");
+      response.end(isPem ? body : JSON.stringify(body));
+    };
+    handle(request).then(
+      (body) => send(200, body),
+      (error: unknown) => {
+        const { status, message, retryAfterS } = refusalOf(error);
+        if (retryAfterS !== undefined) response.setHeader("retry-after", retryAfterS);
+        send(status, { message });
+      },
+    );
+  });
+}
+
+async function readJson(request: IncomingMessage): Promise<unknown> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length > MAX_BODY_BYTES)
+      throw new Refusal(413, `The request is larger than ${MAX_BODY_BYTES} bytes.`);
+  }
+  try {
+    return bytes.length === 0 ? undefined : JSON.parse(bytes.toString("utf8"));
+  } catch {
+    throw new Refusal(400, "The request is not valid JSON.");
+  }
+}

@@ -1,0 +1,78 @@
+/** The accounts in the Kubernetes API. Nothing is cached, so all replicas give the same answer. */
+import {
+  ClusterNode,
+  ClusterUser,
+  isEnabledUser,
+  MANAGED_BY,
+  NAMESPACE,
+  USER_PASSWORDS_SECRET,
+  userNameOf,
+  type ClusterNodeObject,
+  type ClusterUserObject,
+  type SecretData,
+} from "@cluster-os/api";
+import { resourceOfDefinition, RESOURCES, when, type KubeClient, type Secret } from "@cluster-os/kube";
+import { Refusal } from "./refusal.ts";
+
+const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
+const NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
+const CALL = { timeoutMs: 10_000 };
+const MAX_CONFLICTS = 10;
+
+export class AccountStore {
+  readonly #client: KubeClient;
+
+  constructor(client: KubeClient) {
+    this.#client = client;
+  }
+
+  async users(): Promise<readonly ClusterUserObject[]> {
+    return (await this.#client.list(USERS, CALL)).items;
+  }
+
+  async enabledUser(name: string): Promise<ClusterUserObject | undefined> {
+    return (await this.users()).find((user) => userNameOf(user) === name && isEnabledUser(user));
+  }
+
+  async createUser(user: ClusterUserObject): Promise<void> {
+    await this.#client.create(USERS, user, CALL);
+  }
+
+  async nodes(): Promise<readonly ClusterNodeObject[]> {
+    return (await this.#client.list(NODES, CALL)).items;
+  }
+
+  secret(name: string): Promise<Secret | undefined> {
+    return this.#client.find(RESOURCES.secret, { name, namespace: NAMESPACE }, CALL);
+  }
+
+  /**
+   * Compare-and-swap of a Secret's data. `change` gets undefined if the Secret does not exist, returns undefined to
+   * leave it as it is, and is called again if another writer was faster. Resolves with whether it wrote.
+   */
+  async update(
+    name: string,
+    change: (data: SecretData | undefined) => SecretData | undefined,
+  ): Promise<boolean> {
+    for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts++) {
+      const live = await this.secret(name);
+      const data = change(live && (live.data ?? {}));
+      if (data === undefined) return false;
+      const metadata = { name, namespace: NAMESPACE, labels: MANAGED_BY };
+      const write = live
+        ? this.#client.replace(RESOURCES.secret, { ...live, data }, CALL)
+        : this.#client.create(RESOURCES.secret, { apiVersion: "v1", kind: "Secret", metadata, data }, CALL);
+      if (await write.catch(when(({ isConflict }) => isConflict, undefined))) return true;
+    }
+    throw new Refusal(503, "The accounts are being changed by someone else. Try again.");
+  }
+
+  async passwordHash(name: string): Promise<string | undefined> {
+    const value = new Map(Object.entries((await this.secret(USER_PASSWORDS_SECRET))?.data ?? {})).get(name);
+    return value && Buffer.from(value, "base64").toString("utf8");
+  }
+
+  async setPasswordHash(name: string, hash: string): Promise<void> {
+    await this.update(USER_PASSWORDS_SECRET, (data) => ({ ...data, [name]: btoa(hash) }));
+  }
+}

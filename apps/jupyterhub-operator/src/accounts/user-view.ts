@@ -1,0 +1,27 @@
+import { findCondition, userNameOf, type ClusterUserObject } from "@cluster-os/api";
+
+/** All that the hub learns about a user. */
+export interface UserView {
+  readonly name: string;
+  readonly uid: number | undefined;
+  readonly fullName?: string;
+  readonly admin: boolean;
+  /** Whether the account and its home exist on every node that is up. */
+  readonly ready: boolean;
+  /** Why the account is not ready. */
+  readonly message?: string;
+}
+
+export function viewOf(user: ClusterUserObject): UserView {
+  const { fullName, admin = false } = user.spec ?? {};
+  const condition = findCondition(user.status?.conditions, "Ready");
+  const ready = condition?.status === "True";
+  return {
+    name: userNameOf(user),
+    uid: user.status?.uid,
+    ...(fullName !== undefined && { fullName }),
+    admin,
+    ready,
+    ...(!ready && { message: condition?.message ?? "the account is being created" }),
+  };
+}

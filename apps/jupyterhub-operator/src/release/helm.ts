@@ -1,0 +1,77 @@
+import { JUPYTERHUB_NAMESPACE, JUPYTERHUB_RELEASE } from "@cluster-os/api";
+import type { AnyObject } from "@cluster-os/kube";
+import { execa } from "execa";
+import { parseAllDocuments } from "yaml";
+import type { Installation } from "./installation.ts";
+import { DIGEST_LABEL } from "./plan.ts";
+import type { Values } from "./values.ts";
+
+const HISTORY = "--history-max=10";
+
+/** helm ran and failed. The message is its own. */
+export class HelmError extends Error {
+  override readonly name = "HelmError";
+}
+
+/** Runs the program helm on the one release. An abort kills it, which leaves a pending revision for the next pass. */
+export class Helm {
+  readonly #installation: Pick<Installation, "helm" | "chart">;
+  readonly #kubeconfig: string;
+
+  constructor(installation: Pick<Installation, "helm" | "chart">, kubeconfig: string) {
+    this.#installation = installation;
+    this.#kubeconfig = kubeconfig;
+  }
+
+  /** Installs or upgrades, waits for the pods, and undoes a failure. The values go through standard input. */
+  async upgrade(values: Values, digest: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const options = [
+      "--install",
+      "--atomic",
+      "--reset-values",
+      "--values=-",
+      `--timeout=${Math.ceil(timeoutMs / 1000)}s`,
+      `--labels=${DIGEST_LABEL}=${digest}`,
+      HISTORY,
+    ];
+    await this.#run(
+      ["upgrade", JUPYTERHUB_RELEASE, this.#installation.chart, ...options],
+      signal,
+      asYaml(values),
+    );
+  }
+
+  async rollback(revision: number, signal: AbortSignal): Promise<void> {
+    await this.#run(["rollback", JUPYTERHUB_RELEASE, String(revision), HISTORY], signal);
+  }
+
+  async uninstall(signal: AbortSignal): Promise<void> {
+    await this.#run(["uninstall", JUPYTERHUB_RELEASE, "--ignore-not-found"], signal);
+  }
+
+  async manifest(revision: number, signal: AbortSignal): Promise<readonly AnyObject[]> {
+    const text = await this.#run(["get", "manifest", JUPYTERHUB_RELEASE, `--revision=${revision}`], signal);
+    return parseAllDocuments(text).flatMap((document) => (document.toJS() as AnyObject | null) ?? []);
+  }
+
+  async #run(args: readonly string[], signal: AbortSignal, input = ""): Promise<string> {
+    const result = await execa(
+      this.#installation.helm,
+      [...args, `--namespace=${JUPYTERHUB_NAMESPACE}`, `--kubeconfig=${this.#kubeconfig}`],
+      { input, cancelSignal: signal, killSignal: "SIGKILL", reject: false },
+    );
+    signal.throwIfAborted();
+    if (!result.failed) return result.stdout;
+    // Warnings come first.
+    const words = result.stderr.slice(Math.max(0, result.stderr.search(/^Error: /m))).trim();
+    throw new HelmError(words || (result.shortMessage ?? "helm failed"));
+  }
+}
+
+/** JSON is YAML, except that YAML refuses or folds these characters unless they are escaped. */
+export function asYaml(values: Values): string {
+  return JSON.stringify(values).replaceAll(
+    /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: jupyterhub
+description: JupyterHub for Cluster-OS, with notebook servers in pods and in SLURM jobs.
+type: application
+version: 0.1.0
+appVersion: 0.1.0

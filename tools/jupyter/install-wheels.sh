@@ -1,0 +1,34 @@
+#!/bin/bash
+# install-wheels.sh ROOT WHEELS OUT PREFIX: fills the empty directory OUT with a virtual environment of the wheels in WHEELS, for
+# the path PREFIX. It runs in the Debian tree ROOT, without a network and without changing it. Needs root.
+set -euo pipefail
+
+if [ "${1:-}" != --isolated ]; then
+  [ "$(id -u)" = 0 ] || { echo "tools/jupyter/install-wheels.sh: needs root, to run Python in a chroot" >&2 && exit 1; }
+  # A killed build leaves neither a mount nor a process behind.
+  exec nice unshare --mount --net --pid --fork --kill-child --propagation slave "$0" --isolated "$@"
+fi
+root=$2 wheels=$3 out=$4 prefix=$5
+
+mount --bind -o ro "$root" "$root"
+mount -t tmpfs tmpfs "$root/tmp"
+mount --bind "$wheels" "$root/mnt"
+mount --bind "$out" "$root$prefix"
+
+exec chroot "$root" env -i PATH=/usr/bin LANG=C.UTF-8 HOME=/tmp bash -euo pipefail -s "$prefix" <<'END'
+prefix=$1
+python3.13 -m venv --without-pip --without-scm-ignore-files "$prefix"
+pip=(/usr/share/python-wheels/pip-*.whl)
+"$prefix/bin/python" "${pip[0]}/pip" install --quiet --no-index --no-deps --no-compile --no-cache-dir --root-user-action=ignore /mnt/*.whl
+"$prefix/bin/python" "${pip[0]}/pip" check --no-cache-dir
+
+# Source maps and the Kubernetes client's generated tests are large, and nothing loads them.
+find "$prefix" -name '*.js.map' -delete
+rm -rf "$prefix"/lib/python3.13/site-packages/kubernetes_asyncio/{test,e2e_test,docs}
+chmod --recursive u=rwX,go=rX "$prefix"
+
+# Users cannot write bytecode into the tree. The package resets file times, so the bytecode must not depend on them.
+# Some packages ship samples that are not valid Python, which compileall reports as a failure.
+"$prefix/bin/python" -W ignore -m compileall -qq --invalidation-mode=unchecked-hash -x '/tests?/' "$prefix/lib" || true
+compgen -G "$prefix/lib/python3.13/site-packages/jupyterhub/__pycache__/app.*.pyc" >/dev/null
+END

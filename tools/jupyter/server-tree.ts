@@ -1,0 +1,67 @@
+/** The server tree: a virtual environment with JupyterHub and JupyterLab, which the hub, pods and SLURM jobs share. */
+import { existsSync } from "node:fs";
+import { cp, glob, mkdir, readdir, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { execa } from "execa";
+import { CACHE, REPOSITORY } from "../deb/args.ts";
+import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { debianRoot, debianRootKey, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
+
+const SOURCES = join(REPOSITORY, "apps/jupyter-hub-config/python");
+const REQUIREMENTS = join(SOURCES, "requirements.txt");
+const INSTALLER = join(import.meta.dirname, "install-wheels.sh");
+const MODULE = "cluster_os_hub";
+const SITE_PACKAGES = `lib/${PYTHON}/site-packages`;
+
+export async function environmentKey(): Promise<string> {
+  return keyOf(await debianRootKey(), await keyOfFiles(REQUIREMENTS, INSTALLER));
+}
+
+/** The requirements, installed and compiled. Needs root and the host's package index, unless it is cached. */
+export async function environment(): Promise<string> {
+  const folder = await kept(join(CACHE, "jupyter/environment"), await environmentKey(), async (draft) => {
+    const root = await debianRoot();
+    const wheels = join(draft, "wheels");
+    const options = ["--require-hashes", "--only-binary=:all:", "--no-deps", "--quiet"];
+    await runPython(root, [await pipOf(root), "download", ...options, "-r", REQUIREMENTS, "--dest", wheels]);
+    await mkdir(join(draft, "tree"));
+    await execa(INSTALLER, [root, wheels, join(draft, "tree"), SERVER_TREE], {
+      stdout: process.stderr,
+      stderr: "inherit",
+    });
+    await rm(wheels, { recursive: true });
+  });
+  return join(folder, "tree");
+}
+
+async function pipOf(root: string): Promise<string> {
+  const folder = join(root, "usr/share/python-wheels");
+  const wheel = (await readdir(folder)).find((name) => name.startsWith("pip-"));
+  if (wheel === undefined) throw new Error(`${folder} has no wheel of pip`);
+  return join(folder, wheel, "pip");
+}
+
+/** Copies this repository's part of the tree to the new directory `out`: the hub's module and the example notebooks. */
+export async function collectOwnFiles(out: string): Promise<void> {
+  const options = { recursive: true, filter: (path: string) => basename(path) !== "__pycache__" };
+  await cp(join(SOURCES, MODULE), join(out, SITE_PACKAGES, MODULE), options);
+  if (existsSync(join(SOURCES, "root"))) await cp(join(SOURCES, "root"), out, options);
+  for await (const notebook of glob(join(REPOSITORY, "docs/examples/*.ipynb")))
+    await cp(notebook, join(out, "share/examples", basename(notebook)));
+  // The modes in a checkout depend on the umask of whoever cloned it.
+  await execa("chmod", ["--recursive", "u=rwX,go=rX", out]);
+}
+
+/** Lays out the whole tree below the package's `root`. `own` comes from {@link collectOwnFiles}. */
+export async function stageServerTree(root: string, own: string): Promise<void> {
+  const tree = join(root, SERVER_TREE);
+  const source = `${await environment()}/.`;
+  await mkdir(tree, { recursive: true });
+  // Hard links work only within one file system.
+  const { failed } = await execa("cp", ["--archive", "--link", source, tree], { reject: false });
+  if (failed) await execa("cp", ["--archive", "--remove-destination", source, tree]);
+  // Writing through a hard link would change the cache.
+  await execa("cp", ["--recursive", "--remove-destination", `${own}/.`, tree]);
+  const compile = ["-m", "compileall", "-q", "--invalidation-mode=checked-hash", "-s", root, "-p", "/"];
+  await runPython(await debianRoot(), [...compile, join(tree, SITE_PACKAGES, MODULE)]);
+}
