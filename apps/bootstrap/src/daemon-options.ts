@@ -30,7 +30,11 @@ export interface DaemonOptions {
   readonly nudge: (addresses: readonly string[]) => Promise<void>;
   readonly ping: Ping;
   readonly chrony: Chrony;
-  readonly firewall: { readonly driver: FirewallDriver; readonly readFacts: () => Promise<FirewallFacts> };
+  readonly firewall: {
+    readonly driver: FirewallDriver;
+    readonly readFacts: () => Promise<FirewallFacts>;
+    readonly readFrontDoorPorts?: () => Promise<readonly string[]>;
+  };
   /** The given file, read anew. */
   readonly readConfig: () => Promise<ClusterConfigFile>;
   /**

@@ -172,6 +172,7 @@ export class KubernetesPart implements AsyncDisposable {
       askToRegister: (nodeId) => this.#askToRegister(nodeId),
       trust,
       settings: options.clusterSettings,
+      users: options.config.users,
       otherClusters: options.otherClusters,
       patience,
       autopilot: {

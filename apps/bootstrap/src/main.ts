@@ -23,6 +23,7 @@ import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { ClusterSettings } from "./cluster-settings.ts";
 import { Daemon } from "./daemon.ts";
+import { closeFrontDoor, readFrontDoorPorts } from "./firewall/front-door.ts";
 import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/machine.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
@@ -81,6 +82,7 @@ async function main(): Promise<void> {
     firewall: {
       driver: new Nftables(),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
+      readFrontDoorPorts,
     },
     readConfig,
     // After its answer is out.
@@ -99,7 +101,10 @@ async function main(): Promise<void> {
     }),
     agent: {
       start: (signal) => startUnit("cluster-os-node-agent.service", signal),
-      stop: (signal) => stopUnit("cluster-os-node-agent.service", signal),
+      stop: async (signal) => {
+        await stopUnit("cluster-os-node-agent.service", signal);
+        await closeFrontDoor(signal);
+      },
     },
     steps,
     clock,

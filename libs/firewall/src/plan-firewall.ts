@@ -11,6 +11,8 @@ export interface FirewallWish {
   readonly sshPorts: readonly number[];
   /** Ports that were declared for users. */
   readonly openPorts: readonly PortRange[];
+  /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
+  readonly frontDoorPorts?: readonly PortRange[];
   /** Interfaces of the cluster's own, from which everything may come: the mesh and the bridge of this machine's pods. */
   readonly clusterInterfaces: readonly string[];
   /**
@@ -79,6 +81,8 @@ function planInput(wish: FirewallWish): Chain {
           ]),
     ),
     refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
+    // After that refusal, because haproxy also listens on the mesh address.
+    ...frontDoor(wish),
     ...(innerInterfaces.length === 0
       ? []
       : [accept("other networks inside this machine", incoming(innerInterfaces))]),
@@ -128,6 +132,13 @@ function declared(
     const ranges = mergePorts(openPorts.filter((range) => range.protocol === protocol));
     if (ranges.length === 0) return [];
     return conditions(protocol, ranges).map((list) => accept("declared in openPorts", ...[list].flat()));
+  });
+}
+
+function frontDoor({ frontDoorPorts = [] }: FirewallWish): readonly Rule[] {
+  return (["tcp", "udp"] as const).flatMap((protocol) => {
+    const ranges = frontDoorPorts.filter((range) => range.protocol === protocol);
+    return ranges.length === 0 ? [] : [accept("JupyterHub's front door", ports(protocol, ranges))];
   });
 }
 

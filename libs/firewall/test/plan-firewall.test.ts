@@ -198,6 +198,24 @@ describe("planFirewall", () => {
     });
   }
 
+  it("opens the front door's ports only while it runs, and only on this node's own addresses", () => {
+    const closed = { ...WISH, openPorts: [] };
+    const frontDoorPorts = [
+      { protocol: "tcp", first: 443, last: 443 },
+      { protocol: "udp", first: 5353, last: 5353 },
+    ] as const;
+    const open = { ...closed, frontDoorPorts };
+    const https = { destinationPort: 443 };
+    const mdns = { destination: "224.0.0.251", protocol: "udp", destinationPort: 5353 } as const;
+    for (const packet of [https, mdns]) {
+      expect(judgeWish(closed, arriving(packet))).to.equal("drop");
+      expect(judgeWish(open, arriving(packet))).to.equal("accept");
+    }
+    const [inCluster = ""] = WISH.clusterNetworks[0]?.split("/") ?? [];
+    expect(judgeWish(open, arriving({ ...https, destination: inCluster }))).to.equal("drop");
+    expect(planFirewall(open).chains[1]).to.deep.equal(planFirewall(closed).chains[1]);
+  });
+
   it("drops nothing when it only observes, and counts the same", () => {
     const observing: FirewallWish = { ...WISH, mode: "observe" };
     for (const { packet } of ROWS) expect(judgeWish(observing, arriving(packet))).to.equal("accept");

@@ -29,6 +29,8 @@ export const PATHS = {
   /** Read by the kubelet's unit. */
   kubeletEnvironment: `${STATE_FOLDER}/kubelet.env`,
   patches: `${STATE_FOLDER}/patches`,
+  /** Written by node-agent: what the kubelet withholds from pods. */
+  jobReservation: "/var/lib/cluster-os/kubelet.conf.d/50-slurm-jobs.conf",
   logs: "/var/log/cluster-os",
   hosts: "/etc/hosts",
   cniFolder: "/etc/cni/net.d",

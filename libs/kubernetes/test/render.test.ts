@@ -19,7 +19,7 @@ import {
   renderUploadCertsConfiguration,
 } from "../src/render/kubeadm.ts";
 import { dnsAddress } from "../src/render/networks.ts";
-import { renderPatches } from "../src/render/patches.ts";
+import { API_SERVER_PATCH, renderPatches, shouldRequestMemory } from "../src/render/patches.ts";
 import { readSecretsKey, renderBootstrapToken, renderSecretsEncryption } from "../src/render/secrets.ts";
 import { renderUpgradeConfiguration } from "../src/render/upgrade.ts";
 import { BALANCER_PORT } from "../src/settings.ts";
@@ -248,5 +248,26 @@ describe("addresses and keys", () => {
   it("writes a discovery file that kubeadm takes without a context", () => {
     const { clusters } = parse(renderDiscoveryKubeconfig(CA_CERTIFICATE)) as { clusters: { name: string }[] };
     expect(clusters.map(({ name }) => name)).to.deep.equal([""]);
+  });
+});
+
+describe("memory requests of static pods", () => {
+  const patch = (requestsMemory: boolean) =>
+    renderPatches(placement(2), realMachine, 1, requestsMemory)[API_SERVER_PATCH];
+  const fixed = JSON.stringify({ systemReserved: { memory: "6144Mi" } });
+  const automatic = JSON.stringify({
+    systemReserved: { memory: "3136Mi" },
+    kubeReserved: { memory: "1472Mi" },
+  });
+
+  it("are set on a new node, and stay", () => {
+    expect(shouldRequestMemory(undefined, undefined)).to.equal(true);
+    expect(shouldRequestMemory(patch(true), fixed)).to.equal(true);
+  });
+
+  it("are set on an upgraded node only with the automatic split", () => {
+    expect(shouldRequestMemory(patch(false), undefined)).to.equal(false);
+    expect(shouldRequestMemory(patch(false), fixed)).to.equal(false);
+    expect(shouldRequestMemory(patch(false), automatic)).to.equal(true);
   });
 });

@@ -26,6 +26,8 @@ export interface FirewallControllerOptions {
   readonly addressPlan: () => AddressPlan | undefined;
   /** `spec.openPorts` of the ClusterConfiguration, as last known. */
   readonly clusterPorts: () => readonly string[];
+  /** The ports of JupyterHub's front door; none while it is closed. */
+  readonly frontDoorPorts?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -66,6 +68,7 @@ export class FirewallController {
     const [config, facts] = [await readConfig(), await readFacts()];
     const plan = this.#plan(config, facts);
     const observed = await driver.observe();
+    const frontDoorPorts = [...(this.#options.frontDoorPorts?.() ?? [])];
     return {
       mode: config.firewall ?? "on",
       isInPlace: observed !== undefined,
@@ -77,6 +80,7 @@ export class FirewallController {
         : differences(observed, plan).map((one) => ({ ...one, chain: chainOf(one.chain) })),
       sshPorts: [...sshPorts(facts.ssh)],
       openPorts: this.#openPorts(),
+      ...(frontDoorPorts.length > 0 && { frontDoorPorts }),
       ...(this.#error !== undefined && { error: this.#error }),
     };
   }
@@ -98,9 +102,9 @@ export class FirewallController {
   }
 
   #plan(config: ClusterConfigFile, facts: FirewallFacts): Ruleset | undefined {
-    const { clusterPorts, addressPlan } = this.#options;
+    const { clusterPorts, frontDoorPorts, addressPlan } = this.#options;
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
-    const wish = firewallWish({ ...config, openPorts }, facts, addressPlan());
+    const wish = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
     return wish && planFirewall(wish);
   }
 

@@ -1,4 +1,5 @@
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
 import type { NodeId } from "@cluster-os/identity";
 import type { DaemonOptions } from "../daemon-options.ts";
@@ -21,10 +22,15 @@ export class FirewallPart {
   readonly controller: FirewallController;
   readonly #ports: ClusterPorts;
   readonly #sync: PortSync;
+  readonly #readFrontDoorPorts: DaemonOptions["firewall"]["readFrontDoorPorts"];
+  readonly #onChange: () => void;
+  #frontDoorPorts: readonly string[] = [];
 
   constructor({ machine, protocol, view, feed, onChange }: FirewallPartOptions) {
     const { settings, config, clusterSettings, keys, clock, rng } = machine;
     const logger = machine.logger.child({ part: "firewall" });
+    this.#readFrontDoorPorts = machine.firewall.readFrontDoorPorts;
+    this.#onChange = onChange;
     this.#ports = new ClusterPorts({
       path: join(dirname(settings.clusterConfigurationPath), "open-ports.json"),
       clusterId: () => protocol.genesis?.clusterId,
@@ -46,13 +52,24 @@ export class FirewallPart {
       ...machine.firewall,
       addressPlan: () => view.addressPlan,
       clusterPorts: () => this.#ports.current,
+      frontDoorPorts: () => this.#frontDoorPorts,
       logger,
     });
   }
 
   /** Call it before the controller's first round, or a restart would close the cluster's ports for a moment. */
-  load(): Promise<void> {
-    return this.#ports.load();
+  async load(): Promise<void> {
+    await this.#ports.load();
+    // A failure is logged by the next round.
+    await this.syncFrontDoor().catch(() => undefined);
+  }
+
+  /** One round of checking whether JupyterHub's front door has opened or closed. */
+  async syncFrontDoor(): Promise<void> {
+    const ports = (await this.#readFrontDoorPorts?.()) ?? [];
+    if (isDeepStrictEqual(ports, this.#frontDoorPorts)) return;
+    this.#frontDoorPorts = ports;
+    this.#onChange();
   }
 
   /** One round of polling and storing the cluster's open ports. */

@@ -19,6 +19,7 @@ export function firewallWish(
   config: ClusterConfigFile,
   { ssh, insideInterfaces }: FirewallFacts,
   addressPlan: AddressPlan | undefined,
+  frontDoorPorts: readonly string[] = [],
 ): FirewallWish | undefined {
   const mode = config.firewall ?? "on";
   if (mode === "off") return undefined;
@@ -29,6 +30,7 @@ export function firewallWish(
     wireguardPort: config.wireguardPort ?? DEFAULT_WIREGUARD_PORT,
     sshPorts: sshPorts(ssh),
     openPorts: (config.openPorts ?? []).flatMap((text) => parsePortRange(text) ?? []),
+    frontDoorPorts: frontDoorPorts.flatMap((text) => parsePortRange(text) ?? []),
     clusterInterfaces,
     innerInterfaces: insideInterfaces.filter((name) => !clusterInterfaces.includes(name)),
     clusterNetworks: addressPlan ? [addressPlan.mesh, addressPlan.pods, addressPlan.services] : [],

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   agentAccessObjects,
+  APPLY_ROLES_ANNOTATION,
   CLUSTER_NODE_API_VERSION,
   clusterNodeObject,
   nodeIndexObject,
@@ -79,8 +80,9 @@ export class ClusterObjects {
       });
     } else {
       const isNew = await createOnce(kube, clusterNodeObject(name));
-      const objects = [nodeLeaseObject(name), ...agentAccessObjects(name)];
-      for (const object of objects) await createOnce(kube, object);
+      await createOnce(kube, nodeLeaseObject(name));
+      // Applied, not only created: the nodes of an upgraded cluster need this version's rules.
+      for (const object of agentAccessObjects(name)) await applyObject(kube, object);
       if (isNew) await events.tell(name, { kind: "admitted", index: entry.index });
       logger.info("created the node's Kubernetes objects", { node: name, index: entry.index });
     }
@@ -136,7 +138,17 @@ export class ClusterObjects {
       };
       await this.#write(node, verdicts, wallTime);
       await this.#place(node, entry && toldZone(entry.nodeId));
+      if (entry) await this.#enableRoles(node);
     }
+  }
+
+  /** A list of roles that is written from now on is meant to take effect. One that is already there may not be. */
+  async #enableRoles({ metadata, spec }: ClusterNodeObject): Promise<void> {
+    if (metadata.annotations?.[APPLY_ROLES_ANNOTATION] !== undefined || spec?.roles?.length) return;
+    const patch = { metadata: { annotations: { [APPLY_ROLES_ANNOTATION]: "true" } } };
+    await this.#options.kube.patch(CLUSTER_NODES, { name: metadata.name }, patch, {
+      fieldManager: FIELD_MANAGER,
+    });
   }
 
   /** A machine's own word for its zone counts where nobody has written another one. */

@@ -1,9 +1,9 @@
-import { NAMESPACE, serverUser, SERVERS_GROUP } from "@cluster-os/api";
+import { NAMESPACE, serverUser, SERVERS_GROUP, type ConfigUser } from "@cluster-os/api";
 import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { LABELS_OF_SERVERS, type Distribution } from "@cluster-os/kubernetes";
-import type { KubeClient } from "@cluster-os/kube";
+import type { KubeClient, Node } from "@cluster-os/kube";
 import { MAX_INDEX } from "@cluster-os/mesh";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
@@ -24,9 +24,11 @@ import { openKube } from "./kube.ts";
 import { HeldLease } from "./leadership.ts";
 import type { Merger, OtherClusters } from "./merge/merger.ts";
 import { NodeEvents } from "./node-events.ts";
+import { deleteLostServers } from "./lost-servers.ts";
 import { NodeRestoration } from "./node-restoration.ts";
 import { openMerger } from "./merge/open.ts";
 import { RolesObject } from "./autopilot/roles-object.ts";
+import { UserSeeder } from "./user-seeder.ts";
 
 /** A server's certificate is issued again at each start of bootstrap, and well before its end while it runs. */
 const KUBECONFIG_VALIDITY_HOURS = 24;
@@ -46,6 +48,8 @@ export interface ControlPlaneOptions {
   readonly askToRegister: (nodeId: NodeId) => Promise<void>;
   readonly trust: Trust;
   readonly settings: ClusterSettings;
+  /** The `users` of the config file. */
+  readonly users?: readonly ConfigUser[] | undefined;
   readonly otherClusters: OtherClusters;
   /** How many times slower than usual the machines are. */
   readonly patience: number;
@@ -76,6 +80,7 @@ export class ControlPlane {
   #desk: Desk | undefined;
   #events: NodeEvents | undefined;
   #configuration: ConfigurationObject | undefined;
+  #userSeeder: UserSeeder | undefined;
   #roles: RolesObject | undefined;
   #merger: Merger | undefined;
   readonly #autopilot: Autopilot;
@@ -191,6 +196,8 @@ export class ControlPlane {
     const isLeader = (await this.#lease?.tryHold(clock.now(), clock.wallTime())) ?? false;
     if (isLeader !== this.#isLeader) logger.info(isLeader ? "leads the cluster's objects" : "follows");
     if (isLeader && !this.#isLeader) {
+      // An older leader may have installed its own objects meanwhile.
+      this.#isInstalled = false;
       this.#objects?.restart();
       this.#restoration?.restart();
       this.#desk?.restart();
@@ -201,11 +208,31 @@ export class ControlPlane {
     await this.#keepRoles(isLeader, signal);
     if (!isLeader) return;
     if ((await this.#desk?.round(clock.wallTime())) === false) return this.#abdicate();
+    // First: a server can grant agents only the rights that the installation gives to the servers.
+    if (!this.#isInstalled)
+      await this.#install().catch((error: unknown) => {
+        logger.warn("cannot install the cluster's objects; trying again", { error: describeError(error) });
+      });
     const nodes = await this.#objects?.round(clock.wallTime());
     if (nodes) await this.#restoration?.round(nodes, clock.now());
     await this.#merger?.round();
-    if (!this.#isInstalled) await this.#install();
     await this.#configuration?.keep(this.#autopilot.view, clock.wallTime(), this.#merger?.verdict);
+    await this.#userSeeder?.round();
+    if (nodes) await this.#deleteLostServers(nodes, signal);
+  }
+
+  async #deleteLostServers(nodes: readonly Node[], signal: AbortSignal): Promise<void> {
+    const { view, autopilot, distribution, patience, logger } = this.#options;
+    await deleteLostServers(nodes, {
+      openAsAdmin: () => openKube(distribution.adminKubeconfig(), patience),
+      failedWorkers: () =>
+        autopilot
+          .nodes()
+          .filter(({ nodeId, isFailed }) => isFailed && !view.isServer(nodeId))
+          .map(({ nodeId }) => nodeName(nodeId)),
+      etcdMembers: async () => (await autopilot.etcdMembers(signal)).map(({ name }) => name),
+      logger,
+    });
   }
 
   /** This server is revoked: the next one to lead takes it out. */
@@ -225,6 +252,7 @@ export class ControlPlane {
       retiring: () => roles.retiring(),
       kubelets: () => roles.kubelets(),
       zones: () => roles.zones(),
+      workersOnly: () => roles.workersOnly(),
     };
     try {
       await this.#autopilot.round(store, isLeader, signal);
@@ -333,6 +361,7 @@ export class ControlPlane {
     });
     this.#slot = new JoinSlot(kube, clock);
     this.#configuration = new ConfigurationObject({ kube, settings: this.#options.settings, logger });
+    this.#userSeeder = new UserSeeder({ kube, users: this.#options.users ?? [], logger });
     // Before anything is done by the settings.
     await this.#configuration.read();
     this.#isLeader = false;

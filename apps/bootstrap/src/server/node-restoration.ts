@@ -3,7 +3,7 @@ import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
 import { describeError, type Logger } from "@cluster-os/std";
 import { CLUSTER_NODES, FIELD_MANAGER } from "./kube.ts";
 
-const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
+export const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 
 /** How long a Node that was seen before may be missing. Removing a node on purpose deletes it too, and takes a moment. */
 const DELETED_MS = 4_000;

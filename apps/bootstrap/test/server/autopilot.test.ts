@@ -35,6 +35,7 @@ class Scene {
   isBeaten = false;
   readonly kubelets = new Map(all.map((nodeId) => [nodeName(nodeId), "v1.34.4"]));
   readonly zones = new Map<string, string>();
+  readonly workersOnly = new Set<string>();
   heedsZones = true;
   signed: number[] = [];
   buried: string[] = [];
@@ -96,6 +97,7 @@ class Scene {
       retiring: () => Promise.resolve(new Map<string, Retiring>()),
       kubelets: () => Promise.resolve(this.kubelets),
       zones: () => Promise.resolve(this.zones),
+      workersOnly: () => Promise.resolve(new Set(this.workersOnly)),
       read: () => Promise.resolve(this.roles),
       decide: (next: Omit<Roles, "pause">) => {
         if (this.isBeaten) return Promise.resolve(false);
@@ -156,6 +158,24 @@ describe("autopilot on a server", () => {
       expect(scene.roles.epoch > 0).to.equal(heedsZones);
       if (heedsZones) expect(scene.roles.cause).to.contain("a majority of the voters is in zone x");
     }
+  });
+
+  it("replaces a server whose spec.roles names worker only", async () => {
+    const scene = new Scene();
+    await scene.run(60);
+    scene.workersOnly.add(nodeName(b));
+    await scene.run(40);
+    expect(scene.roles.servers).to.include(d);
+    expect(scene.roles.cause).to.contain(`it replaces ${nodeName(b)}`);
+  });
+
+  it("does not promote a node whose spec.roles names worker only", async () => {
+    const scene = new Scene();
+    scene.workersOnly.add(nodeName(d));
+    await scene.run(60);
+    scene.silent.add(c);
+    await scene.run(60);
+    expect(scene.roles.servers).to.not.include(d);
   });
 
   it("promotes no worker whose Kubernetes is older than the servers', until it is upgraded", async () => {

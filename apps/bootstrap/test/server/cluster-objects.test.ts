@@ -1,6 +1,6 @@
-import { ZONE_LABEL } from "@cluster-os/api";
+import { agentAccessObjects, appliesRoles, clusterNodeObject, ZONE_LABEL } from "@cluster-os/api";
 import { generateIdentity, nodeName } from "@cluster-os/identity";
-import { KubeClient, RESOURCES } from "@cluster-os/kube";
+import { KubeClient, resourceOf, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { seededRng, silentLogger } from "@cluster-os/std";
@@ -11,7 +11,7 @@ import { CLUSTER_NODES } from "../../src/server/kube.ts";
 const { nodeId } = generateIdentity(seededRng(1));
 const name = nodeName(nodeId);
 
-describe("a machine's zone", () => {
+describe("a node's objects", () => {
   let fake: FakeApiServer;
   let kube: KubeClient;
   let told: string | undefined;
@@ -41,7 +41,31 @@ describe("a machine's zone", () => {
     return (await kube.get(CLUSTER_NODES, { name })).spec?.labels?.[ZONE_LABEL];
   };
 
-  it("is that of its own file as soon as it says so, and a person's word from then on", async () => {
+  it("get this version's RBAC rules in an upgraded cluster", async () => {
+    const roles = agentAccessObjects(name).filter((object) => "rules" in object);
+    expect(roles).to.have.length(2);
+    for (const role of roles.map((one) => ({ ...one, rules: [] }))) await kube.create(resourceOf(role), role);
+    await objects.round(1_700_000_000_000);
+    for (const role of roles)
+      expect(await kube.get(resourceOf(role), role.metadata)).to.deep.include({ rules: role["rules"] });
+  });
+
+  for (const [roles, isApplied] of [
+    [[], true],
+    [["worker"], false],
+  ] as const) {
+    it(`${isApplied ? "apply" : "ignore"} spec.roles if it was [${roles.join()}] at the upgrade`, async () => {
+      await kube.create(CLUSTER_NODES, {
+        ...clusterNodeObject(name),
+        metadata: { name },
+        spec: { roles: [...roles] },
+      });
+      await objects.round(1_700_000_000_000);
+      expect(appliesRoles(await kube.get(CLUSTER_NODES, { name }))).to.equal(isApplied);
+    });
+  }
+
+  it("have the zone of the node's own file as soon as it says so, and a person's word from then on", async () => {
     expect(await zoneAfterRound()).to.equal(undefined);
     told = "room-2";
     expect(await zoneAfterRound()).to.equal("room-2");

@@ -1,4 +1,4 @@
-import { SERVERS_GROUP, serverUser, ZONE_LABEL } from "@cluster-os/api";
+import { clusterUserObject, seededUserObject, SERVERS_GROUP, serverUser, ZONE_LABEL } from "@cluster-os/api";
 import { generateIdentity, nodeName } from "@cluster-os/identity";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { chooseAddressPlan } from "@cluster-os/mesh";
@@ -42,6 +42,8 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
       ]),
     );
     admin = new KubeClient(await connectAs(api, "admin"));
+    // The first list of a custom resource starts its cache, and gets a 429 until that is filled. bootstrap's loop retries, too.
+    await waitFor(() => lookForUse(admin).then(() => true), { what: "the API's caches", timeoutMs: 60_000 });
   });
 
   after(async () => {
@@ -73,6 +75,31 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
     const { metadata, spec } = await admin.get(CLUSTER_NODES, { name: nodeName(nodeId) });
     expect([metadata.generation, spec]).to.deep.equal([2, { labels: { [ZONE_LABEL]: "room-2" } }]);
     expect(await lookForUse(admin)).to.equal(undefined);
+  });
+
+  it("is in use by a user, and by Ceph data that no SharedFilesystem describes", async () => {
+    done(await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("ada", {}) }));
+    expect(await lookForUse(admin)).to.equal("the user ada");
+    done(await api.kubectl(["delete", "clusteruser", "ada"]));
+    const report = async (storage: object | null) => {
+      const patch = `--patch=${JSON.stringify({ status: { storage } })}`;
+      done(await api.kubectl(["patch", "clusternode", "n-a", "--subresource=status", "--type=merge", patch]));
+    };
+    await report({ fsid: "f", mount: { state: "Starting" } });
+    expect(await lookForUse(admin)).to.equal("shared storage data on n-a");
+    await report(null);
+  });
+
+  it("is in use by a seeded user only after a change of password", async () => {
+    const secret = ["user-passwords", "--namespace=cluster-os"];
+    done(await api.kubectl(["create", "secret", "generic", ...secret, "--from-literal=ada=one"]));
+    const input = seededUserObject({ name: "ada", passwordHash: "one" });
+    done(await api.kubectl(["create", "-f", "-"], { input }));
+    expect(await lookForUse(admin)).to.equal(undefined);
+    done(await api.kubectl(["patch", "secret", ...secret, '--patch={"stringData":{"ada":"two"}}']));
+    expect(await lookForUse(admin)).to.equal("the changed password of the user ada");
+    done(await api.kubectl(["delete", "clusteruser", "ada"]));
+    done(await api.kubectl(["delete", "secret", ...secret]));
   });
 
   const made: readonly (readonly [what: string, make: readonly string[], remove: readonly string[]])[] = [

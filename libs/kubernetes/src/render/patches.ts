@@ -10,6 +10,7 @@ export function renderPatches(
   placement: MachinePlacement,
   machine: MachineFacts,
   patience = 1,
+  requestsMemory = true,
 ): Readonly<Record<string, string>> {
   return {
     "kube-apiserver0+json.json": json([
@@ -24,7 +25,7 @@ export function renderPatches(
       ...(!machine.hasResolvConf && { resolvConf: "" }),
       ...(machine.isContainer && IMMEDIATE_SHUTDOWN),
     }),
-    ...renderStaticPods(patience),
+    ...renderStaticPods(patience, requestsMemory),
   };
 }
 
@@ -49,13 +50,35 @@ const CPU: Readonly<Record<Component, string>> = {
   "kube-scheduler": "30m",
 };
 
-function renderStaticPods(patience: number): Readonly<Record<string, string>> {
+/** Of these, kubeadm requests memory for etcd alone, so the scheduler would promise the others' memory to users' pods. */
+const MEMORY: Readonly<Record<Component, string>> = {
+  etcd: "128Mi",
+  "kube-apiserver": "384Mi",
+  "kube-controller-manager": "96Mi",
+  "kube-scheduler": "32Mi",
+};
+
+/** The patch that shows whether a node's static pods request memory. */
+export const API_SERVER_PATCH = "kube-apiserver1+strategic.json";
+
+/**
+ * Whether a node's static pods should request memory, given its present {@link API_SERVER_PATCH} and node-agent's reservation.
+ * New requests could evict pods from a node that release 0.1.0 set up, so it gets them only once its cluster uses the automatic
+ * split, which reserves memory for the host's daemons.
+ */
+export function shouldRequestMemory(patch: string | undefined, reservation: string | undefined): boolean {
+  return (
+    patch === undefined || patch.includes('"memory"') || reservation?.includes('"kubeReserved"') === true
+  );
+}
+
+function renderStaticPods(patience: number, requestsMemory: boolean): Readonly<Record<string, string>> {
   const components = Object.keys(PROBES) as readonly Component[];
   return Object.fromEntries(
     components.map((name) => {
       const container = {
         name,
-        resources: { requests: { cpu: CPU[name] } },
+        resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
         ...(patience > 1 && patientProbes(name, patience)),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];

@@ -21,6 +21,8 @@ import type { Roles } from "./roles-object.ts";
 const STALE_AFTER_MS = 30_000;
 /** Machines seldom move: their zones are asked for this often. */
 const ZONES_EVERY_MS = 30_000;
+/** Reading `spec.roles` takes a list of all ClusterNodes. */
+const ROLES_EVERY_MS = 30_000;
 
 export interface AutopilotOptions {
   /** As it is at this time. */
@@ -59,6 +61,8 @@ export interface RolesStore {
   kubelets(): Promise<ReadonlyMap<string, string>>;
   /** Where nodes stand that say so, by the node's name. */
   zones(): Promise<ReadonlyMap<string, string>>;
+  /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
+  workersOnly(): Promise<ReadonlySet<string>>;
 }
 
 /** What autopilot last saw and wants. */
@@ -85,6 +89,7 @@ export class Autopilot {
   #view: AutopilotView | undefined;
   #observed: AutopilotObserved | undefined;
   #zones: { readonly at: Instant; readonly byName: ReadonlyMap<string, string> } | undefined;
+  #workersOnly: { readonly at: Instant; readonly names: ReadonlySet<string> } | undefined;
   /** etcd's members as they were looked at in this round. */
   #members: readonly EtcdMemberStatus[] = [];
 
@@ -117,7 +122,8 @@ export class Autopilot {
     const voters = await this.#voters(signal);
     const { epoch, servers, pause } = roles;
     const now = clock.now();
-    const nodes = await this.#placed(this.#nodes(await store.retiring()), store, now);
+    const placed = await this.#placed(this.#nodes(await store.retiring()), store, now);
+    const nodes = await this.#withOptOuts(placed, store, now);
     const snapshot = { nodes, servers, epoch, voters, ...(pause !== undefined && { pause }) };
     const observed = await this.#withKubelets(
       { ...this.#watch.look(snapshot, now), policy: policy() },
@@ -166,6 +172,20 @@ export class Autopilot {
       const zone = byName.get(nodeName(node.nodeId));
       return zone === undefined ? node : { ...node, zone };
     });
+  }
+
+  /** The role `worker` without `server` has the same effect as `controlPlane: never` in the node's config file. */
+  async #withOptOuts(
+    nodes: AutopilotSnapshot["nodes"],
+    store: RolesStore,
+    now: Instant,
+  ): Promise<AutopilotSnapshot["nodes"]> {
+    if (this.#workersOnly === undefined || now - this.#workersOnly.at >= ROLES_EVERY_MS)
+      this.#workersOnly = { at: now, names: await store.workersOnly() };
+    const { names } = this.#workersOnly;
+    return nodes.map((node) =>
+      names.has(nodeName(node.nodeId)) ? { ...node, limits: [...(node.limits ?? []), "opted-out"] } : node,
+    );
   }
 
   /** Asked only when somebody is to become a server: it is a list of all nodes, and a round comes every other second. */

@@ -3,6 +3,7 @@ import {
   MANAGED_BY,
   NAMESPACE,
   RETIRING_LABEL,
+  avoidsControlPlane,
   ROLES_OBJECT,
   ZONE_LABEL,
   type Retiring,
@@ -81,6 +82,12 @@ export class RolesObject {
     const { items } = await this.#kube.list(RESOURCES.node, { labelSelector: ZONE_LABEL });
     const zones = items.map(({ metadata: { name, labels } }) => [name, labels?.[ZONE_LABEL] ?? ""] as const);
     return new Map(zones.filter(([, zone]) => zone !== ""));
+  }
+
+  /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
+  async workersOnly(): Promise<ReadonlySet<string>> {
+    const { items } = await this.#kube.list(CLUSTER_NODES);
+    return new Set(items.filter(avoidsControlPlane).map(({ metadata }) => metadata.name));
   }
 
   /** The next epoch, unless somebody changed the object since it was read: then false. */

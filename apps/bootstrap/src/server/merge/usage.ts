@@ -1,5 +1,17 @@
-import { ClusterConfiguration, findUse, SlurmCluster } from "@cluster-os/api";
-import { RESOURCES, resourceOfDefinition, type KubeClient, type Resource } from "@cluster-os/kube";
+import {
+  ClusterConfiguration,
+  ClusterUser,
+  FEATURES,
+  findChangedPassword,
+  findUse,
+  NAMESPACE,
+  SharedFilesystem,
+  SlurmCluster,
+  USER_PASSWORDS_SECRET,
+  type ClusterUserObject,
+  type ListedObject,
+} from "@cluster-os/api";
+import { RESOURCES, resourceOfDefinition, when, type KubeClient, type Resource } from "@cluster-os/kube";
 import { CLUSTER_NODES } from "../kube.ts";
 
 /** Where people's objects are that are in no namespace. A namespace that somebody made tells of all that is in it. */
@@ -24,6 +36,9 @@ interface ResourceList {
 
 /** What a user made in this cluster, in words; undefined where it is as it was founded. Needs the administrator's access. */
 export async function lookForUse(kube: KubeClient): Promise<string | undefined> {
+  const ofFeatures = await listFeatureObjects(kube);
+  const featureUse = findUse(ofFeatures) ?? (await lookForChangedPassword(kube, ofFeatures));
+  if (featureUse !== undefined) return featureUse;
   for (const resource of CLUSTERED) {
     const use = findUse((await kube.list(resource)).items);
     if (use !== undefined) return use;
@@ -33,7 +48,32 @@ export async function lookForUse(kube: KubeClient): Promise<string | undefined> 
     if (use !== undefined) return use;
   }
   // Last, for there may be thousands.
-  return findUse((await kube.list(CLUSTER_NODES)).items);
+  const { items: nodes } = await kube.list(CLUSTER_NODES);
+  // Without a SharedFilesystem, nothing says whether Ceph's data includes users' files.
+  const isDescribed = ofFeatures.some(({ kind }) => kind === SharedFilesystem.kind);
+  const holder = isDescribed ? undefined : nodes.find(({ status }) => status?.storage?.fsid !== undefined);
+  return holder ? `shared storage data on ${holder.metadata.name}` : findUse(nodes);
+}
+
+async function lookForChangedPassword(
+  kube: KubeClient,
+  objects: readonly ListedObject[],
+): Promise<string | undefined> {
+  const users = objects.filter(({ kind }) => kind === ClusterUser.kind) as readonly ClusterUserObject[];
+  if (users.length === 0) return undefined;
+  const secret = await kube.find(RESOURCES.secret, { name: USER_PASSWORDS_SECRET, namespace: NAMESPACE });
+  return findChangedPassword(users, secret?.data ?? {});
+}
+
+/** A kind whose CRD is not installed yet has no objects. Any other error is thrown, so the cluster does not count as unused. */
+async function listFeatureObjects(kube: KubeClient): Promise<readonly ListedObject[]> {
+  const lists = FEATURES.flatMap(({ definitions }) => definitions).map((definition) =>
+    kube.list(resourceOfDefinition(definition)).then(
+      ({ items }): readonly ListedObject[] => items,
+      when((error) => error.isNotFound, []),
+    ),
+  );
+  return (await Promise.all(lists)).flat();
 }
 
 /** Every kind of object that the namespace `default` may have, whoever defined it, but events. */

@@ -6,7 +6,7 @@ import { renderCniConfig } from "../../render/cni.ts";
 import { renderContainerdConfig } from "../../render/containerd.ts";
 import { withApiName } from "../../render/hosts.ts";
 import { renderKubeletEnvironment } from "../../render/kubelet.ts";
-import { renderPatches } from "../../render/patches.ts";
+import { API_SERVER_PATCH, renderPatches, shouldRequestMemory } from "../../render/patches.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
@@ -37,7 +37,11 @@ export async function placeKubeadm(
   signal: AbortSignal,
 ): Promise<void> {
   const { host } = context;
-  const patches = renderPatches(placement, await host.inspect(), host.patience);
+  const requestsMemory = shouldRequestMemory(
+    await host.readFile(`${PATHS.patches}/${API_SERVER_PATCH}`),
+    await host.readFile(PATHS.jobReservation),
+  );
+  const patches = renderPatches(placement, await host.inspect(), host.patience, requestsMemory);
   for (const [name, patch] of Object.entries(patches)) {
     await host.writeFile(`${PATHS.patches}/${name}`, patch, 0o644);
   }

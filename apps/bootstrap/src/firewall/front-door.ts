@@ -1,0 +1,23 @@
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import {
+  FRONT_DOOR_RUNNING_PATH,
+  FRONT_DOOR_UNIT,
+  JUPYTER_PACKAGE_PATH,
+  JUPYTER_RUN_DIRECTORY,
+  parseRunningFrontDoor,
+} from "@cluster-os/api";
+import { readFileIfExists } from "@cluster-os/std/drivers";
+import { stopUnit } from "../host/units.ts";
+
+/** The ports of JupyterHub's front door while it runs on this node. They come from a local file, not from the API. */
+export async function readFrontDoorPorts(path = FRONT_DOOR_RUNNING_PATH): Promise<readonly string[]> {
+  return parseRunningFrontDoor((await readFileIfExists(path))?.toString("utf8"))?.ports ?? [];
+}
+
+/** For a node that stops being part of its cluster. Call it after node-agent has stopped. */
+export async function closeFrontDoor(signal: AbortSignal): Promise<void> {
+  if (!existsSync(JUPYTER_PACKAGE_PATH)) return;
+  await stopUnit(FRONT_DOOR_UNIT, signal);
+  await rm(JUPYTER_RUN_DIRECTORY, { recursive: true, force: true });
+}

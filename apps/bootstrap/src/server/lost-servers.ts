@@ -1,0 +1,45 @@
+import { RESOURCES, when, type KubeClient, type Node } from "@cluster-os/kube";
+import type { Logger } from "@cluster-os/std";
+import { CONTROL_PLANE_LABEL } from "./node-restoration.ts";
+
+export interface LostServersOptions {
+  /** Opens a client with the administrator's kubeconfig, because the servers' role may not delete Nodes. */
+  readonly openAsAdmin: () => Promise<KubeClient>;
+  /** The names of the members that gossip reports as failed and that do not have the server role. */
+  readonly failedWorkers: () => readonly string[];
+  /** The node names of etcd's members; empty while etcd does not answer. */
+  readonly etcdMembers: () => Promise<readonly string[]>;
+  readonly logger: Logger;
+}
+
+/**
+ * On the leader: finishes the removal of lost servers. A removal starts with the etcd member, so if a later API call fails, etcd no
+ * longer shows that a Node is left. Kubernetes deletes the pods of a deleted Node.
+ */
+export async function deleteLostServers(nodes: readonly Node[], options: LostServersOptions): Promise<void> {
+  const { openAsAdmin, failedWorkers, etcdMembers, logger } = options;
+  const failed = new Set(failedWorkers());
+  const lost = nodes.filter((node) => failed.has(node.metadata.name) && isUnreadyServer(node));
+  if (lost.length === 0) return;
+  const members = await etcdMembers();
+  if (members.length === 0) return;
+  using kube = await openAsAdmin();
+  for (const { metadata } of lost) {
+    const { name, resourceVersion } = metadata;
+    // k3s removes the etcd member of a deleted Node, and only autopilot may decide that.
+    if (members.includes(name) || resourceVersion === undefined) continue;
+    // The precondition protects a node that has returned since the list was read.
+    const isDeleted = await kube
+      .delete(RESOURCES.node, { name }, { preconditions: { resourceVersion } })
+      .then(
+        () => true,
+        when((error) => error.isConflict || error.isNotFound, false),
+      );
+    if (isDeleted) logger.info("deleted the Node of a lost server", { node: name });
+  }
+}
+
+function isUnreadyServer({ metadata, status }: Node): boolean {
+  const isReady = status?.conditions?.some((one) => one.type === "Ready" && one.status === "True") ?? false;
+  return !isReady && CONTROL_PLANE_LABEL in (metadata.labels ?? {});
+}
