@@ -23,6 +23,8 @@ export interface Context {
   readonly thisMachine: Machine;
   /** Reads at most `maxBytes` from the start of a file on this host. */
   readonly readFile: (path: string, maxBytes: number) => Promise<Uint8Array>;
+  /** Asks the user a yes-or-no question. The answer is no if nobody can be asked. */
+  readonly confirm?: (question: string) => Promise<boolean>;
   readonly clock: Clock;
   readonly rng: Rng;
   /** Time between two looks at something awaited, in milliseconds. */

@@ -18,6 +18,7 @@ import { key } from "./commands/key.ts";
 import { leave } from "./commands/leave.ts";
 import { logs } from "./commands/logs.ts";
 import { members } from "./commands/members.ts";
+import { open } from "./commands/open.ts";
 import { partition } from "./commands/partition.ts";
 import { pending } from "./commands/pending.ts";
 import { pause, plan, resume } from "./commands/plan.ts";
@@ -28,6 +29,7 @@ import { start } from "./commands/start.ts";
 import { status } from "./commands/status.ts";
 import { up } from "./commands/up.ts";
 import { upgrade } from "./commands/upgrade.ts";
+import { user } from "./commands/user.ts";
 import { version } from "./commands/version.ts";
 import { renderCompletion } from "./completion.ts";
 import { renderCommandHelp, renderGroup, renderHelp } from "./help.ts";
@@ -69,12 +71,13 @@ const completion: Command = {
 const LAB: CommandGroup = {
   title: "Run a test cluster on this host (needs a source checkout)",
   prefix: "lab",
-  commands: [up, down, shell, logs, info, kill, start, partition, heal],
+  commands: [up, down, open, shell, logs, info, kill, start, partition, heal],
 };
 
 export const GROUPS: readonly CommandGroup[] = [
   { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl] },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
+  { title: "Manage users", commands: [user] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },
   { title: "Secure and recover the cluster", commands: [key, audit, recover, dissolve] },
   LAB,

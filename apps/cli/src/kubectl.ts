@@ -5,7 +5,9 @@ import type { Machine, Observation } from "./machines.ts";
 import { isMember } from "./witness.ts";
 
 /** Where kubeadm keeps the administrator's access; servers only. */
-const ADMIN_KUBECONFIG = "/etc/kubernetes/admin.conf";
+export const ADMIN_KUBECONFIG = "/etc/kubernetes/admin.conf";
+/** The only access that a worker has. */
+export const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 
 /** kubectl as the administrator, with these arguments. */
 export function kubectlCommand(args: readonly string[]): readonly string[] {

@@ -1,3 +1,4 @@
+import type { Duplex } from "node:stream";
 import type {
   AuditAnswer,
   ClusterStatus,
@@ -40,6 +41,8 @@ export interface LocalApi {
 export interface RunOptions {
   /** Variables for the command. Never secrets: anybody on the machine reads them. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Standard input of a captured command. */
+  readonly input?: string;
 }
 
 export interface Captured {
@@ -75,6 +78,8 @@ export interface LabMachine extends Machine {
   readonly number: number;
   /** The node name it had when it last wrote a log: for machines that are off. */
   lastNodeName(): Promise<string | undefined>;
+  /** Connects `socket` to a loopback port of the machine. Resolves when the connection has ended. */
+  connect(port: number, socket: Duplex): Promise<void>;
   kill(): Promise<void>;
   start(): Promise<void>;
   /** What of it is on this host, and how to get at it by hand: names and values. */
@@ -90,6 +95,8 @@ export interface LabUpOptions {
   readonly config: string;
   /** Adds a router and a laptop. Without it, nodes have only IPv6 link-local addresses. */
   readonly lan?: LanSettings;
+  /** The feature packages to install: "all", "none", or names separated by commas. */
+  readonly features?: string;
   /** Hears what was done, when it is done. */
   readonly onStep: (what: string) => void;
 }

@@ -2,6 +2,7 @@
 import { systemClock, systemRng } from "@cluster-os/std/drivers";
 import manifest from "../package.json" with { type: "json" };
 import type { Output } from "./command.ts";
+import { confirm } from "./drivers/confirm.ts";
 import { readFileStart } from "./drivers/files.ts";
 import { realLab } from "./drivers/lab.ts";
 import { findRepository } from "./drivers/repository.ts";
@@ -18,6 +19,7 @@ process.exitCode = await runCommandLine(process.argv.slice(2), {
   lab: realLab({ repository, env: process.env }),
   thisMachine,
   readFile: readFileStart,
+  confirm,
   clock: systemClock,
   rng: systemRng,
   pollMs: 500,

@@ -16,17 +16,22 @@ const LIMIT_MINUTES = 5;
 const FOLDER = "/tmp";
 
 /** Waits until SLURM has all machines, and runs an MPI program with one process on each of them, on this terminal. */
-export async function runMpiJob(machines: readonly LabMachine[], context: Context): Promise<void> {
+export async function runMpiJob(
+  machines: readonly LabMachine[],
+  patience: number,
+  context: Context,
+): Promise<void> {
   const [machine] = machines;
   if (machine === undefined) return;
   const count = machines.length;
+  const timeoutMs = SLURM_TIMEOUT_MS * patience;
   await waitFor(async () => (await idleNodes(machine)) === count, {
     what: "SLURM's nodes",
-    timeoutMs: SLURM_TIMEOUT_MS,
+    timeoutMs,
     everyMs: context.pollMs,
   }).catch((cause: unknown) => {
     throw new CommandError(
-      `SLURM did not have all ${count} nodes idle within ${SLURM_TIMEOUT_MS / 1000} s; the cluster is still running`,
+      `SLURM did not have all ${count} nodes idle within ${timeoutMs / 1000} s; the cluster is still running`,
       { hint: `${context.program} kubectl describe slurmclusters`, cause },
     );
   });

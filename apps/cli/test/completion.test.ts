@@ -26,7 +26,7 @@ describe("shell completion", () => {
   const cases = {
     st: ["status", "start"],
     la: ["lab"],
-    "lab ": ["up", "down", "shell", "logs", "info", "kill", "start", "partition", "heal"],
+    "lab ": ["up", "down", "open", "shell", "logs", "info", "kill", "start", "partition", "heal"],
     "lab up --no": ["--nodes", "--no-wait"],
     "up --network ": ["lan", "link-local"],
     "up --nodes ": [],
@@ -48,7 +48,10 @@ describe("shell completion", () => {
   it("offers only flags that the commands accept", async () => {
     for (const command of COMMANDS)
       for (const flag of completionsOf(command).flags.filter((one) => one !== "--help")) {
-        const { stderr } = await type(`${command.name} ${flag} x --no-such-flag`);
+        // A flag may belong to one subcommand only.
+        let stderr = "";
+        for (const subcommand of ["", ...completionsOf(command).subcommands])
+          stderr += (await type(`${command.name} ${subcommand} ${flag} x --no-such-flag`)).stderr;
         expect(stderr, `${command.name} ${flag}`).to.include("unknown option '--no-such-flag'");
       }
   });

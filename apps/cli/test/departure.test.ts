@@ -89,7 +89,8 @@ describe("cluster-os drain", () => {
   it("waits for a worker that is not well at the moment", async () => {
     const machine = server(1, { held: SECOND, reason: "no worker is well" });
     const { answer: well } = server(1, {}, [FIRST, NAMES[2]]);
-    machine.answersInTurn.push(machine.answer, machine.answer, machine.answer, well);
+    // Three looks find a server for the storage check, the cordon and the eviction.
+    machine.answersInTurn.push(machine.answer, machine.answer, machine.answer, machine.answer, well);
     const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
     expect(stdout).to.include("no worker is well").and.include(`${SECOND} can be powered off`);

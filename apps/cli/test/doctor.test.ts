@@ -7,6 +7,8 @@ import type { InterfaceFacts, MachineFacts, NeighbourFacts, UnitFacts } from "..
 import { readNeighbours } from "../src/doctor/neighbours.ts";
 import { parseInterfaces } from "../src/doctor/parse.ts";
 import { UNITS } from "../src/doctor/checks/units.ts";
+import { JUPYTER_CASES } from "./doctor-jupyter-cases.ts";
+import { STORAGE_CASES } from "./doctor-storage-cases.ts";
 import { clusterStatus, nodeStatus, NOW_MS } from "./support.ts";
 
 const GIB = 2 ** 30;
@@ -139,6 +141,7 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
+  ...[...STORAGE_CASES, ...JUPYTER_CASES].map(({ change, ...rest }) => ({ ...rest, facts: facts(change) })),
   { name: "nothing on a healthy machine", facts: facts(), expected: [] },
   {
     name: "nothing on a machine that has just begun to look",
@@ -240,7 +243,9 @@ const CASES: readonly Case[] = [
     name: "no Kubernetes service before its time",
     facts: {
       ...searching({ candidates: 3 }),
-      units: UNITS.map((name) => unit(name, name.includes("bootstrap") ? {} : { activeState: "inactive" })),
+      units: UNITS.map((name) =>
+        unit(name, /bootstrap|storage/.test(name) ? {} : { activeState: "inactive" }),
+      ),
     },
     expected: [],
   },
@@ -640,6 +645,8 @@ describe("doctor finds", () => {
     const proven = new Set(CASES.flatMap(({ expected }) => expected.map((line) => line.split(" ")[0])));
     // What needs no facts of the machine: the command itself says it.
     proven.add("machine-off");
+    // Advice is not a diagnosis: see storage.test.ts.
+    proven.add("fixed-job-share");
     expect([...proven].sort()).to.deep.equal(Object.keys(CATALOGUE).sort());
   });
 

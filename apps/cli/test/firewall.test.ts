@@ -52,9 +52,11 @@ describe("cluster-os firewall", () => {
     open.firewall = {
       ...open.firewall,
       openPorts: [{ port: "80/tcp", sources: ["config-file", "cluster-configuration"] }],
+      frontDoorPorts: ["443/tcp"],
     };
     const { stdout } = await type("firewall m1", { lab: new FakeLab(open) });
     expect(stdout).to.include("open port 80/tcp: config file, ClusterConfiguration\n");
+    expect(stdout).to.include("open port 443/tcp: JupyterHub\n");
   });
 
   it("says why there are none", async () => {

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Duplex } from "node:stream";
 import type {
   AuditAnswer,
   ClusterStatus,
@@ -16,6 +17,7 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
+import { JUPYTER_PACKAGE_PATH, STORAGE_AGENT_PATH, STORAGE_REPORT_PATH } from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Context, Output } from "../src/command.ts";
@@ -55,6 +57,12 @@ export class FakeMachine implements LabMachine {
     wasServer: false,
     retiredJoinKeys: [],
   };
+  /** The report of storage-agent. Undefined: the package is not installed. */
+  storageReport: object | undefined;
+  /** The SharedFilesystem at each read; the last one repeats. An error is what kubectl prints. */
+  filesystems: (object | Error)[] = [];
+  /** Whether the package cluster-os-jupyter is installed. */
+  hasJupyter = false;
   /** What certain programs write, by their first words; others write `captured`. */
   readonly outputs = new Map<string, string>();
 
@@ -107,12 +115,22 @@ export class FakeMachine implements LabMachine {
     return Promise.resolve(this.exitCode);
   };
   capture = (argv: readonly string[]): Promise<Captured> => {
+    if (argv.at(-1) === JUPYTER_PACKAGE_PATH)
+      return Promise.resolve({
+        exitCode: Number(!this.hasJupyter),
+        stdout: JUPYTER_PACKAGE_PATH,
+        stderr: "",
+      });
+    const storage = this.#storage(argv.at(-1) ?? "");
+    if (storage !== undefined) return Promise.resolve(storage);
     this.ran.push(argv.join(" "));
     for (const [words, stdout] of this.outputs)
       if (argv.join(" ").startsWith(words)) return Promise.resolve({ exitCode: 0, stdout, stderr: "" });
     return Promise.resolve(this.captured);
   };
   lastNodeName = (): Promise<string | undefined> => Promise.resolve(NAMES[this.number - 1]);
+  connect = (port: number, socket: Duplex): Promise<void> =>
+    Promise.resolve(void socket.end(`${this.name}:${port}`));
   kill = (): Promise<void> => Promise.resolve(void (this.on = false));
   start = (): Promise<void> => Promise.resolve(void (this.on = true));
   /** What its kernel said last, if it stopped. */
@@ -121,6 +139,17 @@ export class FakeMachine implements LabMachine {
   places = () => Promise.resolve([{ name: "console", value: `/lab/${this.name}/console.log` }]);
   logs = (choice: LogChoice): Promise<number> =>
     Promise.resolve(void this.ran.push(JSON.stringify(choice))).then(() => 0);
+
+  #storage(path: string): Captured | undefined {
+    const answer = (stdout: string | undefined, stderr = ""): Captured =>
+      stdout === undefined ? { exitCode: 1, stdout: "", stderr } : { exitCode: 0, stdout, stderr: "" };
+    if (path === STORAGE_AGENT_PATH) return answer(this.storageReport && path);
+    if (path === STORAGE_REPORT_PATH) return answer(JSON.stringify(this.storageReport));
+    if (!path.endsWith("/sharedfilesystems/default")) return undefined;
+    const next = this.filesystems.length > 1 ? this.filesystems.shift() : this.filesystems[0];
+    if (next instanceof Error) return answer(undefined, next.message);
+    return answer(JSON.stringify(next), "Error from server (NotFound): not found");
+  }
 
   /** The next look; the last one again and again. */
   #upgrade(): Promise<UpgradeReport> {
@@ -194,7 +223,14 @@ export async function type(
     thisMachine = absent(),
     isTerminal = false,
     secondsPerLook = 1,
-  }: { lab?: LabControl; thisMachine?: Machine; isTerminal?: boolean; secondsPerLook?: number } = {},
+    confirm = () => Promise.resolve(false),
+  }: {
+    lab?: LabControl;
+    thisMachine?: Machine;
+    isTerminal?: boolean;
+    secondsPerLook?: number;
+    confirm?: (question: string) => Promise<boolean>;
+  } = {},
 ): Promise<Ended> {
   const written = { stdout: "", stderr: "" };
   const output = (stream: "stdout" | "stderr"): Output => ({
@@ -211,6 +247,7 @@ export async function type(
     lab,
     thisMachine,
     readFile: readFileStart,
+    confirm,
     clock: { now: () => (seconds += secondsPerLook) * 1000, wallTime: () => NOW_MS },
     rng: seededRng(7),
     pollMs: 1,

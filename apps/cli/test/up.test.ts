@@ -181,7 +181,7 @@ describe("up", () => {
     expect(await type("up --nodes 5", { lab })).to.include({
       exitCode: 2,
       stderr:
-        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|qemu] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
+        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|qemu] [--features LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
     });
   });
 

@@ -46,6 +46,7 @@ export function factsOf(status: NodeStatus, change: Partial<Facts> = {}): Facts 
     hostName: "cluster-os",
     bootstrap: { state: "running", status },
     cards: [CABLE],
+    isNetworkStarting: false,
     hasJoinKey: true,
     configProblems: [],
     isRescueShellOpen: false,

@@ -49,6 +49,7 @@ describe("console: the program in a pseudo-terminal", () => {
       terminal.stdin.write("typed keys");
       tree.write(CONFIG, secrets);
       tree.write("root/.ssh/authorized_keys", KEY);
+      tree.write("run/cluster-os/ready.json", '{"status":"True"}');
       bootstrap.listen(join(tree.root, "run/cluster-os/bootstrap.sock"));
       await Promise.all([SERVING.name, "Ready", "for a login prompt"].map(shows));
       bootstrap.close();

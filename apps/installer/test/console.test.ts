@@ -11,7 +11,14 @@ const UNPLUGGED = { ...CABLE, hasLink: false, addresses: [] };
 const RADIO = { ...UNPLUGGED, name: "wlan0", isWifi: true };
 const FOREIGN = "Caf\u00e9 \x1b[2J\x9b\x07\u202e\u65e5\u{1f600}\r\nend";
 
+const JUPYTER = {
+  url: "https://cluster-os.local",
+  caFingerprint: Array.from({ length: 32 }, (_, index) => (index + 160).toString(16).toUpperCase()).join(":"),
+  setupCode: "7K2M-Q9XD-04TB-HW5E",
+};
+
 const SCREENS: Record<string, Facts> = {
+  jupyter: factsOf(SERVING, { jupyter: JUPYTER }),
   ready: factsOf(SERVING),
   searching: factsOf(SEARCHING, { isRescueShellOpen: true }),
   "wrong-wifi-key": factsOf(SEARCHING, {
@@ -37,6 +44,13 @@ const SCREENS: Record<string, Facts> = {
 };
 
 describe("console: the screen", () => {
+  it("shows the setup code even when it is full, and never sends it to the serial port", () => {
+    const report = reportOf({ ...SCREENS["overfull"]!, jupyter: JUPYTER });
+    expect(renderScreen(report)).to.have.length(25);
+    expect(renderScreen(report).join("\n")).to.include(JUPYTER.setupCode);
+    expect(renderChanges(undefined, report).join("\n")).to.include(JUPYTER.url).and.not.include("7K2M");
+  });
+
   for (const [name, facts] of Object.entries(SCREENS)) {
     it(`${name}: is 25 lines of printable ASCII, as in its golden file`, () => {
       const lines = renderScreen(reportOf(facts));

@@ -1,6 +1,7 @@
 import type { DoctorReport } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
+import { advise } from "../doctor/advice.ts";
 import { diagnose } from "../doctor/diagnose.ts";
 import { finding } from "../doctor/catalogue.ts";
 import type { MachineFacts } from "../doctor/facts.ts";
@@ -16,7 +17,7 @@ export const doctor: Command = {
   details: [
     "On a node, it checks that node. In a lab, it checks all machines, or machine N. It changes nothing. Some checks need root.",
     "It also opens TCP connections to the other nodes, to find firewalls that block cluster traffic.",
-    "Exits with 1 if it finds a problem. docs/guides/troubleshooting.md explains every finding.",
+    "Exits with 1 if it finds a problem, but not for advice. docs/guides/troubleshooting.md explains every finding.",
     "",
     "-o, --output json   print JSON",
   ],
@@ -57,10 +58,12 @@ function report(
 ): DoctorReport[number] {
   if (!facts) return { machine, findings: [finding("machine-off", `${machine} is off`)], unread: [] };
   const others = all.filter((other) => other !== facts);
+  const advice = advise(facts);
   return {
     machine,
     ...(facts.status && { node: facts.status.name }),
     findings: [...diagnose(facts, others)],
+    ...(advice.length > 0 && { advice: [...advice] }),
     unread: [...unread(facts)],
   };
 }

@@ -5,6 +5,7 @@ import { CommandError, type Command, type Context } from "../command.ts";
 import { findServer, kubectlCommand } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
 import { findNode, findSite, observe } from "../site.ts";
+import { StopGuard } from "../storage/guards.ts";
 import type { Observation } from "../machines.ts";
 
 /** A promotion and a demotion, and the time for which a candidate has to be well. */
@@ -14,20 +15,29 @@ const HELD_MS = 15_000;
 
 export const drain: Command = {
   name: "drain",
-  usage: "NODE [--anyway] [--end]",
+  usage: "NODE [--anyway] [--yes] [--end]",
   summary: "prepare a node for maintenance",
   details: [
     "Cordons the node and evicts its pods. If it is a server, a worker is promoted to replace it. The node stays a member and",
     "can then be powered off. Run `uncordon` afterwards. NODE is a node name, or in a lab a machine such as m3.",
+    "With shared storage, it also waits until Ceph can do without the node. If fewer than three nodes store data, /home may",
+    "stall while the node is off, and the command asks for confirmation.",
     "",
     "--anyway   demote the server even if no worker can replace it, which leaves etcd with one voter fewer",
+    "--yes      accept that stall without being asked",
     "--end      the same as `uncordon`",
   ],
   async run(args, context) {
-    const options = { anyway: { type: "boolean" }, end: { type: "boolean" } } as const;
+    const options = {
+      anyway: { type: "boolean" },
+      yes: { type: "boolean" },
+      end: { type: "boolean" },
+    } as const;
     const { positionals, values } = parseWords(args, options, { names: ["NODE"] });
     const node = await findNode(positionals[0] ?? "", context);
     if (values.end === true) return want(node, undefined, context);
+    const storage = new StopGuard(node, values.yes === true, context);
+    await storage.confirmOutage();
     const progress = openProgress(context.stdout, () => context.clock.now());
     await want(node, values.anyway === true ? "anyway" : "when-replaced", context);
     progress.step(`${node} is cordoned`);
@@ -35,6 +45,7 @@ export const drain: Command = {
     progress.step("its pods are evicted");
     await handOver(node, context, (what) => progress.step(what));
     progress.step("it is not a control-plane node");
+    await storage.waitUntilSafe((what) => progress.step(what));
     progress.end();
     context.stdout.write(
       `${node} can be powered off; when it is back, run: ${context.program} uncordon ${node}\n`,

@@ -45,6 +45,7 @@ function renderFirewall(report: FirewallReport): string {
     ...(report.openPorts ?? []).map(
       ({ port, sources }) => `open port ${port}: ${sources.map((source) => SOURCES[source]).join(", ")}`,
     ),
+    ...(report.frontDoorPorts ?? []).map((port) => `open port ${port}: JupyterHub`),
     ...(changes.length === 0
       ? []
       : [`${changes.length} rules would change at the next start: --dry-run lists them`]),

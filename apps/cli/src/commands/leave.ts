@@ -3,6 +3,7 @@ import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { openProgress } from "../output/progress.ts";
 import { findMachine } from "../site.ts";
+import { requireOtherCopies } from "../storage/guards.ts";
 import type { LocalApi, Machine } from "../machines.ts";
 
 export const leave: Command = {
@@ -12,6 +13,7 @@ export const leave: Command = {
   details: [
     "The node's pods move to other nodes. It stays out of the cluster across reboots, and keeps its identity and index.",
     "A server is first replaced by a worker; if no worker can replace it, the command fails and shows why.",
+    "It also fails if the node holds the last copy of shared files, even with --anyway.",
     "To cancel, interrupt the command before the node stops its workloads.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
     "",
@@ -25,6 +27,7 @@ export const leave: Command = {
     );
     const machine = await findMachine(positionals[0], context);
     const api = await machine.api();
+    await requireOtherCopies(machine, context);
     const answered = new AbortController();
     const telling = tellWhatItWaitsFor(machine, context, answered.signal);
     try {

@@ -1,18 +1,21 @@
 import type { ClusterStatus } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
+import { describeJupyter } from "../jupyter/summary.ts";
 import { findSite, observe, type Site } from "../site.ts";
+import { describeStorage } from "../storage/summary.ts";
 import { renderStatus, type Seen } from "../views.ts";
 import { pickWitness } from "../witness.ts";
 
 export const status: Command = {
   name: "status",
   usage: "[-o json]",
-  summary: "show the cluster's nodes, control plane, mesh and problems",
+  summary: "show the cluster's nodes, control plane, mesh, storage and problems",
   details: [
     "On a node, it queries that node. On a lab host, it queries all machines.",
+    "Root also sees JupyterHub's address, the fingerprint of the cluster's CA and, if there is one, the setup code.",
     "",
-    "-o, --output json   print JSON",
+    "-o, --output json   print JSON; for storage, use `kubectl get sharedfilesystem -o json`",
   ],
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
@@ -29,6 +32,10 @@ export const status: Command = {
     context.stdout.write(
       renderStatus(seen, cluster, { nowMs: context.clock.wallTime(), program: context.program }),
     );
+    const storage = await describeStorage(site.machines, seen);
+    if (storage !== "") context.stdout.write(`\n${storage}`);
+    const jupyter = await describeJupyter(pickWitness(site.machines, seen));
+    if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
     return 0;
   },
 };

@@ -3,12 +3,14 @@ import { clusterConfig } from "../cluster-config.ts";
 import { parseWhole, parseWords } from "../arguments.ts";
 import { UsageError, CommandError, type Command, type Context } from "../command.ts";
 import { describeMachine, isFormed, readyNodes, remember, whatHappened } from "../formation.ts";
+import { showFirstLogin } from "../jupyter/summary.ts";
 import { findServer, kubectlCommand, listClusterNodes, pickServer } from "../kubectl.ts";
 import { parseLan } from "../lab-network.ts";
 import { openProgress, type Progress } from "../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
 import { observe, requireLab } from "../site.ts";
-import type { LabDriver, LabMachine, LabUpOptions, Observation } from "../machines.ts";
+import { waitForSharedHome } from "../storage/first-mount.ts";
+import type { LabDriver, LabMachine, LabUpOptions, Machine, Observation } from "../machines.ts";
 import { renderMesh } from "../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 
@@ -36,7 +38,7 @@ interface Pace {
 export const up: Command = {
   name: "up",
   usage:
-    "[--nodes N] [--driver nspawn|qemu] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
+    "[--nodes N] [--driver nspawn|qemu] [--features LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
   summary: "start a lab on this host and wait until its cluster is ready",
   details: [
     "Needs root. It builds missing packages and images first. If the lab is already running, it only waits.",
@@ -44,6 +46,8 @@ export const up: Command = {
     "--nodes N           number of machines, 1 to 50 (default 3)",
     "--driver DRIVER     nspawn: systemd containers (default); qemu: virtual machines with their own kernels, much",
     "                    slower. CLUSTER_OS_DRIVER sets the default.",
+    "--features LIST     feature packages to install: all (default), none, or names such as storage, separated by",
+    "                    commas. CLUSTER_OS_FEATURES sets the default. With qemu, there are none.",
     "--expect N          number of machines that create the cluster; the others join it (default: all).",
     "                    With 0, the machines that discover each other create it.",
     "--max-servers N     maximum number of control-plane nodes: 1, 3 or 5 (default 5)",
@@ -64,6 +68,7 @@ export const up: Command = {
     const { values } = parseWords(args, {
       nodes: { type: "string" },
       driver: { type: "string" },
+      features: { type: "string" },
       timeout: { type: "string" },
       expect: { type: "string" },
       "max-servers": { type: "string" },
@@ -95,10 +100,18 @@ export const up: Command = {
       ...(maxServers !== undefined && { maxServers }),
       extraLines: values["config-line"] ?? [],
     });
-    checkConfig(config);
+    const { patience = 1 } = checkConfig(config);
     requireLab(context);
     const progress = openProgress(context.stdout, () => context.clock.now());
-    const machines = await bootOrFind({ driver, nodes, config, ...(lan && { lan }) }, progress, context);
+    const { features } = values;
+    const options = {
+      driver,
+      nodes,
+      config,
+      ...(lan && { lan }),
+      ...(features !== undefined && { features }),
+    };
+    const machines = await bootOrFind(options, progress, context);
     if (values["no-wait"] === true) {
       progress.end();
       return 0;
@@ -108,8 +121,11 @@ export const up: Command = {
     } finally {
       progress.end();
     }
-    await showCluster(machines, context);
-    if (values.mpi) await runMpiJob(machines, context);
+    const server = await findServer(machines, context);
+    await showCluster(server, context);
+    if (values.mpi) await runMpiJob(machines, patience, context);
+    await waitForSharedHome(machines, patience, context);
+    await showFirstLogin(server, context);
     suggest(context);
     return 0;
   },
@@ -131,9 +147,9 @@ function parseMaxServers(text: string | undefined): number | undefined {
   throw new UsageError(`--max-servers must be 1, 3 or 5, not "${text}"`);
 }
 
-function checkConfig(config: string): void {
+function checkConfig(config: string): ReturnType<typeof parseConfigFile> {
   try {
-    parseConfigFile(config, "the nodes' config file");
+    return parseConfigFile(config, "the nodes' config file");
   } catch (error) {
     if (error instanceof ConfigFileError) throw new UsageError(error.message);
     throw error;
@@ -238,9 +254,8 @@ function tooSlow(
   );
 }
 
-async function showCluster(machines: readonly LabMachine[], context: Context): Promise<void> {
+async function showCluster(server: Machine, context: Context): Promise<void> {
   const { stdout } = context;
-  const server = await findServer(machines, context);
   const { mesh, name } = await (await server.api()).status();
   stdout.write("\n$ kubectl get clusternodes -o wide\n");
   await server.run(kubectlCommand(["get", "clusternodes", "--output=wide"]));

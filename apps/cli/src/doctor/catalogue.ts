@@ -202,6 +202,66 @@ export const CATALOGUE = {
     remedy:
       "restart the kubelet to renew its certificate; servers renew one at a time while all others are healthy, and `journalctl -u cluster-os-bootstrap` shows what this one waits for",
   },
+  "storage-unavailable": {
+    severity: "error",
+    means: "access to /home, /shared and volumes blocks until the shared file system is available",
+    remedy: "power on the nodes that store data; `cluster-os kubectl describe sharedfilesystem` lists them",
+  },
+  "storage-mount-failed": {
+    severity: "error",
+    means: "this node has no /home, and takes no jobs and no pods that need the shared file system",
+    remedy: "correct the error in `journalctl -u cluster-os-storage`; the mount is retried automatically",
+  },
+  "storage-degraded": {
+    severity: "warning",
+    means: "the loss of another node could make shared files unavailable, or lose them",
+    remedy: "bring back the node that is down, or add a node; Ceph then restores the copies",
+  },
+  "storage-near-full": {
+    severity: "warning",
+    means: "writes to /home, /shared and volumes fail once the shared file system is full",
+    remedy: "delete files or add nodes; `cluster-os user list` shows the size of each home",
+  },
+  "storage-problem": {
+    severity: "warning",
+    means: "this node's storage agent reports a problem",
+    remedy: "follow the advice in the message; `journalctl -u cluster-os-storage` has the details",
+  },
+  "home-not-shared": {
+    severity: "warning",
+    means: "this node has not switched to the shared /home, so other nodes do not see its files",
+    remedy: "end what it is waiting for, such as running jobs; the switch then happens automatically",
+  },
+  "account-problem": {
+    severity: "warning",
+    means:
+      "a node could not create or update an account, so the user may be unable to log in or run jobs there",
+    remedy:
+      "follow the advice in the message; `journalctl -u cluster-os-node-agent` on that node has the details",
+  },
+  "jupyterhub-not-ready": {
+    severity: "warning",
+    means: "nobody can log in to the page or start a notebook",
+    remedy:
+      "wait two minutes after a start or a node failure; then run `cluster-os kubectl describe jupyterhub default`",
+  },
+  "jupyterhub-problem": {
+    severity: "warning",
+    means: "a release, the certificate or a trial notebook failed, or the release was edited by hand",
+    remedy:
+      "follow the advice in the message; `cluster-os kubectl describe jupyterhub default` shows the events",
+  },
+  "front-door-problem": {
+    severity: "warning",
+    means: "the page cannot be opened at that node's address, or at cluster-os.local",
+    remedy: "follow the advice in the message, and use another node's address meanwhile",
+  },
+  "fixed-job-share": {
+    severity: "warning",
+    means:
+      "small nodes have little room for pods and none for the system, whereas the default split reserves the system's needs first",
+    remedy: `while no jobs run: \`cluster-os kubectl patch slurmcluster default --type=merge --patch '{"spec":{"resources":{"cpuPercent":null,"memoryPercent":null}}}'\``,
+  },
   other: {
     severity: "warning",
     means: "bootstrap reports a problem that has no finding of its own",

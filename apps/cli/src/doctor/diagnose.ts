@@ -3,10 +3,13 @@ import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
 import { checkConnections } from "./checks/connections.ts";
+import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/machine.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
 import { checkProblems } from "./checks/problems.ts";
+import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
+import { checkAccounts } from "./checks/users.ts";
 import type { MachineFacts } from "./facts.ts";
 
 /** From the bottom up: what is found first is often the cause of what comes after it. */
@@ -25,6 +28,9 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
   checkMembers,
   checkCertificates,
   checkKubernetes,
+  checkStorage,
+  checkAccounts,
+  checkJupyter,
 ];
 
 /**

@@ -1,4 +1,10 @@
-import type { ClusterStatus, NodeStatus } from "@cluster-os/api";
+import type {
+  ClusterStatus,
+  JupyterHubObject,
+  NodeStatus,
+  SharedFilesystemObject,
+  StorageNodeStatus,
+} from "@cluster-os/api";
 import type { PathCarries } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
 import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
@@ -91,6 +97,12 @@ export interface CertificateFacts {
   readonly validTo: number;
 }
 
+export interface StorageFacts {
+  /** The last report of this node's storage-agent. */
+  readonly report: StorageNodeStatus | undefined;
+  readonly filesystem: SharedFilesystemObject | undefined;
+}
+
 /**
  * Everything a diagnosis is made from, of one machine at one moment. Undefined: it could not be read, which is not a finding;
  * the report names it.
@@ -123,6 +135,21 @@ export interface MachineFacts {
   readonly certificates: readonly CertificateFacts[] | undefined;
   /** What the Kubernetes API answers through this machine's balancer; undefined where there is no Kubernetes yet. */
   readonly api: { readonly isReady: boolean; readonly answer: string } | undefined;
+  /** Absent without the package cluster-os-storage. */
+  readonly storage?: StorageFacts | undefined;
+  /** Of all nodes. Only a server can read them. */
+  readonly accountProblems?: readonly {
+    readonly node: string;
+    readonly user?: string;
+    readonly message: string;
+  }[];
+  /** Only a server can read it. */
+  readonly jupyterHub?: Pick<JupyterHubObject, "status"> | undefined;
+  /** Of all nodes. Only a server can read them. */
+  readonly frontDoorProblems?: readonly { readonly node: string; readonly message: string }[];
+  /** `spec.resources` of the SlurmCluster. Only a server can read it. */
+  readonly jobShare?:
+    { readonly cpuPercent?: number | undefined; readonly memoryPercent?: number | undefined } | undefined;
   /** Unix milliseconds. */
   readonly nowMs: number;
 }

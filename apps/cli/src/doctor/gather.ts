@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
+import { KUBELET_KUBECONFIG } from "../kubectl.ts";
 import type { Machine } from "../machines.ts";
 import { isMember } from "../witness.ts";
 import { UNITS } from "./checks/units.ts";
@@ -11,8 +12,8 @@ import { lookAtNeighbours } from "./neighbours.ts";
 import { lookAtPaths } from "./paths.ts";
 import { gatherFirewall } from "./firewall/gather.ts";
 import { readFrom } from "./read.ts";
+import { gatherWorkspace } from "./workspace.ts";
 
-const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 const CERTIFICATES = [
   "/etc/kubernetes/pki/ca.crt",
   "/etc/kubernetes/pki/apiserver.crt",
@@ -47,6 +48,7 @@ export async function gatherFacts(
     ({ status }) => status !== undefined,
     againMs,
   );
+  const workspace = gatherWorkspace(machine, bootstrap.status);
   const [units, interfaces, neighbours, paths, firewall, memory, disks, kernel, clock, certificates, api] =
     await Promise.all([
       gatherUnits(machine),
@@ -77,6 +79,7 @@ export async function gatherFacts(
     clock,
     certificates,
     api,
+    ...(await workspace),
     nowMs,
   };
 }
@@ -89,6 +92,7 @@ export function unread(facts: MachineFacts): readonly string[] {
   return [
     ...wanted.filter((name) => facts[name] === undefined),
     ...(packetFilter === undefined ? ["firewall rules"] : []),
+    ...(facts.storage && !facts.storage.report ? ["storage"] : []),
     ...(hasPeers && connections === undefined ? ["connections"] : []),
   ];
 }

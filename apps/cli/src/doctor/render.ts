@@ -5,13 +5,18 @@ export function renderReport(reports: DoctorReport): string {
   return reports.map(renderMachine).join("\n");
 }
 
-function renderMachine({ machine, node, findings, unread }: DoctorReport[number]): string {
+function renderMachine({ machine, node, findings, advice = [], unread }: DoctorReport[number]): string {
   const called = node === undefined ? machine : `${machine} (${node})`;
   const count = findings.length === 1 ? "1 finding" : `${findings.length} findings`;
   const lines = [
     findings.length === 0 ? `${called}: no problems found` : `${called}: ${count}`,
     ...findings.flatMap(({ severity, kind, what, why, remedy }) => [
       `  ${severity === "error" ? "ERROR  " : "warning"}  ${what}  [${kind}]`,
+      `           why: ${why}`,
+      `           fix: ${remedy}`,
+    ]),
+    ...advice.flatMap(({ kind, what, why, remedy }) => [
+      `  advice   ${what}  [${kind}]`,
       `           why: ${why}`,
       `           fix: ${remedy}`,
     ]),

@@ -1,6 +1,9 @@
+import type { Duplex } from "node:stream";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import {
+  chooseFeatures,
   findArtifacts,
+  findFeatures,
   Lab,
   labOptionsFrom,
   machineSizeFrom,
@@ -19,6 +22,7 @@ import type {
   RunOptions,
 } from "../machines.ts";
 import { buildLab } from "./repository.ts";
+import { tunnel } from "./tunnel.ts";
 
 export interface RealLabOptions {
   /** The checkout, for building what machines are made of; undefined in an installed package. */
@@ -36,17 +40,19 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     }),
     isPossible: repository !== undefined,
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
-    up: async ({ driver, nodes, config, lan, onStep }: LabUpOptions) => {
+    up: async ({ driver, nodes, config, lan, features, onStep }: LabUpOptions) => {
       if (repository === undefined) {
         throw new CommandError("the installed cluster-os cannot start a lab", {
           hint: "run it from a checkout",
         });
       }
       // Before minutes of building.
+      const choice = features ?? (env["CLUSTER_OS_FEATURES"] || undefined);
+      const chosen = chooseFeatures(choice, await findFeatures(repository), driver);
       const { memoryMib } = machineSizeFrom(env);
       await lab.check({ nodes, driver, ...(lan && { lan }), ...(driver === "qemu" ? { memoryMib } : {}) });
       await buildLab(repository, driver, env, onStep);
-      const artifacts = await findArtifacts(repository, env, driver);
+      const artifacts = await findArtifacts(repository, env, driver, chosen);
       const machines = await lab.up({
         ...artifacts,
         nodes,
@@ -108,8 +114,12 @@ class RealLabMachine implements LabMachine {
     return exitCode;
   }
 
-  capture(argv: readonly string[], { env = {} }: RunOptions = {}): Promise<Captured> {
-    return this.#machine.exec(argv, { env });
+  capture(argv: readonly string[], { env = {}, input }: RunOptions = {}): Promise<Captured> {
+    return this.#machine.exec(argv, { env, ...(input !== undefined && { stdin: Buffer.from(input) }) });
+  }
+
+  connect(port: number, socket: Duplex): Promise<void> {
+    return tunnel(this.#machine, port, socket);
   }
 
   async lastNodeName(): Promise<string | undefined> {

@@ -15,12 +15,12 @@ export const thisMachine: Machine = {
 async function exec(
   [program = "", ...args]: readonly string[],
   stdio: "inherit" | "pipe",
-  { env = {} }: RunOptions = {},
+  { env = {}, input }: RunOptions = {},
 ): Promise<Captured> {
   const result = await execa(program, args, {
     env,
     reject: false,
-    stdin: stdio === "inherit" ? "inherit" : "ignore",
+    ...(input === undefined ? { stdin: stdio === "inherit" ? stdio : "ignore" } : { input }),
     stdout: stdio,
     stderr: stdio,
     stripFinalNewline: false,

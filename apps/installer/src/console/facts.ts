@@ -1,5 +1,5 @@
-/** What the status screen knows about its node. It holds no secret, so the screen cannot show one. */
-import type { ConfigProblem, NodeStatus } from "@cluster-os/api";
+/** What the status screen knows about its node. Its only secret is the setup code. */
+import type { ConfigProblem, JupyterConsole, NodeStatus } from "@cluster-os/api";
 
 /** A physical network card. */
 export interface Card {
@@ -20,14 +20,28 @@ export type Bootstrap =
   /** `error` is the message with which it last exited. */
   | { readonly state: "stopped"; readonly error?: string };
 
+export interface Readiness {
+  readonly isReady: boolean;
+  /** Why not. */
+  readonly message?: string | undefined;
+}
+
 export interface Facts {
   readonly hostName: string;
   readonly bootstrap: Bootstrap;
   readonly cards: readonly Card[];
+  /** Whether the boot is so recent that a card, a link or an address may still be on its way. */
+  readonly isNetworkStarting: boolean;
   readonly wifi?: { readonly ssid: string; readonly failure?: WifiFailure };
+  /** The condition Ready of the node's ClusterNode. */
+  readonly clusterNode?: Readiness;
+  /** Absent if the node does not use shared storage. */
+  readonly sharedHome?: Readiness;
   readonly hasJoinKey: boolean;
   readonly configProblems: readonly ConfigProblem[];
   /** Whether tty2 offers a root shell without a password. */
   readonly isRescueShellOpen: boolean;
+  /** Absent while the cluster has no JupyterHub. */
+  readonly jupyter?: JupyterConsole;
   readonly patience: number;
 }

@@ -8,6 +8,18 @@ export function routableAddresses({ addresses }: Card): readonly string[] {
     .toSorted((left, right) => Number(left.includes(":")) - Number(right.includes(":")));
 }
 
+/** Seconds after boot by which drivers have loaded and the cards are switched on. */
+const CARDS_UP_S = 60;
+/** Seconds that a card needs from then on to negotiate a link and get an address. */
+const ADDRESS_S = 20;
+const MAX_PATIENCE = 5;
+
+/** Both times are seconds since boot. `upAt` is when a card was first seen switched on. */
+export function isNetworkStarting(uptime: number, upAt: number | undefined, patience: number): boolean {
+  const scale = Math.min(patience, MAX_PATIENCE);
+  return uptime < Math.min(upAt ?? Infinity, CARDS_UP_S * scale) + ADDRESS_S * scale;
+}
+
 /** Returns nothing while any card has an address. */
 export function networkProblem({ cards, wifi }: Pick<Facts, "cards" | "wifi">): string | undefined {
   const linked = cards.filter(({ hasLink }) => hasLink);

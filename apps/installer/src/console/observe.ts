@@ -6,6 +6,8 @@ import { join } from "node:path";
 import {
   CONFIG_FILE_PATH,
   ConfigFileError,
+  JUPYTER_CONSOLE_PATH,
+  JupyterConsole,
   LOCAL_API_SOCKET,
   type ClusterConfigFile,
   type ConfigProblem,
@@ -15,12 +17,14 @@ import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { parseInstalledConfig } from "../setup/config.ts";
 import type { Bootstrap, Card, Facts, WifiFailure } from "./facts.ts";
-import { wifiFailureOf } from "./network.ts";
+import { isNetworkStarting, wifiFailureOf } from "./network.ts";
+import { readClusterNode, readSharedHome, type NodeFiles } from "./readiness.ts";
 
 const HAS_LOGIN = "usr/lib/cluster-os/libexec/has-login";
 /** The exit status of has-login when nobody can log in. */
 const NOBODY = 3;
 const ARPHRD_ETHER = "1";
+const IFF_UP = 1;
 const PROGRAM_TIMEOUT_MS = 30_000;
 const EXIT_MESSAGE = "cluster-os-bootstrap: ";
 
@@ -30,6 +34,8 @@ export class Observer {
   #config: ClusterConfigFile = {};
   #configBytes: Buffer | undefined;
   #configProblems: readonly ConfigProblem[] = [];
+  /** Seconds after boot at which a card was first seen switched on. */
+  #cardUpAt: number | undefined;
 
   /** `root` is the root of the node's file system. */
   constructor(root: string) {
@@ -41,16 +47,33 @@ export class Observer {
     const { patience = 1, wifi } = this.#config;
     const cards = this.#cards();
     const isOffline = cards.some(({ isWifi }) => isWifi) && !cards.some(({ hasLink }) => hasLink);
+    const files: NodeFiles = {
+      read: (path) => this.#read(path),
+      exists: (path) => existsSync(join(this.#root, path)),
+    };
+    const sharedHome = readSharedHome(files);
     return {
       hostName: this.#read("proc/sys/kernel/hostname"),
       bootstrap: await this.#bootstrap(patience),
       cards,
+      isNetworkStarting: this.#isNetworkStarting(cards, patience),
       ...(wifi && { wifi: { ssid: wifi.ssid, ...(isOffline && { failure: await this.#wifiFailure() }) } }),
+      clusterNode: readClusterNode(files),
+      ...(sharedHome && { sharedHome }),
       hasJoinKey: this.#config.joinKey !== undefined,
       configProblems: this.#configProblems,
       isRescueShellOpen: (await run(join(this.#root, HAS_LOGIN), [this.#root])).status === NOBODY,
+      ...this.#jupyter(),
       patience,
     };
+  }
+
+  #jupyter(): Pick<Facts, "jupyter"> {
+    try {
+      return { jupyter: JupyterConsole.parse(JSON.parse(this.#read(JUPYTER_CONSOLE_PATH))) };
+    } catch {
+      return {};
+    }
   }
 
   async #readConfig(): Promise<void> {
@@ -96,6 +119,14 @@ export class Observer {
         addresses: (addresses[name] ?? []).map(({ address }) => address),
       };
     });
+  }
+
+  #isNetworkStarting(cards: readonly Card[], patience: number): boolean {
+    const uptime = Number.parseFloat(this.#read("proc/uptime"));
+    if (Number.isNaN(uptime)) return false;
+    if (cards.some(({ name }) => (Number(this.#read(`sys/class/net/${name}/flags`)) & IFF_UP) !== 0))
+      this.#cardUpAt ??= uptime;
+    return isNetworkStarting(uptime, this.#cardUpAt, patience);
   }
 
   async #wifiFailure(): Promise<WifiFailure> {

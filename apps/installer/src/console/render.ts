@@ -15,8 +15,8 @@ export function renderScreen({ title, summary, problems, login }: Report): reado
   const top = [
     ...hanging(" ", title, 1),
     rule,
-    ...summary.flatMap(({ label, text }) =>
-      hanging(` ${label}`.padEnd(LABEL_WIDTH), text, label === "Waiting for" ? 3 : 1),
+    ...summary.flatMap(({ label, text, maxLines = 1 }) =>
+      hanging(` ${label}`.padEnd(LABEL_WIDTH), text, label === "Waiting for" ? 3 : maxLines),
     ),
     "",
   ];
@@ -61,7 +61,7 @@ export function renderChanges(before: Report | undefined, now: Report): readonly
 
 function linesOf({ summary, problems, login }: Report): readonly string[] {
   return [
-    ...summary.map(({ label, text }) => `${label}: ${text}`),
+    ...summary.map(({ label, text, serialText = text }) => `${label}: ${serialText}`),
     ...problems.map((problem) => `Problem: ${problem}`),
     `Login: ${login}`,
   ];

@@ -1,11 +1,15 @@
-/** Turns facts into the text of the status screen. The same entries go to the screen and to the serial port. */
+/** Turns facts into the text of the status screen. */
 import { CONFIG_FILE_PATH, type NodeStatus } from "@cluster-os/api";
-import type { Card, Facts } from "./facts.ts";
+import type { Card, Facts, Readiness } from "./facts.ts";
 import { networkProblem, routableAddresses } from "./network.ts";
 
 export interface Entry {
   readonly label: string;
   readonly text: string;
+  /** Default 1. */
+  readonly maxLines?: number;
+  /** Replaces the text on the serial port, whose output is often logged where others can read it. */
+  readonly serialText?: string;
 }
 
 export interface Report {
@@ -35,7 +39,10 @@ export function reportOf(facts: Facts): Report {
   ];
   return {
     title: status === undefined ? "Cluster-OS" : `Cluster-OS ${status.version}`,
-    summary: rows.flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }])),
+    summary: [
+      ...rows.flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }])),
+      ...jupyterEntries(facts),
+    ],
     problems: problemsOf(facts, status),
     login: facts.isRescueShellOpen
       ? "No SSH key or administrator is set: Alt+F2 opens a root shell, no password."
@@ -45,6 +52,22 @@ export function reportOf(facts: Facts): Report {
 }
 
 const ROLES = { server: "server (runs the control plane)", worker: "worker" };
+
+function jupyterEntries({ jupyter }: Facts): readonly Entry[] {
+  if (!jupyter) return [];
+  const { url, caFingerprint, setupCode } = jupyter;
+  const entries: Entry[] = [{ label: "JupyterHub", text: url }];
+  // The space breaks the fingerprint into two lines of 16 bytes.
+  if (caFingerprint !== undefined)
+    entries.push({ label: "CA SHA-256", text: caFingerprint.replace(/^(.{47}):/, "$1 "), maxLines: 2 });
+  if (setupCode !== undefined)
+    entries.push({
+      label: "Setup code",
+      text: `${setupCode} (creates the first administrator)`,
+      serialText: "see the screen, or run cluster-os status as root",
+    });
+  return entries;
+}
 
 function addressesOf({ cards, wifi }: Facts): readonly string[] {
   const describe = (card: Card): string[] => {
@@ -66,7 +89,8 @@ function membersOf({ clusterId, members: { alive, suspect, failed } }: NodeStatu
   return counts.map(([state, count]) => `${count} ${state}`).join(", ");
 }
 
-function waitingFor({ bootstrap, configProblems, cards, hasJoinKey }: Facts): string | undefined {
+function waitingFor(facts: Facts): string | undefined {
+  const { bootstrap, configProblems, cards, hasJoinKey } = facts;
   switch (bootstrap.state) {
     case "left":
       return "`cluster-os join`, because this node has left its cluster.";
@@ -80,12 +104,21 @@ function waitingFor({ bootstrap, configProblems, cards, hasJoinKey }: Facts): st
       const { status } = bootstrap;
       if (status.leaving !== undefined) return `${status.leaving} (this node is leaving the cluster)`;
       if (status.clusterId !== undefined && status.discovery.stage === undefined)
-        return waitingAsMember(status);
+        return (
+          waitingAsMember(status) ??
+          unlessReady("the cluster to report this node as ready", facts.clusterNode) ??
+          unlessReady("the shared /home", facts.sharedHome)
+        );
       return cards.some(({ hasLink }) => hasLink)
         ? waitingToJoin(status, hasJoinKey)
         : "a network connection.";
     }
   }
+}
+
+function unlessReady(what: string, readiness: Readiness | undefined): string | undefined {
+  if (readiness === undefined || readiness.isReady) return undefined;
+  return readiness.message === undefined ? `${what}.` : `${what} (${readiness.message}).`;
 }
 
 function waitingToJoin(
@@ -130,7 +163,7 @@ function problemsOf(facts: Facts, status: NodeStatus | undefined): readonly stri
     ...configProblems.map(
       ({ line, message }) => `${CONFIG_FILE_PATH}${line === undefined ? "" : `, line ${line}`}: ${message}`,
     ),
-    networkProblem(facts),
+    facts.isNetworkStarting ? undefined : networkProblem(facts),
     exit && `The bootstrap service stopped: ${exit}`,
     ...(status?.problems.map(({ message }) => message) ?? []),
   ].filter((problem) => problem !== undefined);

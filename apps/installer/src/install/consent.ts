@@ -12,6 +12,8 @@ export async function askToErase(screen: Screen, disks: readonly InspectedDisk[]
   for (const [index, disk] of disks.entries()) {
     screen.say(`  ${several ? `${index + 1}. ` : ""}${describeDisk(disk)} ${describeContents(disk)}`);
   }
+  if (disks.some(mayHoldSharedFiles))
+    screen.say("Files in the shared /home are lost, unless other running nodes of the cluster have a copy.");
   const answer = await screen.ask(
     several
       ? "Type ERASE and the number of the disk (for example ERASE 1), or press Enter to cancel:"
@@ -32,4 +34,8 @@ export async function countDownToErase(screen: Screen, disk: InspectedDisk): Pro
     }
   }
   return disk;
+}
+
+function mayHoldSharedFiles({ contents }: InspectedDisk): boolean {
+  return contents.kind === "installed" || (contents.kind === "data" && contents.ours);
 }

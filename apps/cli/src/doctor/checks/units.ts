@@ -2,7 +2,7 @@ import { finding, type Finding } from "../catalogue.ts";
 import type { MachineFacts, UnitFacts } from "../facts.ts";
 
 /** When each unit has to run, by what the machine has become. Also the list of units that are looked at. */
-const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "when-failed">> = {
+const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "installed" | "when-failed">> = {
   "cluster-os-bootstrap.service": "always",
   // Only where the kernel has no WireGuard.
   "cluster-os-wireguard.service": "when-failed",
@@ -14,6 +14,14 @@ const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "when
   "k3s.service": "when-failed",
   "k3s-agent.service": "when-failed",
   "cluster-os-node-agent.service": "kubernetes",
+  "cluster-os-homes.service": "when-failed",
+  "cluster-os-storage.service": "installed",
+  "cluster-os-ceph-mon.service": "when-failed",
+  "cluster-os-ceph-mgr.service": "when-failed",
+  "cluster-os-ceph-mds.service": "when-failed",
+  "cluster-os-ceph-osd.service": "when-failed",
+  "cluster-os-front-door.service": "when-failed",
+  "cluster-os-mdns.service": "when-failed",
 };
 
 /** Units of kubeadm's that k3s, which has all of it in one, does without. */
@@ -39,11 +47,13 @@ export function checkUnits(facts: MachineFacts): readonly Finding[] {
     });
 }
 
-function isNeeded({ name, activeState, subState }: UnitFacts, { status }: MachineFacts): boolean {
+function isNeeded({ name, activeState, subState, isLoaded }: UnitFacts, { status }: MachineFacts): boolean {
   if (activeState === "failed" || subState === "auto-restart") return true;
   switch (NEEDED[name]) {
     case "always":
       return true;
+    case "installed":
+      return isLoaded;
     case "member":
       return status?.clusterId !== undefined;
     case "kubernetes":

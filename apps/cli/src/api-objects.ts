@@ -1,0 +1,27 @@
+import { apiVersionOf, type ResourceDefinition } from "@cluster-os/api";
+import { CommandError } from "./command.ts";
+import { ADMIN_KUBECONFIG } from "./kubectl.ts";
+import type { Machine } from "./machines.ts";
+
+export interface ObjectQuery {
+  readonly resource: ResourceDefinition;
+  /** Without a name, the result is the list of all objects. */
+  readonly name?: string;
+  /** Default: the administrator's, which only servers have. */
+  readonly kubeconfig?: string;
+  /** Default 4. */
+  readonly timeoutSeconds?: number;
+}
+
+/** Reads a cluster-scoped object with a machine's kubectl. Undefined if it, or its CRD, does not exist. */
+export async function readObject<T>(machine: Machine, query: ObjectQuery): Promise<T | undefined> {
+  const { resource, name, kubeconfig = ADMIN_KUBECONFIG, timeoutSeconds = 4 } = query;
+  const path = `/apis/${apiVersionOf(resource)}/${resource.plural}${name === undefined ? "" : `/${name}`}`;
+  const timeout = `--request-timeout=${timeoutSeconds}s`;
+  const { exitCode, stdout, stderr } = await machine.capture([
+    ...["kubectl", `--kubeconfig=${kubeconfig}`, timeout, "get", `--raw=${path}`],
+  ]);
+  if (exitCode === 0) return JSON.parse(stdout) as T;
+  if (stderr.includes("(NotFound)")) return undefined;
+  throw new CommandError(`cannot read ${resource.plural}: ${stderr.trim().split("\n").at(-1) ?? ""}`);
+}

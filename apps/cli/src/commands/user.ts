@@ -1,0 +1,49 @@
+import { UsageError, type Command } from "../command.ts";
+import type { Input } from "./user/password.ts";
+import { SUBCOMMANDS } from "./user/subcommands.ts";
+
+/** The command, reading passwords from `stdin`. */
+export function userCommand(stdin: () => Input): Command {
+  return {
+    name: "user",
+    usage:
+      "add | list | disable | enable | remove | passwd | link | setup-code [NAME] [--ssh-key FILE] [--admin] [--full-name TEXT] [--uid N] " +
+      "[--home-quota SIZE] [--ask-password] [--password-stdin] [--delete] [--no-wait] [-o json]",
+    summary: "add, list, disable and remove users, and set their passwords",
+    details: [
+      "Run it as root on a server. A user has the same account and UID on every node.",
+      "With JupyterHub, `add` prints a one-time link unless you give a password.",
+      "",
+      "add NAME            create a user; a name that was removed gets its old UID and files",
+      "list                show all users",
+      "disable NAME        refuse new logins; open sessions and jobs continue",
+      "enable NAME         allow logins again",
+      "remove NAME         lock the account and delete its keys and password; the files are kept",
+      "passwd NAME         ask for a new password",
+      "link NAME           print a one-time link at which the user sets a password; needs JupyterHub",
+      "setup-code          print a new code that creates the first administrator in the browser",
+      "",
+      "--ssh-key FILE      add: the public keys in FILE; can be repeated",
+      "--admin             add: allow sudo with the password, and SSH as root with the keys",
+      "--full-name TEXT    add: the person's name",
+      "--uid N             add: a UID from 1000 to 59999 (default: an unused one from 10000)",
+      "--home-quota SIZE   add: the size limit of the shared home, for example 50Gi",
+      "--ask-password      add: ask for a password",
+      "--password-stdin    add, passwd: read the password from standard input",
+      "--delete            passwd: delete the password",
+      "--no-wait           add, disable, enable: do not wait up to two minutes for the nodes that are up",
+      "-o, --output json   print JSON",
+    ],
+    async run([word, ...args], context) {
+      const subcommand = SUBCOMMANDS.get(word ?? "");
+      if (subcommand === undefined) {
+        const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
+        throw new UsageError(`${what}: expected ${[...SUBCOMMANDS.keys()].join(", ")}`);
+      }
+      await subcommand(args, { ...context, stdin });
+      return 0;
+    },
+  };
+}
+
+export const user: Command = userCommand(() => process.stdin);

@@ -1,0 +1,43 @@
+import { findCondition, type SharedFilesystemObject, type StorageNodeStatus } from "@cluster-os/api";
+import { finding, type Finding } from "../catalogue.ts";
+import type { MachineFacts } from "../facts.ts";
+
+export function checkStorage({ storage }: MachineFacts): readonly Finding[] {
+  if (storage === undefined || storage.filesystem?.spec?.disabled === true) return [];
+  const { report, filesystem } = storage;
+  const ofFilesystem = checkFilesystem(filesystem);
+  const isDownKnown = ofFilesystem.some(({ kind }) => kind === "storage-unavailable");
+  const ofNode = report === undefined ? [] : checkNode(report);
+  return [...ofFilesystem, ...ofNode.filter(({ kind }) => !isDownKnown || kind !== "storage-unavailable")];
+}
+
+function checkFilesystem(filesystem: SharedFilesystemObject | undefined): readonly Finding[] {
+  const { conditions, used, capacity, nodes = [] } = filesystem?.status ?? {};
+  const ready = findCondition(conditions, "Ready");
+  const redundant = findCondition(conditions, "Redundant");
+  const findings: Finding[] = [];
+  if (ready !== undefined && ready.status !== "True")
+    findings.push(finding("storage-unavailable", `the shared file system is not ready: ${ready.message}`));
+  if (findCondition(conditions, "NearFull")?.status === "True")
+    findings.push(finding("storage-near-full", `the shared file system has ${used} of ${capacity} in use`));
+  // A single node cannot have a second copy, and is not faulty for that.
+  const canBeRedundant = nodes.filter(({ stores }) => stores).length > 1;
+  if (ready?.status === "True" && redundant?.status === "False" && canBeRedundant)
+    findings.push(finding("storage-degraded", `shared files lack copies: ${redundant.message}`));
+  return findings;
+}
+
+function checkNode({ mount, home, message }: StorageNodeStatus): readonly Finding[] {
+  const cause = mount.message ?? "no cause was reported";
+  const findings: Finding[] = [];
+  if (mount.state === "MountFailed")
+    findings.push(finding("storage-mount-failed", `cannot mount the shared file system: ${cause}`));
+  if (mount.state === "Unavailable")
+    findings.push(finding("storage-unavailable", `the shared file system does not respond: ${cause}`));
+  if (mount.state === "Mounted" && home?.state === "Unmounted")
+    findings.push(finding("storage-mount-failed", `cannot mount /home: ${home.message ?? cause}`));
+  if (home?.state === "Waiting")
+    findings.push(finding("home-not-shared", `/home is still local: ${home.message ?? cause}`));
+  if (message !== undefined) findings.push(finding("storage-problem", message));
+  return findings;
+}

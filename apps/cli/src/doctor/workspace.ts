@@ -1,0 +1,63 @@
+/** Gathers the facts about shared storage, users, JupyterHub and the split of resources. */
+import {
+  ClusterNode,
+  SLURM_CLUSTER_NAME,
+  SlurmCluster,
+  type ClusterNodeObject,
+  type NodeStatus,
+} from "@cluster-os/api";
+import { readObject } from "../api-objects.ts";
+import { readJupyterHub } from "../jupyter/read.ts";
+import type { Machine } from "../machines.ts";
+import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
+import type { MachineFacts } from "./facts.ts";
+
+type WorkspaceFacts = Pick<
+  MachineFacts,
+  "storage" | "accountProblems" | "jobShare" | "jupyterHub" | "frontDoorProblems"
+>;
+
+export async function gatherWorkspace(
+  machine: Machine,
+  status: NodeStatus | undefined,
+): Promise<WorkspaceFacts> {
+  const isReady = status?.kubernetes.state === "ready";
+  const [storage, ofCluster] = await Promise.all([
+    gatherStorage(machine, isReady ? status.role : undefined),
+    isReady && status.role === "server" ? gatherAsAdministrator(machine) : {},
+  ]);
+  return { storage, ...ofCluster };
+}
+
+async function gatherStorage(machine: Machine, role: string | undefined): Promise<MachineFacts["storage"]> {
+  if (!(await hasStorage(machine))) return undefined;
+  const [report, filesystem] = await Promise.all([
+    readReport(machine),
+    role === undefined ? undefined : readFilesystem(machine, role).catch(() => undefined),
+  ]);
+  return { report, filesystem };
+}
+
+/** A failure of the API has a finding of its own. */
+async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> {
+  const [nodes, slurm] = await Promise.all([
+    readObject<{ readonly items: readonly ClusterNodeObject[] }>(machine, { resource: ClusterNode }),
+    readObject<{ readonly spec?: { readonly resources?: MachineFacts["jobShare"] } }>(machine, {
+      resource: SlurmCluster,
+      name: SLURM_CLUSTER_NAME,
+    }),
+  ]).catch(() => []);
+  const accountProblems = (nodes?.items ?? []).flatMap(({ metadata: { name }, status }) => {
+    const { problems = [], message } = status?.accounts ?? {};
+    return [...problems, ...(message === undefined ? [] : [{ message }])].map((one) => ({
+      node: name,
+      ...one,
+    }));
+  });
+  const doors = (nodes?.items ?? []).filter(({ status }) => status?.jupyter !== undefined);
+  const frontDoorProblems = doors.flatMap(({ metadata: { name }, status }) =>
+    status?.jupyter?.message === undefined ? [] : [{ node: name, message: status.jupyter.message }],
+  );
+  const jupyterHub = doors.length > 0 ? await readJupyterHub(machine) : undefined;
+  return { accountProblems, jobShare: slurm?.spec?.resources, jupyterHub, frontDoorProblems };
+}

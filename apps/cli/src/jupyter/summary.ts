@@ -1,0 +1,56 @@
+/** What `status`, `up` and `open` say about JupyterHub. */
+import { findCondition, jupyterHubUrl, type JupyterConsole, type JupyterHubObject } from "@cluster-os/api";
+import { waitFor } from "@cluster-os/std/drivers";
+import type { Context } from "../command.ts";
+import type { Machine } from "../machines.ts";
+import { hasJupyter, readConsole, readJupyterHub } from "./read.ts";
+
+const FIRST_START_MS = 300_000;
+
+/** Empty if the package is not installed. */
+export async function describeJupyter(machine: Machine | undefined): Promise<string> {
+  if (machine === undefined || !(await hasJupyter(machine))) return "";
+  return summarize(...(await Promise.all([readConsole(machine), readJupyterHub(machine)])));
+}
+
+function summarize(shown: JupyterConsole | undefined, hub: JupyterHubObject | undefined): string {
+  const url = shown?.url ?? (hub && jupyterHubUrl(hub.spec));
+  if (url === undefined) return "JupyterHub: not set up yet, or this command is not run as root\n";
+  const ready = findCondition(hub?.status?.conditions, "Ready");
+  const state = ready?.status === "True" ? "ready" : `not ready (${ready?.message || "starting"})`;
+  return [
+    `JupyterHub: ${url}${hub ? `, ${state}` : ""}\n`,
+    shown?.caFingerprint === undefined ? "" : `  CA SHA-256: ${shown.caFingerprint}\n`,
+    shown?.setupCode === undefined
+      ? ""
+      : `  Setup code: ${shown.setupCode} (creates the first administrator)\n`,
+  ].join("");
+}
+
+/** For `up` and `open`. Output that is not a terminal is often a log, so it does not get the setup code. */
+export async function describeLogin(machine: Machine, { stdout, program }: Context): Promise<string> {
+  const { caFingerprint, setupCode } = (await readConsole(machine)) ?? {};
+  const login =
+    setupCode !== undefined && stdout.isTerminal
+      ? `Create the first administrator with the setup code ${setupCode}.\n`
+      : `Log in with your password. Until there is an administrator, \`${program} status\` shows a setup code.\n`;
+  return caFingerprint === undefined
+    ? login
+    : `${login}The browser warns until you trust the cluster's CA (/hub/ca.crt). Its SHA-256 fingerprint:\n  ${caFingerprint}\n`;
+}
+
+/** The end of `up`. Only a person at a terminal waits for the hub, and a slow hub is not a failure. */
+export async function showFirstLogin(server: Machine, context: Context): Promise<void> {
+  if (!(await hasJupyter(server))) return;
+  const { stdout, program, pollMs } = context;
+  if (stdout.isTerminal) {
+    stdout.write("\nWaiting for JupyterHub ...\n");
+    const isReady = async (): Promise<boolean> =>
+      findCondition((await readJupyterHub(server))?.status?.conditions, "Ready")?.status === "True";
+    await waitFor(isReady, { what: "JupyterHub", timeoutMs: FIRST_START_MS, everyMs: 4 * pollMs }).catch(() =>
+      stdout.write(`JupyterHub is not ready yet; \`${program} status\` shows why.\n`),
+    );
+  }
+  stdout.write(`\nFor notebooks, run \`${program} open\` and open the address that it prints.\n`);
+  stdout.write(await describeLogin(server, context));
+}

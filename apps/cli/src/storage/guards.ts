@@ -1,0 +1,110 @@
+/** Checks that taking a node out harms neither the availability of the shared file system nor its data. */
+import { mayLeave, mayStop, type StorageVerdict } from "@cluster-os/api";
+import { delay } from "@cluster-os/std/drivers";
+import { CommandError, type Context } from "../command.ts";
+import { findServer } from "../kubectl.ts";
+import type { Machine } from "../machines.ts";
+import { findSite, observe } from "../site.ts";
+import { hasStorage, readFilesystem, readReport } from "./read.ts";
+
+const STOP_TIMEOUT_MS = 1_800_000;
+/** Long enough for Ceph to elect a leader and report again. */
+const LEAVE_TIMEOUT_MS = 90_000;
+
+/** Decides for `drain` whether a node may be powered off. It asks for confirmation at most once. */
+export class StopGuard {
+  readonly #node: string;
+  readonly #context: Context;
+  #isConfirmed: boolean;
+
+  constructor(node: string, isConfirmed: boolean, context: Context) {
+    this.#node = node;
+    this.#isConfirmed = isConfirmed;
+    this.#context = context;
+  }
+
+  /** Call it before anything is changed, so that a refusal leaves nothing to undo. */
+  async confirmOutage(): Promise<void> {
+    const { verdict, reason } = await this.#verdict();
+    if (verdict === "confirm") await this.#confirm(reason, "was not drained");
+  }
+
+  async waitUntilSafe(tell: (what: string) => void): Promise<void> {
+    const { program } = this.#context;
+    // The API may be away for a moment after a server was demoted.
+    const ask = (): Promise<StorageVerdict> =>
+      this.#verdict().catch((error: unknown) => {
+        if (!(error instanceof CommandError)) throw error;
+        return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
+      });
+    const { verdict, reason } = await settle(ask, { timeoutMs: STOP_TIMEOUT_MS, tell }, this.#context);
+    if (verdict === "yes") return;
+    if (verdict === "confirm") return this.#confirm(reason, "is cordoned, but still needed");
+    throw new CommandError(`${this.#node} is cordoned, but must not be powered off yet: ${reason}`, {
+      log: `${program} kubectl describe sharedfilesystem`,
+      hint: `run the command again to wait longer, or cancel with ${program} uncordon ${this.#node}`,
+    });
+  }
+
+  async #verdict(): Promise<StorageVerdict> {
+    const context = this.#context;
+    const server = await findServer((await findSite(context)).machines, context);
+    return mayStop(await readFilesystem(server, "server"), this.#node, context.clock.wallTime());
+  }
+
+  async #confirm(reason: string, outcome: string): Promise<void> {
+    const { confirm, program } = this.#context;
+    this.#isConfirmed ||= (await confirm?.(`Warning: ${reason}.\nDrain ${this.#node} anyway?`)) === true;
+    if (this.#isConfirmed) return;
+    throw new CommandError(`${this.#node} ${outcome}: ${reason}`, {
+      hint: `add a node first, or accept the outage: ${program} drain ${this.#node} --yes`,
+    });
+  }
+}
+
+/** Throws unless the node can leave without a loss of shared files. */
+export async function requireOtherCopies(machine: Machine, context: Context): Promise<void> {
+  if (!(await hasStorage(machine))) return;
+  const report = await readReport(machine);
+  if (report !== undefined && report.osd === undefined && report.monitor === undefined && !report.fsid)
+    return;
+  const { program, clock, stderr } = context;
+  const status = (await observe([machine]))[0]?.status;
+  // Without a running cluster to leave, bootstrap gives the better explanation.
+  if (status?.clusterId === undefined) return;
+  const ask = async (): Promise<StorageVerdict> => {
+    const filesystem = await readFilesystem(machine, status.role).catch((cause: unknown) => {
+      if (!(cause instanceof CommandError)) throw cause;
+      throw new CommandError(`${status.name} may hold the last copy of shared files; ${cause.message}`, {
+        hint: `run it as root while the Kubernetes API is up; see ${program} doctor`,
+        cause,
+      });
+    });
+    // The operator creates the object again within seconds.
+    if (filesystem === undefined && report?.fsid !== undefined)
+      return { verdict: "wait", reason: "the node has Ceph data, but there is no SharedFilesystem" };
+    return mayLeave(filesystem, status.name, clock.wallTime());
+  };
+  const tell = (what: string): void => stderr.write(`${what}\n`);
+  const { verdict, reason } = await settle(ask, { timeoutMs: LEAVE_TIMEOUT_MS, tell }, context);
+  if (verdict === "yes") return;
+  throw new CommandError(`${status.name} cannot leave: ${reason}`, {
+    hint: `${program} kubectl describe sharedfilesystem`,
+  });
+}
+
+/** Asks until the verdict is no longer `wait`, or the time is up. */
+async function settle(
+  ask: () => Promise<StorageVerdict>,
+  { timeoutMs, tell }: { readonly timeoutMs: number; readonly tell: (what: string) => void },
+  { clock, pollMs }: Context,
+): Promise<StorageVerdict> {
+  const deadline = clock.now() + timeoutMs;
+  let told: string | undefined;
+  for (;;) {
+    const answer = await ask();
+    if (answer.verdict !== "wait" || clock.now() > deadline) return answer;
+    if (answer.reason !== told) tell(`waiting for shared storage: ${(told = answer.reason)}`);
+    await delay(4 * pollMs);
+  }
+}

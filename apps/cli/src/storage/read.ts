@@ -1,0 +1,39 @@
+import {
+  SHARED_FILESYSTEM_NAME,
+  SharedFilesystem,
+  STORAGE_AGENT_PATH,
+  STORAGE_REPORT_PATH,
+  StorageNodeStatus,
+  type SharedFilesystemObject,
+} from "@cluster-os/api";
+import { readObject } from "../api-objects.ts";
+import { readFrom } from "../doctor/read.ts";
+import { ADMIN_KUBECONFIG, KUBELET_KUBECONFIG } from "../kubectl.ts";
+import type { Machine } from "../machines.ts";
+
+/** Whether the package cluster-os-storage is installed. */
+export async function hasStorage(machine: Machine): Promise<boolean> {
+  return (await readFrom(machine, ["ls", STORAGE_AGENT_PATH]))?.trim() === STORAGE_AGENT_PATH;
+}
+
+/** The last report of the node's storage-agent. It needs neither the Kubernetes API nor a working mount. */
+export async function readReport(machine: Machine): Promise<StorageNodeStatus | undefined> {
+  const text = await readFrom(machine, ["cat", STORAGE_REPORT_PATH]);
+  try {
+    return StorageNodeStatus.parse(JSON.parse(text ?? ""));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined if the cluster has no shared storage. Throws if the API cannot tell. */
+export function readFilesystem(
+  machine: Machine,
+  role: string | undefined,
+): Promise<SharedFilesystemObject | undefined> {
+  return readObject(machine, {
+    resource: SharedFilesystem,
+    name: SHARED_FILESYSTEM_NAME,
+    kubeconfig: role === "server" ? ADMIN_KUBECONFIG : KUBELET_KUBECONFIG,
+  });
+}

@@ -1,0 +1,54 @@
+/** The storage section of `cluster-os status`. */
+import { findCondition, type SharedFilesystemObject, type StorageNodeStatus } from "@cluster-os/api";
+import type { Machine, Observation } from "../machines.ts";
+import { pickWitness } from "../witness.ts";
+import { hasStorage, readFilesystem, readReport } from "./read.ts";
+
+/** Empty if the package is not installed. */
+export async function describeStorage(
+  machines: readonly Machine[],
+  observations: readonly Observation[],
+): Promise<string> {
+  const witness = pickWitness(machines, observations);
+  if (witness === undefined || !(await hasStorage(witness))) return "";
+  const role = observations.find(({ machine }) => machine === witness.name)?.status?.role;
+  const [summary, ...mounts] = await Promise.all([
+    readFilesystem(witness, role).then(summarize, () => [
+      "Storage: its state is unknown, because the Kubernetes API is down or this command is not run as root",
+    ]),
+    ...machines.map(async (machine) => mountProblem(machine.name, await readReport(machine))),
+  ]);
+  return `${[...summary, ...mounts.flat()].join("\n")}\n`;
+}
+
+function summarize(filesystem: SharedFilesystemObject | undefined): readonly string[] {
+  const { conditions, used, capacity, replicas, nodes = [] } = filesystem?.status ?? {};
+  const ready = findCondition(conditions, "Ready");
+  if (ready === undefined) return ["Storage: not set up yet"];
+  const isRedundant = findCondition(conditions, "Redundant")?.status === "True";
+  const storing = nodes.filter(({ stores }) => stores).length;
+  const parts = [
+    ready.status === "True" ? "available" : `not available (${ready.message || ready.reason})`,
+    ...(capacity === undefined ? [] : [`${used ?? "0"} of ${capacity} used`]),
+    ...(findCondition(conditions, "NearFull")?.status === "True" ? ["nearly full"] : []),
+    ...(replicas ? [`${count(replicas, "copy", "copies")} on ${count(storing, "node", "nodes")}`] : []),
+    ...(replicas ? [isRedundant ? "redundant" : "not redundant"] : []),
+  ];
+  return [
+    `Storage: ${parts.join(", ")}`,
+    ...nodes.flatMap(({ name, message }) => (message ? [`  ${name}: ${message}`] : [])),
+  ];
+}
+
+function mountProblem(machine: string, report: StorageNodeStatus | undefined): readonly string[] {
+  if (report === undefined) return [];
+  const { mount, home } = report;
+  if (mount.state !== "Mounted")
+    return [`  ${machine}: /home is not mounted: ${mount.message ?? mount.state}`];
+  if (home === undefined || home.state === "Shared") return [];
+  return [`  ${machine}: /home is not shared yet: ${home.message ?? home.state}`];
+}
+
+function count(number: number, one: string, many: string): string {
+  return `${number} ${number === 1 ? one : many}`;
+}

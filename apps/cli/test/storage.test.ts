@@ -1,0 +1,130 @@
+import { DoctorReport } from "@cluster-os/api";
+import { expect } from "chai";
+import { filesystem, MOUNTED } from "./storage-fixtures.ts";
+import { clusterNodes, FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
+
+const [FIRST, SECOND] = NAMES;
+
+/** A lab of one server with the storage package. The second node is not a voter. */
+function cluster(...filesystems: (object | Error)[]) {
+  const controlPlane = { voters: [{ index: 1, name: FIRST, healthy: true }], learners: [] };
+  const machine = new FakeMachine(1, nodeStatus(1, { controlPlane }));
+  machine.storageReport = MOUNTED;
+  machine.filesystems = filesystems;
+  return { machine, lab: new FakeLab(machine) };
+}
+
+describe("drain with shared storage", () => {
+  const BUSY = filesystem(3, { okToStop: false });
+
+  it("waits until Ceph can do without the node, also through an API outage", async () => {
+    const { lab, machine } = cluster(BUSY, BUSY, new Error("connection refused"), BUSY, filesystem(3));
+    const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab });
+    expect(exitCode).to.equal(0);
+    expect(machine.filesystems).to.have.length(1);
+    expect(stdout).to.match(/waiting for shared storage[^]*can be powered off/);
+  });
+
+  it("never calls the node safe to power off while Ceph needs it, even with --yes", async () => {
+    const { exitCode, stdout, stderr } = await type(`drain ${SECOND} --yes`, {
+      ...cluster(BUSY),
+      secondsPerLook: 200,
+    });
+    expect(exitCode).to.equal(1);
+    expect(stdout).not.to.include("can be powered off");
+    expect(stderr).to.include("must not be powered off yet").and.include("uncordon");
+  });
+
+  it("changes nothing in a cluster of two without confirmation", async () => {
+    const { lab, machine } = cluster(filesystem(2));
+    const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab });
+    expect(exitCode).to.equal(1);
+    expect(stderr).to.include("was not drained").and.include("--yes");
+    expect(machine.ran).to.deep.equal([]);
+  });
+
+  for (const [flag, questions] of [
+    ["", 1],
+    ["--yes", 0],
+  ] as const) {
+    it(`drains one of two nodes after ${flag || "one confirmation"}`, async () => {
+      let asked = 0;
+      const confirm = () => Promise.resolve((asked += 1) > 0);
+      const { exitCode } = await type(`drain ${SECOND} ${flag}`, { ...cluster(filesystem(2)), confirm });
+      expect({ exitCode, asked }).to.deep.equal({ exitCode: 0, asked: questions });
+    });
+  }
+});
+
+describe("leave with shared storage", () => {
+  it("proceeds if other nodes have copies", async () => {
+    const { lab, machine } = cluster(filesystem(3));
+    expect((await type("leave m1", { lab })).exitCode).to.equal(0);
+    expect(machine.ran).to.deep.equal(["leave {}"]);
+  });
+
+  for (const [when, filesystems, message] of [
+    ["the node has the last copy", [filesystem(1)], "last copy"],
+    ["the API is down", [new Error("connection refused")], "connection refused"],
+    ["the SharedFilesystem is missing", [], "the node has Ceph data"],
+  ] as const) {
+    it(`is refused if ${when}`, async () => {
+      const { lab, machine } = cluster(...filesystems);
+      const { exitCode, stderr } = await type("leave m1 --anyway", { lab, secondsPerLook: 30 });
+      expect(exitCode).to.equal(1);
+      expect(stderr).to.include(message);
+      expect(machine.ran).to.deep.equal([]);
+    });
+  }
+});
+
+describe("revoke with shared storage", () => {
+  it("does not wait for it", async () => {
+    const { lab, machine } = cluster(filesystem(3, { okToStop: false, holdsLastCopy: true }, "Ready"));
+    expect((await type(`revoke ${SECOND}`, { lab })).exitCode).to.equal(0);
+    expect(machine.ran).to.deep.equal([`revoke ${SECOND}`]);
+  });
+});
+
+describe("status with shared storage", () => {
+  it("shows capacity, usage and redundancy", async () => {
+    const { stdout } = await type("status", cluster(filesystem(3)));
+    expect(stdout).to.include("\nStorage: available, 12Gi of 100Gi used, 3 copies on 3 nodes, redundant\n");
+  });
+
+  it("shows a failed mount while the API is down", async () => {
+    const { lab, machine } = cluster(new Error("connection refused"));
+    machine.storageReport = { mount: { state: "MountFailed", message: "no /dev/fuse" } };
+    const { exitCode, stdout } = await type("status", { lab });
+    expect(exitCode).to.equal(0);
+    expect(stdout).to.include("state is unknown").and.include("m1: /home is not mounted: no /dev/fuse");
+  });
+});
+
+describe("up with shared storage", () => {
+  it("waits for the shared /home", async () => {
+    const machines = [1, 2, 3].map((number) => new FakeMachine(number));
+    for (const machine of machines)
+      Object.assign(machine, { storageReport: MOUNTED, captured: clusterNodes(3) });
+    const { stdout } = await type("up", { lab: new FakeLab(...machines) });
+    expect(stdout).to.include("/home and /shared are mounted on m1, m2, m3");
+  });
+});
+
+describe("doctor's advice", () => {
+  const examine = async (resources: object) => {
+    const { lab, machine } = cluster();
+    const get = "kubectl --kubeconfig=/etc/kubernetes/admin.conf --request-timeout=4s get";
+    const api = `${get} --raw=/apis/cluster-os.dev/v1alpha1`;
+    machine.outputs.set(`${api}/clusternodes`, '{"items":[]}');
+    machine.outputs.set(`${api}/slurmclusters/default`, JSON.stringify({ spec: { resources } }));
+    return DoctorReport.parse(JSON.parse((await type("doctor -o json", { lab })).stdout))[0];
+  };
+
+  it("offers the default split to an upgraded cluster, and is not a finding", async () => {
+    const [upgraded, fresh] = [await examine({ cpuPercent: 75, memoryPercent: 75 }), await examine({})];
+    expect(upgraded?.advice?.map(({ kind }) => kind)).to.deep.equal(["fixed-job-share"]);
+    expect(fresh?.advice).to.equal(undefined);
+    expect(upgraded?.findings).to.deep.equal(fresh?.findings);
+  });
+});

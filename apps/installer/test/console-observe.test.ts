@@ -1,0 +1,67 @@
+import { STORAGE_AGENT_PATH, STORAGE_DESIRED_PATH, STORAGE_REPORT_PATH } from "@cluster-os/api";
+import { expect } from "chai";
+import { Observer } from "../src/console/observe.ts";
+import { reportOf } from "../src/console/report.ts";
+import { SERVING } from "./console-facts.ts";
+import { NodeTree } from "./node-tree.ts";
+
+describe("console: a booting node", function () {
+  this.timeout(120_000);
+  let tree: NodeTree;
+  let observer: Observer;
+  const report = async () =>
+    reportOf({ ...(await observer.observe()), bootstrap: { state: "running", status: SERVING } });
+  const lastLine = async () => (await report()).summary.at(-1)?.text;
+  const problemsAt = async (seconds: number) => {
+    tree.write("proc/uptime", `${seconds}.25 1.00\n`);
+    return (await report()).problems.join();
+  };
+  const write = (path: string, value: object): void => tree.write(path, JSON.stringify(value));
+
+  beforeEach(() => {
+    tree = new NodeTree();
+    observer = new Observer(tree.root);
+  });
+  afterEach(() => tree[Symbol.dispose]());
+
+  it("misses a cable only after its card has had time to find a link", async () => {
+    for (const [name, content] of Object.entries({ device: "", type: "1", flags: "0x1002" }))
+      tree.write(`sys/class/net/test0/${name}`, content);
+    expect(await problemsAt(30)).to.equal("");
+    tree.write("sys/class/net/test0/flags", "0x1003");
+    expect(await problemsAt(40)).to.equal("");
+    expect(await problemsAt(55)).to.equal("");
+    expect(await problemsAt(61)).to.include("No network cable");
+  });
+
+  it("misses a card only after drivers have had time to load", async () => {
+    expect(await problemsAt(10)).to.equal("");
+    expect(await problemsAt(81)).to.include("No network card");
+  });
+
+  it("waits for its ClusterNode", async () => {
+    expect(await lastLine()).to.equal("the cluster to report this node as ready.");
+    write("run/cluster-os/ready.json", { status: "False", message: "the Node is not Ready" });
+    expect(await lastLine()).to.equal("the cluster to report this node as ready (the Node is not Ready).");
+    write("run/cluster-os/ready.json", { status: "True" });
+    expect(await lastLine()).to.equal("Ready");
+  });
+
+  it("waits for the shared /home unless storage is disabled", async () => {
+    write("run/cluster-os/ready.json", { status: "True" });
+    tree.write(STORAGE_AGENT_PATH, "");
+    expect(await lastLine()).to.equal("the shared /home.");
+    write(STORAGE_REPORT_PATH, { mount: { state: "Unavailable", message: "no quorum" } });
+    expect(await lastLine()).to.equal("the shared /home (no quorum).");
+    write(STORAGE_REPORT_PATH, {
+      mount: { state: "Mounted" },
+      home: { state: "Copying", message: "copying" },
+    });
+    expect(await lastLine()).to.equal("the shared /home (copying).");
+    write(STORAGE_REPORT_PATH, { mount: { state: "Mounted" }, home: { state: "Shared" } });
+    expect(await lastLine()).to.equal("Ready");
+    write(STORAGE_REPORT_PATH, { mount: { state: "Starting" } });
+    write(STORAGE_DESIRED_PATH, { disabled: true });
+    expect(await lastLine()).to.equal("Ready");
+  });
+});
