@@ -4,6 +4,8 @@ SHELL := /bin/bash
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 NODES ?= 3
+# Only from the command line.
+FEATURES =
 MINUTES ?= 30
 # Only from the command line: CONFIG is a common name in the environment.
 CONFIG =
@@ -12,9 +14,9 @@ export CONFIG
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
-.PHONY: help deps debian-packages node node-image cluster down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane clean \
+.PHONY: help deps debian-packages node node-image cluster lab-update down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-stick clean \
 	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
-	image usb check-config test-usb test-vm-all release verify-prereqs install-prereqs packer-validate packer-build
+	image usb check-config test-usb test-vm-all test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -48,8 +50,14 @@ verify-prereqs: ## Check that this host can build and test Cluster-OS
 install-prereqs: ## Install what verify-prereqs reports as missing (as root)
 	@tools/prereqs/install.sh
 
-cluster: node ## Boot NODES machines (default 3) on this host as a cluster, then run an MPI job on all of them
-	cluster-os up --nodes $(NODES) --mpi
+# With feature packages and less than one core per machine, the default timeouts are too short.
+SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo "--config-line 'timeoutScale: 3'")
+
+cluster: node ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all), then run an MPI job
+	cluster-os up --nodes $(NODES) $(addprefix --features ,$(FEATURES)) $(SLOW_NODES) --mpi
+
+lab-update: node_modules ## Put new code on that cluster: ONLY="<packages, or apps such as storage-agent>" (default: its packages)
+	node --conditions=@cluster-os/source e2e/update-lab.ts $(ONLY)
 
 down: node_modules ## Stop and delete that cluster
 	cluster-os down
@@ -88,7 +96,10 @@ test-vm-5: deps ## Run the machine scenario on 5 virtual machines, until the mes
 	  node tools/run-tests/main.ts builds scenarios:vm/machines
 
 test-vm-integration: image ## Boot dist/cluster-os-node.qcow2 in QEMU and check the node, up to a SLURM job
-	node tools/run-tests/main.ts scenarios:image
+	node tools/run-tests/main.ts scenarios:image/node
+
+test-vm-storage: image ## Boot dist/cluster-os-node.qcow2 in QEMU and test the kernel's Ceph client under memory pressure
+	node tools/run-tests/main.ts scenarios:image/storage
 
 test-usb: usb ## Install emulated PCs from the stick, by BIOS and by UEFI, and run a job on their cluster
 	node tools/run-tests/main.ts scenarios:usb
@@ -143,6 +154,15 @@ bench-slurm-throughput: node ## Measure the effect of state replication on SLURM
 
 bench-control-plane: node ## Compare formation, server failure and power loss with plain kubeadm (as root)
 	node --conditions=@cluster-os/source bench/src/control-plane.ts
+
+bench-storage: node ## Measure the shared /home: time to mount, stall after a power cut, memory and speed (as root)
+	node --conditions=@cluster-os/source bench/src/storage.ts
+
+bench-jupyter: node ## Measure JupyterHub: time to the first cell beside kubectl run and sbatch, and memory (as root)
+	node --conditions=@cluster-os/source bench/src/jupyter.ts
+
+bench-stick: deps ## Build the stick, and measure an emulated PC from power-on to its first job (as root)
+	node --conditions=@cluster-os/source bench/src/stick.ts
 
 clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 	rm -rf dist .nx */dist */*/dist

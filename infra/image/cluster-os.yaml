@@ -8,6 +8,15 @@
 #sshKeys:
 #  -
 
+# --- Users: the first people who get an account on every PC ---
+# They are created once. Add others later with: cluster-os user add NAME
+# An admin's keys also log in as root. A line password: '...' is optional.
+#users:
+#  - name: ada
+#    admin: true
+#    sshKeys:
+#      -
+
 # --- WiFi: used when no network cable is plugged in ---
 # The key of this default network is public. Replace both values with your own
 # and keep the quotes. For an open network, remove the password line.

@@ -18,8 +18,8 @@ fi
 : >/etc/machine-id
 rm -f /var/lib/dbus/machine-id /var/lib/systemd/{random-seed,credential.secret} /boot/efi/loader/random-seed
 rm -f /etc/ssh/ssh_host_* /root/.ssh/authorized_keys /root/.bash_history /etc/munge/munge.key /var/lib/dkms/mok.{key,pub}
-rm -rf /var/lib/cluster-os/* /var/lib/cloud/* /var/lib/chrony/* /var/lib/iwd/*
-rm -f /var/lib/containerd/io.containerd.grpc.v1.introspection/uuid
+rm -rf /var/lib/cluster-os/* /var/lib/cluster-os-storage/* /var/lib/cloud/* /var/lib/chrony/* /var/lib/iwd/*
+rm -f /etc/nvme/host{id,nqn} /var/lib/containerd/io.containerd.grpc.v1.introspection/uuid
 usermod --password '*' root
 
 # Name and network.

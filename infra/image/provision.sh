@@ -72,8 +72,10 @@ install_packages() {
 configure_services() {
   local unit
   systemctl enable systemd-networkd.service systemd-resolved.service iwd.service ssh.service
-  # Cluster-OS starts SLURM, munge and its load balancer, and owns the firewall. An administrator decides when to update.
+  # Cluster-OS starts SLURM, munge, Ceph and its load balancer, and owns the firewall. An administrator decides when to update.
   for unit in {haproxy,munge,nftables,rsync,sackd,slurmctld,slurmd,slurmdbd,slurmrestd,unattended-upgrades}.service \
+    {ceph-crash,rbdmap}.service ceph{,-fuse,-mds,-mgr,-mon,-osd}.target \
+    {blk-availability,lvm2-monitor,nvmefc-boot-connections,nvmf-autoconnect,smartmontools}.service xfs_scrub_all.timer \
     apt-daily.timer apt-daily-upgrade.timer; do
     if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
   done
@@ -81,6 +83,19 @@ configure_services() {
   install -d /var/log/journal
   # The stick boots a disk that has this file. A chroot is not a disk yet.
   if is_booted; then touch /boot/cluster-os-installed; fi
+}
+
+# Ceph depends on lvm2, whose udev rule activates every volume group, already in the initramfs. Activation can write to a
+# disk, and keeps it busy so that it cannot be erased. The installer reads the disks itself and does not need udev's result.
+keep_volumes_inactive_in_installer() {
+  local file=/etc/udev/rules.d/61-cluster-os-installer.rules rules
+  is_installed live-boot || return 0
+  rules='# In the installer, hides volumes and arrays from the rules that would activate them.
+SUBSYSTEM=="block", ENV{ID_FS_TYPE}=="LVM2_member|*_raid_member", IMPORT{cmdline}="cluster-os.install", ENV{ID_FS_TYPE}=""'
+  if [ "$(cat "$file" 2>/dev/null)" = "$rules" ]; then return; fi
+  mkdir -p "${file%/*}"
+  echo "$rules" >"$file"
+  update-initramfs -u -k all || { rm "$file" && fail "cannot update the initramfs"; }
 }
 
 import_container_images() {
@@ -116,6 +131,7 @@ block_services
 stop_node
 install_packages
 configure_services
+keep_volumes_inactive_in_installer
 import_container_images
 update_system_caches
 bash "$here/generalize.sh" "$distribution"

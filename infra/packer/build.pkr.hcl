@@ -3,7 +3,8 @@
 locals {
   upload = "/var/tmp/cluster-os-build"
   qemuargs = [
-    ["-cpu", var.accelerator == "kvm" ? "host" : "max"],
+    # The features that are turned off make emulated programs slower.
+    ["-cpu", var.accelerator == "kvm" ? "host" : "max,erms=off,fsrm=off,la57=off"],
     ["-serial", "file:${var.serial_log}"],
     # Packer would forward the SSH port on all of the host's addresses.
     ["-netdev", "user,id=user.0,hostfwd=tcp:127.0.0.1:{{ .SSHHostPort }}-:22"],

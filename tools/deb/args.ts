@@ -1,6 +1,7 @@
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { ALL_PACKAGES, PACKAGE_NAMES, type PackageName } from "./packages.ts";
 
 export const REPOSITORY = resolve(import.meta.dirname, "../..");
 
@@ -18,12 +19,6 @@ export interface Args {
   /** Another minor version of Kubernetes than the usual one, for example "v1.35"; undefined: the usual one. */
   readonly kubernetes: string | undefined;
 }
-
-/** What a machine of the lab has, in the order in which they are installed. */
-export const PACKAGE_NAMES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"] as const;
-/** Every package there is. That of k3s needs its program, see tools/k3s. cluster-os-image is for disk images only. */
-export const ALL_PACKAGES = [...PACKAGE_NAMES, "cluster-os-k3s", "cluster-os-image"] as const;
-export type PackageName = (typeof ALL_PACKAGES)[number];
 
 export const USAGE = `usage: node tools/deb/build.ts [--out FOLDER] [--apps FOLDER] [--kubernetes vX.Y] [PACKAGE...]
 packages: ${ALL_PACKAGES.join(" ")} (default: ${PACKAGE_NAMES.join(", ")})`;

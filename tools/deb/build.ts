@@ -5,16 +5,19 @@
  *
  * Same inputs, same bytes; a package whose inputs are those of an earlier build is taken from there.
  */
+import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CACHE, parse, REPOSITORY, USAGE, type Args, type PackageName } from "./args.ts";
+import { CACHE, parse, REPOSITORY, USAGE, type Args } from "./args.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
+import { prepareJupyter } from "../jupyter/package.ts";
 import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
-import { bundle, HOST_PROGRAMS, POD_PROGRAMS } from "./bundle.ts";
+import { bundle, POD_PROGRAMS } from "./bundle.ts";
 import { chartKey } from "./chart.ts";
 import { deliver, pack } from "./dpkg.ts";
 import { kept, keyOf, keyOfFiles } from "./kept.ts";
+import { chunksOf, entryOf, type PackageName } from "./packages.ts";
 import {
   debianTreePath,
   fencer,
@@ -25,7 +28,15 @@ import {
   operatorsImageKey,
   type Minor,
 } from "./parts.ts";
-import { stageClusterOs, stageK3s, stageKubernetes, stageSlurm, type Bundled } from "./stage.ts";
+import {
+  requireCalledPrograms,
+  stageClusterOs,
+  stageCommon,
+  stageK3s,
+  stageKubernetes,
+  stageSlurm,
+  type Bundled,
+} from "./stage.ts";
 import { bundleImagePrograms, stageImage } from "./stage-image.ts";
 import { UNIT_FOLDER, unitsOf } from "./units.ts";
 
@@ -52,29 +63,33 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
   const work = await mkdtemp(join(tmpdir(), "cluster-os-deb-"));
   try {
     const bundled = { host: join(work, "host"), pod: join(work, "pod") };
-    if (name === "cluster-os") {
-      await bundle(args.apps, HOST_PROGRAMS, bundled.host);
-      await bundle(args.apps, POD_PROGRAMS, bundled.pod);
-    }
+    const { programs } = entryOf(name);
+    if (programs) await bundle(args.apps, programs, bundled.host, chunksOf(name));
+    if (name === "cluster-os") await bundle(args.apps, POD_PROGRAMS, bundled.pod);
     if (name === "cluster-os-image") await bundleImagePrograms(args.apps, bundled.host);
     const units = await unitsOf(name);
     const k3s =
       name === "cluster-os-k3s"
         ? await k3sProgram({ path: process.env["K3S_BINARY"], sha256: process.env["K3S_SHA256"] })
         : undefined;
+    const jupyter =
+      name === "cluster-os-jupyter" ? await prepareJupyter(args.apps, version, work) : undefined;
     const key = keyOf(
       version,
       await ownKey(name),
       await programsKey(name, bundled, args.kubernetes),
-      k3s === undefined ? "" : await keyOfFiles(k3s),
+      k3s === undefined ? (jupyter?.key ?? "") : await keyOfFiles(k3s),
     );
     const folder = await kept(join(CACHE, "deb", name), key, async (draft) => {
       const root = join(work, "root");
-      if (name === "cluster-os") await stageClusterOs(root, units, bundled, version);
-      else if (name === "cluster-os-slurm") await stageSlurm(root, units);
-      else if (name === "cluster-os-image") await stageImage(root, units, bundled.host);
-      else if (k3s !== undefined) await stageK3s(root, units, k3s);
-      else await stageKubernetes(root, units, args.kubernetes);
+      await stageCommon(root, name, bundled);
+      if (name === "cluster-os") await stageClusterOs(root, bundled, version);
+      else if (name === "cluster-os-kubernetes") await stageKubernetes(root, args.kubernetes);
+      else if (name === "cluster-os-slurm") await stageSlurm(root);
+      else if (name === "cluster-os-image") await stageImage(root, bundled.host);
+      else if (k3s !== undefined) await stageK3s(root, k3s);
+      else await jupyter?.stage(root);
+      await requireCalledPrograms(root, units);
       await pack({ name, version, kubernetes, units, root, file: join(draft, file) });
     });
     return await deliver(join(folder, file), args.out);
@@ -98,8 +113,8 @@ async function ownKey(name: PackageName): Promise<string> {
 /** The programs in a package, but for those that the environment gives. */
 async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): Promise<string> {
   if (name === "cluster-os-slurm") return keyOfFiles(await fencer());
-  if (name === "cluster-os-image") return keyOfFiles(bundled.host);
-  if (name !== "cluster-os") return kubernetesKey(minor);
+  if (name === "cluster-os-kubernetes" || name === "cluster-os-k3s") return kubernetesKey(minor);
+  if (name !== "cluster-os") return existsSync(bundled.host) ? keyOfFiles(bundled.host) : "";
   return keyOf(
     await keyOfFiles(bundled.host, await nodeWireguard()),
     await operatorsImageKey(bundled.pod),

@@ -1,18 +1,25 @@
 import { access } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { PACKAGES } from "./packages.ts";
 
 /** The programs that the package brings to each machine, each the app of that name. */
-export const HOST_PROGRAMS = ["bootstrap", "node-agent", "cli"] as const;
+export const HOST_PROGRAMS = PACKAGES["cluster-os"].programs;
 
 /** Programs that run in pods, together in one image: Node is most of it, and what they share is there once. */
-export const POD_PROGRAMS = ["clusternode-operator", "slurm-operator"] as const;
+export const POD_PROGRAMS = ["clusternode-operator", "slurm-operator", "workspace-operator"] as const;
 
 /**
  * Bundles the apps into `out`: one small file each, and shared chunks. What an app imports lazily (the Kubernetes
- * client costs 40 MB of memory) stays a chunk of its own that only those load who use it.
+ * client costs 40 MB of memory) stays a chunk of its own that only those load who use it. Two Debian packages cannot
+ * contain the same file, so each has its own `chunks` directory.
  */
-export async function bundle(apps: string, programs: readonly string[], out: string): Promise<void> {
+export async function bundle(
+  apps: string,
+  programs: readonly string[],
+  out: string,
+  chunks?: string,
+): Promise<void> {
   const entryPoints = await Promise.all(
     programs.map(async (app) => {
       const source = join(apps, app, "src/main.ts");
@@ -22,13 +29,14 @@ export async function bundle(apps: string, programs: readonly string[], out: str
       return { in: source, out: app };
     }),
   );
-  await bundleEntries(entryPoints, out);
+  await bundleEntries(entryPoints, out, chunks);
 }
 
 /** The same of any programs: each source `in` becomes the file `out`.js in the folder. */
 export async function bundleEntries(
   entryPoints: readonly { readonly in: string; readonly out: string }[],
   out: string,
+  chunks = "chunks",
 ): Promise<void> {
   await build({
     entryPoints: [...entryPoints],
@@ -39,7 +47,7 @@ export async function bundleEntries(
     platform: "node",
     target: "node24",
     conditions: ["@cluster-os/source"],
-    chunkNames: "chunks/[name]-[hash]",
+    chunkNames: `${chunks}/[name]-[hash]`,
     // Stack traces in a cluster's logs are worth more than a megabyte.
     minify: false,
     keepNames: true,

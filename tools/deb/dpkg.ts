@@ -12,8 +12,9 @@ import {
 } from "node:fs/promises";
 import { basename, join, relative } from "node:path";
 import { execa } from "execa";
-import { REPOSITORY, type PackageName } from "./args.ts";
-import type { Units } from "./units.ts";
+import { REPOSITORY } from "./args.ts";
+import type { PackageName } from "./packages.ts";
+import { isDropIn, type Units } from "./units.ts";
 
 /** 2026-01-01: every file of a package has this date, so that two builds of one source are the same bytes. */
 const DEFAULT_EPOCH = "1767225600";
@@ -39,7 +40,7 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
     ...(kubernetes !== undefined && { KUBERNETES_VERSION: kubernetes }),
     INSTALLED_SIZE: String(await installedKib(root)),
     UNITS: units.enabled.join(" "),
-    ALL_UNITS: units.entries.filter((entry) => !entry.endsWith(".d")).join(" "),
+    ALL_UNITS: units.entries.filter((entry) => !isDropIn(entry)).join(" "),
     RESTARTED_UNITS: units.restarted.join(" "),
   };
   for (const script of ["control", "postinst", "prerm", "postrm"]) {

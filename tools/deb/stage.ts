@@ -1,13 +1,16 @@
 import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { REPOSITORY, type PackageName } from "./args.ts";
+import { REPOSITORY } from "./args.ts";
+import { HOST_PROGRAMS } from "./bundle.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { K3S_VERSION } from "../k3s/program.ts";
 import { renderManifests } from "./chart.ts";
 import { stageCompletions } from "./completion.ts";
 import { stageNetworkDefaults } from "./network-defaults.ts";
+import { entryOf, packagesOfKind, type PackageName } from "./packages.ts";
 import * as parts from "./parts.ts";
-import { programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
+import { stageStaticFiles } from "./static-files.ts";
+import { isDropIn, programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
 
 const LIB = "usr/lib/cluster-os";
 /** What cluster-os-kubernetes brings, by the names by which it is called. */
@@ -32,13 +35,7 @@ export interface Bundled {
 }
 
 /** Lays out cluster-os below `root`. */
-export async function stageClusterOs(
-  root: string,
-  units: Units,
-  bundled: Bundled,
-  version: string,
-): Promise<void> {
-  await cp(bundled.host, join(root, LIB), { recursive: true });
+export async function stageClusterOs(root: string, bundled: Bundled, version: string): Promise<void> {
   await write(join(root, LIB, "package.json"), '{ "type": "module" }\n', 0o644);
   await place(await parts.nodeRuntime(), join(root, LIB, "bin/node"), 0o755);
   await place(await parts.wireguardGo(), join(root, LIB, "bin/wireguard-go"), 0o755);
@@ -56,13 +53,10 @@ export async function stageClusterOs(
   await place(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);
   const manifests = await renderManifests({ version, image: image.reference });
   await write(join(root, LIB, "manifests.json"), `${JSON.stringify(manifests)}\n`, 0o644);
-  await stageUnits(root, units);
-  await requireCalledPrograms(root, units);
-  await stageDocumentation(root, "cluster-os");
 }
 
 /** Lays out cluster-os-kubernetes below `root`. */
-export async function stageKubernetes(root: string, units: Units, minor: parts.Minor): Promise<void> {
+export async function stageKubernetes(root: string, minor: parts.Minor): Promise<void> {
   const hyperkube = await parts.hyperkube(minor);
   await place(hyperkube, join(root, LIB, "kubernetes/hyperkube"), 0o755);
   // So that nobody has to run the program to know.
@@ -78,12 +72,10 @@ export async function stageKubernetes(root: string, units: Units, minor: parts.M
   await place(sysctl, join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
   // The kubelet complains at every start if its folder of static pods is missing.
   await mkdir(join(root, "etc/kubernetes/manifests"), { recursive: true });
-  await stageUnits(root, units);
-  await stageDocumentation(root, "cluster-os-kubernetes");
 }
 
 /** Lays out cluster-os-k3s below `root`. k3s has everything in it but DNS and the container that holds a pod together. */
-export async function stageK3s(root: string, units: Units, program: string): Promise<void> {
+export async function stageK3s(root: string, program: string): Promise<void> {
   await place(program, join(root, "usr/bin/k3s"), 0o755);
   await write(join(root, LIB, "k3s/version"), `${K3S_VERSION}\n`, 0o644);
   // Called by these names it is these programs.
@@ -93,12 +85,10 @@ export async function stageK3s(root: string, units: Units, program: string): Pro
   const sources = join(REPOSITORY, "infra/deb/cluster-os-k3s");
   await place(join(sources, "sysctl.conf"), join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
   await place(join(sources, "tmpfiles.conf"), join(root, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"), 0o644);
-  await stageUnits(root, units);
-  await stageDocumentation(root, "cluster-os-k3s");
 }
 
 /** Lays out cluster-os-slurm below `root`. SLURM itself is Debian's. */
-export async function stageSlurm(root: string, units: Units): Promise<void> {
+export async function stageSlurm(root: string): Promise<void> {
   await place(await parts.fencer(), join(root, LIB, "bin/fencer"), 0o755);
   const sources = join(REPOSITORY, "infra/deb/cluster-os-slurm");
   await place(join(sources, "slurm-completions"), join(root, "usr/bin/slurm-completions"), 0o755);
@@ -109,41 +99,44 @@ export async function stageSlurm(root: string, units: Units): Promise<void> {
   const sshd = join(root, "etc/ssh/sshd_config.d/60-cluster-os-slurm.conf");
   await place(join(sources, "sshd.conf"), sshd, 0o644);
   await stageNetworkDefaults(root);
-  await stageUnits(root, units);
-  await requireCalledPrograms(root, units);
-  await stageDocumentation(root, "cluster-os-slurm");
 }
 
-export async function stageUnits(root: string, units: Units): Promise<void> {
-  for (const entry of units.entries) {
-    const destination = join(root, "usr/lib/systemd/system", entry);
-    if (!entry.endsWith(".d")) await place(join(UNIT_FOLDER, entry), destination, 0o644);
-    else {
-      for (const file of await readdir(join(UNIT_FOLDER, entry))) {
-        await place(join(UNIT_FOLDER, entry, file), join(destination, file), 0o644);
-      }
-    }
-  }
+/** Lays out what any package can have: its apps, its files in infra/deb/NAME/root, its units and the license. */
+export async function stageCommon(root: string, name: PackageName, bundled: Bundled): Promise<void> {
+  const units = await unitsOf(name);
+  if (entryOf(name).programs) await cp(bundled.host, join(root, LIB), { recursive: true });
+  await stageStaticFiles(root, name);
+  await stageUnits(root, units);
+  await stageDocumentation(root, name);
+}
+
+async function stageUnits(root: string, units: Units): Promise<void> {
+  for (const entry of units.entries)
+    await place(join(UNIT_FOLDER, entry), join(root, "usr/lib/systemd/system", entry), 0o644);
   for (const name of units.libexec)
     await place(join(UNIT_FOLDER, "libexec", name), join(root, LIB, "libexec", name), 0o755);
 }
 
 /**
- * A unit that calls a program which is not there would fail on every machine; here it fails once. What the other package
- * brings counts: units that need it start where it is installed.
+ * A unit that calls a missing program would fail on every node; here it fails once. Programs of the core packages count as present.
  */
-async function requireCalledPrograms(root: string, units: Units): Promise<void> {
-  const ofKubernetes = (await unitsOf("cluster-os-kubernetes")).libexec.map((name) => `libexec/${name}`);
-  const own = await readdir(join(root, LIB), { recursive: true });
-  const there = new Set([...own, ...ofKubernetes].map((path) => `/${LIB}/${path}`));
-  for (const entry of units.entries.filter((name) => !name.endsWith(".d"))) {
+export async function requireCalledPrograms(root: string, units: Units): Promise<void> {
+  const core = await Promise.all(packagesOfKind("core").map(unitsOf));
+  const ofCore = [
+    "bin/node",
+    ...HOST_PROGRAMS.map((name) => `${name}.js`),
+    ...core.flatMap(({ libexec }) => libexec.map((name) => `libexec/${name}`)),
+  ].map((path) => `${LIB}/${path}`);
+  const own = await readdir(root, { recursive: true });
+  const there = new Set([...own, ...ofCore].map((path) => `/${path}`));
+  for (const entry of units.entries.filter((name) => !isDropIn(name))) {
     for (const program of programsCalled(await readFile(join(UNIT_FOLDER, entry), "utf8"))) {
       if (!there.has(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
     }
   }
 }
 
-export async function stageDocumentation(root: string, packageName: PackageName): Promise<void> {
+async function stageDocumentation(root: string, packageName: PackageName): Promise<void> {
   const license = await readFile(join(REPOSITORY, "LICENSE"), "utf8");
   const note =
     "Cluster-OS, and the free software that it contains. Notices of bundled packages lie beside the programs.\n\n";

@@ -1,9 +1,10 @@
 import { readdir, readFile } from "node:fs/promises";
-import { basename, join } from "node:path";
-import { REPOSITORY, type PackageName } from "./args.ts";
+import { basename, join, matchesGlob } from "node:path";
+import { REPOSITORY } from "./args.ts";
+import { ALL_PACKAGES, entryOf, type PackageName } from "./packages.ts";
 
 export interface Units {
-  /** Entries of infra/systemd: unit files, and folders of additions to others' units (NAME.d). */
+  /** Paths in infra/systemd: unit files, and drop-ins (UNIT.d/NAME.conf). */
   readonly entries: readonly string[];
   /** Units that systemd starts at boot. */
   readonly enabled: readonly string[];
@@ -15,68 +16,33 @@ export interface Units {
 
 export const UNIT_FOLDER = join(REPOSITORY, "infra/systemd");
 
-/** What belongs to the packages for Kubernetes, SLURM and disk images; everything else is in cluster-os. */
-const OWNERS: Readonly<Record<string, PackageName>> = {
-  "kubelet.service": "cluster-os-kubernetes",
-  "kubelet.service.d": "cluster-os-kubernetes",
-  "containerd.service.d": "cluster-os-kubernetes",
-  "cluster-os-images.service": "cluster-os-kubernetes",
-  "import-images": "cluster-os-kubernetes",
-  "start-slurmctld": "cluster-os-slurm",
-  "try-slurmctld": "cluster-os-slurm",
-  "tell-completions": "cluster-os-slurm",
-  "cluster-os-completions.socket": "cluster-os-slurm",
-  "cluster-os-completions@.service": "cluster-os-slurm",
-  "cluster-os-slurm-directories.service": "cluster-os-slurm",
-  "cluster-os-slurmctld.service": "cluster-os-slurm",
-  "cluster-os-slurmdbd.service": "cluster-os-slurm",
-  "cluster-os-slurmrestd.service": "cluster-os-slurm",
-  "cluster-os-node-agent.service.d": "cluster-os-slurm",
-  "munge.service.d": "cluster-os-slurm",
-  "sackd.service.d": "cluster-os-slurm",
-  "slurmd.service.d": "cluster-os-slurm",
-  "k3s.service": "cluster-os-k3s",
-  "k3s-agent.service": "cluster-os-k3s",
-  "k3s-link-images": "cluster-os-k3s",
-  "k3s-stop-pods": "cluster-os-k3s",
-  "cluster-os-bootstrap.service.d": "cluster-os-image",
-  "cluster-os-console.service": "cluster-os-image",
-  "cluster-os-installer.service": "cluster-os-image",
-  "cluster-os-installer.target": "cluster-os-image",
-  "cluster-os-setup.path": "cluster-os-image",
-  "cluster-os-setup.service": "cluster-os-image",
-  "cluster-os-ssh-host-keys.service": "cluster-os-image",
-  "cluster-os-wifi-retry.service": "cluster-os-image",
-  "cluster-os-wifi-retry.timer": "cluster-os-image",
-  "getty@tty1.service.d": "cluster-os-image",
-  "getty@tty2.service.d": "cluster-os-image",
-  "iwd.service.d": "cluster-os-image",
-  "systemd-networkd-wait-online.service.d": "cluster-os-image",
-  "has-login": "cluster-os-image",
-  "rescue-getty": "cluster-os-image",
-};
+/** The package of a path in infra/systemd. A drop-in that is named after a package belongs to that package. */
+export function ownerOf(path: string): PackageName {
+  const [first = "", second = ""] = path.split("/");
+  const named = ALL_PACKAGES.find((name) => name !== "cluster-os" && second === `${name}.conf`);
+  const entry = first === "libexec" ? second : first;
+  const matches = (name: PackageName): boolean =>
+    (entryOf(name).units ?? []).some((pattern) => matchesGlob(entry, pattern));
+  return named ?? ALL_PACKAGES.find(matches) ?? "cluster-os";
+}
 
-/** The mesh and the balancer carry traffic, and outlive an upgrade. */
-const RESTARTED = new Set([
-  "cluster-os-bootstrap.service",
-  "cluster-os-console.service",
-  "cluster-os-node-agent.service",
-  "cluster-os-pod-images.service",
-]);
+export function isDropIn(entry: string): boolean {
+  return entry.includes(".d/");
+}
 
 export async function unitsOf(packageName: PackageName): Promise<Units> {
-  const isOurs = (name: string): boolean => (OWNERS[name] ?? "cluster-os") === packageName;
-  const names = (await readdir(UNIT_FOLDER)).sort().filter(isOurs);
-  const entries = names.filter((name) => /\.(service|socket|target|path|timer|slice|mount|d)$/.test(name));
+  const all = await readdir(UNIT_FOLDER, { recursive: true });
+  const paths = all.sort().filter((path) => ownerOf(path) === packageName);
+  const units = paths.filter((path) => /^[^/]+\.(service|socket|target|path|timer|slice|mount)$/.test(path));
   const enabled: string[] = [];
-  for (const name of entries.filter((entry) => !entry.endsWith(".d"))) {
+  for (const name of units) {
     if (/^\[Install\]$/m.test(await readFile(join(UNIT_FOLDER, name), "utf8"))) enabled.push(name);
   }
   return {
-    entries,
+    entries: [...units, ...paths.filter(isDropIn)],
     enabled,
-    restarted: entries.filter((name) => RESTARTED.has(name)),
-    libexec: (await readdir(join(UNIT_FOLDER, "libexec")).catch(() => [])).sort().filter(isOurs),
+    restarted: entryOf(packageName).restarted ?? [],
+    libexec: paths.filter((path) => path.startsWith("libexec/")).map((path) => basename(path)),
   };
 }
 

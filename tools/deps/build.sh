@@ -27,7 +27,8 @@ if [ -n "$tree" ]; then
   [ "$status" = 0 ] || exit "$status"
 fi
 
-for package in cluster-os-kubernetes cluster-os cluster-os-slurm; do
+packages=$(node tools/deb/packages.ts core feature)
+for package in $packages; do
   step "$package" "Building the package $package" node tools/deb/build.ts "$package"
   built+=("$(tail -n 1 "$logs/$package.log")")
 done

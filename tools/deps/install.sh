@@ -8,6 +8,7 @@ packages=(
   ca-certificates git                                    # downloads; the repository tests
   make gcc libc6-dev                                     # the pause container
   g++ python3                                            # node-gyp: the native part of libs/node-wireguard
+  python3-venv                                           # the checks of JupyterHub's Python module
   mmdebstrap zstd dpkg-dev                               # the machines' Debian tree, our packages
   systemd-container iproute2 nftables conntrack          # machines and their network
   procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks
@@ -16,6 +17,7 @@ packages=(
   haproxy                                                # the balancer's tests
   wireguard-tools iputils-ping openssl                   # looking at the mesh from outside
   fdisk e2fsprogs dosfstools squashfs-tools              # the installer's tests
+  rsync attr                                             # storage-agent's tests of homes and quotas
   mtools xorriso qemu-utils                              # make release reads the images
 )
 

@@ -81,7 +81,9 @@ add_layer() {
 build_tree() {
   local version deb packages provisioning
   version=$(node --print 'require("./package.json").version')
-  local node_debs=("$PWD"/dist/cluster-os{-kubernetes,,-slurm}_"$version"_amd64.deb)
+  packages=$(node tools/deb/packages.ts core feature)
+  local node_debs=()
+  for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_amd64.deb"); done
   for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node"; done
   step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
   step image-tools "Building the tools tree" tools/vm-image/build.sh tools

@@ -44,11 +44,16 @@ choose_base() {
 }
 
 choose_packages() {
-  local version name advice kubernetes=cluster-os-kubernetes
+  local version name advice names
   version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
-  if [ "$template" = ubuntu ]; then kubernetes=cluster-os-k3s; fi
+  names=$(node tools/deb/packages.ts core feature image) || fail "could not list the packages. Run: make deps" 2
+  if [ "$template" = ubuntu ]; then
+    names=${names/cluster-os-kubernetes/cluster-os-k3s}
+    # Its server tree needs Debian 13's Python.
+    names=${names/cluster-os-jupyter/}
+  fi
   debs=()
-  for name in "$kubernetes" cluster-os cluster-os-slurm cluster-os-image; do
+  for name in $names; do
     debs+=("$dist/${name}_${version}_amd64.deb")
     case $name in
       cluster-os-k3s) advice="K3S_BINARY=FILE K3S_SHA256=DIGITS npx node tools/deb/build.ts $name" ;;

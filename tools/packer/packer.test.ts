@@ -63,8 +63,10 @@ describe("Packer", function () {
   describe("is started by build.sh", () => {
     // Records what a build is given, in place of running a VM.
     beforeEach(() => {
-      for (const name of ["", "-kubernetes", "-k3s", "-slurm", "-image"])
+      for (const name of ["", "-kubernetes", "-k3s", "-slurm", "-storage", "-jupyter", "-image"])
         write(`dist/cluster-os${name}_1.2.3_amd64.deb`, "");
+      write("tools/deb/packages.ts", readFileSync(join(REPOSITORY, "tools/deb/packages.ts"), "utf8"));
+      write("bin/node", `#!/bin/sh\nexec "${process.execPath}" --no-warnings "$@"`);
       write("base.img", "");
       write("tools/vm-image/build.sh", "#!/bin/sh\necho /tools\n");
       write("bin/id", "#!/bin/sh\necho 0\n");
@@ -89,8 +91,11 @@ describe("Packer", function () {
           .to.include(`-only=qemu.${template}`)
           .and.include("PKR_VAR_accelerator=tcg")
           .and.include("PKR_VAR_base_checksum=sha256:e3b0c442");
+        const jupyter = template === "debian" ? ["-jupyter"] : [];
         expect(readdirSync(join(checkout, "upload/debs"))).to.have.members(
-          ["", `-${kubernetes}`, "-slurm", "-image"].map((name) => `cluster-os${name}_1.2.3_amd64.deb`),
+          ["", `-${kubernetes}`, "-slurm", "-storage", ...jupyter, "-image"].map(
+            (name) => `cluster-os${name}_1.2.3_amd64.deb`,
+          ),
         );
         const seed = parse(read("seed/user-data")) as { autoinstall?: { "user-data": object } };
         expect(seed.autoinstall?.["user-data"] ?? seed).to.deep.include({

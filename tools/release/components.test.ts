@@ -1,9 +1,19 @@
 import { expect } from "chai";
-import { debianComponents, goComponents, npmComponents } from "./components.ts";
+import { debianComponents, goComponents, npmComponents, pythonComponents } from "./components.ts";
 
 const purls = (components: readonly { purl: string }[]) => components.map(({ purl }) => purl);
 
 describe("the components of an SBOM", () => {
+  it("include Python distributions by their normalized names", () => {
+    const paths = [
+      "Jupyter_Server-2.21.1.dist-info/METADATA",
+      "Jupyter_Server-2.21.1.dist-info/RECORD",
+      "a/b.js",
+    ];
+    const found = paths.flatMap((path) => pythonComponents(`site-packages/${path}`));
+    expect(purls(found)).to.deep.equal(["pkg:pypi/jupyter-server@2.21.1"]);
+  });
+
   it("include held Debian packages, and not removed ones", () => {
     const status = [
       "Package: bsdutils\nStatus: hold ok installed\nArchitecture: amd64\nSource: util-linux (2.41-5)\nVersion: 1:2.41-5",

@@ -1,4 +1,4 @@
-/** Finds third-party software in the records that dpkg, esbuild and Go leave in their output. */
+/** Finds third-party software in the records that dpkg, esbuild, pip and Go leave in their output. */
 
 export interface Component {
   readonly name: string;
@@ -41,6 +41,14 @@ export function npmComponent(path: string, locked: LockedPackages): Component {
   const { name = path.replace(/^.*node_modules\//, ""), version, license } = locked[path] ?? {};
   if (version === undefined) throw new Error(`${path} is bundled, but is not in package-lock.json`);
   return { name, version, purl: purlOf("npm", name, version), ...(license !== undefined && { license }) };
+}
+
+/** The Python distribution whose metadata is at `path`, or none if `path` is another file. */
+export function pythonComponents(path: string): Component[] {
+  const [, directory, version] = /\/([^/-]+)-([^/-]+)\.dist-info\/METADATA$/.exec(path) ?? [];
+  if (directory === undefined || version === undefined) return [];
+  const name = directory.toLowerCase().replace(/[._]+/g, "-");
+  return [{ name, version, purl: purlOf("pypi", name, version) }];
 }
 
 /** The standard library and the modules in the output of `go version -m`. */

@@ -9,7 +9,14 @@ import { wireguardGo } from "../deb/parts.ts";
 import { writeImage } from "../images/oci.ts";
 
 export const TEMPLATE = "wifi:\n  ssid: default\n#joinKey: <the key>\n";
-export const PACKAGES = ["cluster-os", "cluster-os-kubernetes", "cluster-os-slurm", "cluster-os-image"];
+export const PACKAGES = [
+  "cluster-os",
+  "cluster-os-kubernetes",
+  "cluster-os-slurm",
+  "cluster-os-storage",
+  "cluster-os-jupyter",
+  "cluster-os-image",
+];
 
 /** File contents by path. */
 export type Files = Readonly<Record<string, string | Buffer>>;

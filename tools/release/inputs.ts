@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { ALL_PACKAGES, entryOf, type PackageName } from "../deb/packages.ts";
 import { ReleaseError } from "./error.ts";
 import { filesBelow } from "./files.ts";
 
@@ -25,15 +26,15 @@ export const OPTIONAL_PACKAGE = "cluster-os-k3s";
 const RECIPES = ["infra/image", "tools/disk-image"];
 
 export function packageInputs(dist: string, version: string): (Input & { readonly name: string })[] {
-  return [
-    { name: "cluster-os", command: "make node" },
-    { name: "cluster-os-kubernetes", command: "make node" },
-    { name: "cluster-os-slurm", command: "make node" },
-    { name: "cluster-os-image", command: "make image" },
-    { name: OPTIONAL_PACKAGE, command: `node tools/deb/build.ts ${OPTIONAL_PACKAGE}` },
-  ]
+  return ALL_PACKAGES.map((name) => ({ name, command: commandFor(name) }))
     .map((one) => ({ ...one, file: `${one.name}_${version}_amd64.deb` }))
     .filter(({ name, file }) => name !== OPTIONAL_PACKAGE || existsSync(join(dist, file)));
+}
+
+function commandFor(name: PackageName): string {
+  const { kind } = entryOf(name);
+  if (kind === "optional") return `node tools/deb/build.ts ${name}`;
+  return kind === "image" ? "make image" : "make node";
 }
 
 export function requirePresent(dist: string, inputs: readonly Input[]): void {

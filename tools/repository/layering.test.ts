@@ -141,7 +141,8 @@ describe("layering", function () {
 
   it("only what talks to Kubernetes loads its client, which costs 40 MB", () => {
     const mayLoad = (file: string, kind: "static" | "lazy"): boolean =>
-      file.startsWith("apps/node-agent/") || (kind === "lazy" && file.startsWith("apps/bootstrap/"));
+      file.startsWith("apps/node-agent/") ||
+      (kind === "lazy" && /^apps\/(bootstrap|jupyterhub-operator)\//.test(file));
     const wrong = files
       .filter((file) => /^(apps|libs)\/.*\.ts$/.test(file))
       .flatMap((file) =>

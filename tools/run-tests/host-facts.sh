@@ -20,5 +20,5 @@ works test -c /dev/net/tun
 works test -d /sys/module/wireguard
 works unshare --net --mount --pid --fork true
 dpkg-query --show gcc g++ iproute2 nftables conntrack haproxy openssl wireguard-tools iputils-ping \
-  systemd-container dnsmasq-base curl openssh-client buildah 2>&1
+  systemd-container dnsmasq-base curl openssh-client buildah rsync attr 2>&1
 exit 0

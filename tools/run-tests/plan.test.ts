@@ -4,7 +4,7 @@ import { plan, STAGE_NAMES, UsageError } from "./plan.ts";
 describe("the plan of a test run", () => {
   it("by default ends with the smoke cluster, which has the host to itself", () => {
     expect(plan([])).to.deep.equal({
-      background: ["format", "typecheck", "lint", "simulation"],
+      background: ["format", "typecheck", "lint", "simulation", "python"],
       foreground: ["builds", "unit", "repository"],
       exclusive: ["smoke"],
     });

@@ -1,7 +1,7 @@
 /** Decides which stages run, and in which order. */
 
 /** Deterministic and CPU-bound, so they can run at low priority while the tests wait for timers and servers. */
-const BACKGROUND = ["format", "typecheck", "lint", "simulation"] as const;
+const BACKGROUND = ["format", "typecheck", "lint", "simulation", "python"] as const;
 const FOREGROUND = ["builds", "unit", "repository"] as const;
 /** These run one at a time with the host to themselves. */
 const EXCLUSIVE = [

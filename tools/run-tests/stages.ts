@@ -23,6 +23,8 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
   typecheck: ({ run }) => check(run, "nx", ["run-many", "--targets=typecheck", "--outputStyle=static"]),
   lint: ({ run }) => check(run, "nx", ["run-many", "--targets=lint", "--outputStyle=static"]),
   simulation: (context) => test(context, "simulate"),
+  // ruff, mypy and pytest.
+  python: ({ run }) => check(run, "nx", ["run-many", "--targets=python", "--outputStyle=static"]),
   builds: ({ run }) => check(run, "tools/deps/build.sh", []),
   unit: (context) => test(context, "test", { only: (name) => name !== REPOSITORY }),
   repository: (context) => test(context, "test", { only: (name) => name === REPOSITORY }),

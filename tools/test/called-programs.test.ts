@@ -3,8 +3,8 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "chai";
 import { REPOSITORY } from "../deb/args.ts";
-import { IMAGE_FILES } from "../deb/stage-image.ts";
 import { KUBERNETES_PROGRAMS } from "../deb/stage.ts";
+import { staticFilesOf } from "../deb/static-files.ts";
 import { unitsOf } from "../deb/units.ts";
 
 const DRIVERS = join(REPOSITORY, "libs/kubernetes/src/drivers");
@@ -74,7 +74,7 @@ describe("programs that cluster-os-image calls by name", () => {
 
   it("are its own, or in a package that it depends on", async () => {
     const { entries } = await unitsOf("cluster-os-image");
-    const units = entries.map((entry) => `infra/systemd/${entry}${entry.endsWith(".d") ? "/*" : ""}`);
+    const units = entries.map((entry) => `infra/systemd/${entry}`);
     const inCode = /(?:\b(?:run|tryRun)\(|execFile\)\(|runLocked\(\s*\w+,\s*\[)\s*"([\w.-]+)"/g;
     const called = new Set([
       ...(await matchesIn(["apps/installer/src/**/*.ts"], inCode)),
@@ -84,7 +84,7 @@ describe("programs that cluster-os-image calls by name", () => {
     const [depends = ""] = await matchesIn(["infra/deb/cluster-os-image/control"], /^Depends: (.*)$/gm);
     const installed = [...Object.keys(PROGRAMS).slice(0, 3), ...depends.split(/[, ]+/)];
     const available = [
-      ...(await readdir(join(IMAGE_FILES, "usr/sbin"))),
+      ...(await readdir(join(staticFilesOf("cluster-os-image"), "usr/sbin"))),
       ...installed.flatMap((name) => PROGRAMS[name] ?? []),
     ];
     expect([...called].filter((program) => !available.includes(program))).to.deep.equal([]);

@@ -137,8 +137,13 @@ describe("the Helm chart cluster-os", function () {
     });
   }
 
+  const each = (scope: string, verbs: string, resources: string, names = "*"): string[] =>
+    resources
+      .split(" ")
+      .flatMap((resource) => verbs.split(" ").map((verb) => `${scope}: ${verb} ${resource} ${names}`));
+
   /** Every right of the operators, one line each: a new one has to be written here, and is seen in a review. */
-  const rights: Readonly<Record<(typeof POD_PROGRAMS)[number], readonly string[]>> = {
+  const rights: Readonly<Record<string, readonly string[]>> = {
     "clusternode-operator": [
       "cluster: get clusternodes *",
       "cluster: list clusternodes *",
@@ -177,6 +182,10 @@ describe("the Helm chart cluster-os", function () {
       "cluster: patch secrets *",
       "cluster: list clusternodes *",
       "cluster: watch clusternodes *",
+      "cluster: list clusterusers *",
+      "cluster: watch clusterusers *",
+      "cluster: list jupyterhubs *",
+      "cluster: watch jupyterhubs *",
       "cluster: list nodes *",
       "cluster: watch nodes *",
       "default: create events *",
@@ -198,6 +207,92 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os: patch endpointslices slurmrestd",
       "cluster-os: list configmaps *",
       "cluster-os: watch configmaps *",
+    ],
+    "workspace-operator": [
+      "cluster: get clusternodes *",
+      "cluster: list clusternodes *",
+      "cluster: watch clusternodes *",
+      "cluster: get slurmclusters *",
+      "cluster: list slurmclusters *",
+      "cluster: watch slurmclusters *",
+      "cluster: get persistentvolumeclaims *",
+      "cluster: list persistentvolumeclaims *",
+      "cluster: watch persistentvolumeclaims *",
+      "cluster: get clusterusers *",
+      "cluster: list clusterusers *",
+      "cluster: watch clusterusers *",
+      "cluster: create clusterusers *",
+      "cluster: update clusterusers *",
+      "cluster: patch clusterusers *",
+      "cluster: delete clusterusers *",
+      "cluster: get sharedfilesystems *",
+      "cluster: list sharedfilesystems *",
+      "cluster: watch sharedfilesystems *",
+      "cluster: create sharedfilesystems *",
+      "cluster: get storageclasses *",
+      "cluster: list storageclasses *",
+      "cluster: watch storageclasses *",
+      "cluster: create storageclasses *",
+      "cluster: update clusterusers/status *",
+      "cluster: patch clusterusers/status *",
+      "cluster: update sharedfilesystems/status *",
+      "cluster: patch sharedfilesystems/status *",
+      "cluster: patch persistentvolumeclaims/status *",
+      "cluster: list pods *",
+      "cluster: delete pods *",
+      "cluster: get persistentvolumes *",
+      "cluster: list persistentvolumes *",
+      "cluster: watch persistentvolumes *",
+      "cluster: create persistentvolumes *",
+      "cluster: patch persistentvolumes *",
+      "cluster: delete persistentvolumes *",
+      "cluster: create events *",
+      "cluster: patch events *",
+      "cluster-os: create leases *",
+      "cluster-os: get leases workspace-operator",
+      "cluster-os: update leases workspace-operator",
+      "cluster-os: get secrets *",
+      "cluster-os: create secrets *",
+      "cluster-os: update secrets *",
+      "cluster-os: patch secrets *",
+      "cluster-os: delete secrets *",
+      "cluster-os: list secrets user-accounts,user-passwords,user-seed",
+      "cluster-os: watch secrets user-accounts,user-passwords,user-seed",
+      "cluster-os: get configmaps *",
+      "cluster-os: list configmaps *",
+      "cluster-os: watch configmaps *",
+      "cluster-os: create configmaps *",
+      "cluster-os: update configmaps user-ids,storage-directories",
+      "cluster-os: patch configmaps user-ids,storage-directories",
+      ...each("cluster-os", "get create patch delete", "deployments", "jupyterhub-operator"),
+    ],
+    "jupyterhub-operator": [
+      ...each("cluster", "get list watch create patch", "jupyterhubs"),
+      ...each("cluster", "patch", "jupyterhubs/status"),
+      ...each("cluster", "list watch", "clusternodes pods"),
+      ...each("cluster", "get list watch create", "clusterusers"),
+      ...each("cluster", "create", "tokenreviews rolebindings"),
+      ...each("cluster", "create patch", "events"),
+      ...each("cluster", "get", "services", "proxy-public"),
+      ...each("cluster", "get create", "namespaces"),
+      ...each("cluster", "get", "rolebindings", "jupyterhub-operator"),
+      ...each("cluster", "bind", "clusterroles", "cluster-os:jupyterhub-release"),
+      ...each("cluster-os", "create", "leases secrets"),
+      ...each("cluster-os", "get update", "leases", "jupyterhub-operator"),
+      ...each("cluster-os", "get update", "secrets", "user-passwords,password-links,jupyterhub-setup"),
+      ...each("cluster-os", "get", "secrets", "slurm-default-munge"),
+      ...each("cluster-os", "get patch", "secrets", "jupyter-ca,jupyter-front-door"),
+      ...each("cluster-os", "delete", "secrets", "jupyter-front-door"),
+      ...each("cluster-os", "get create patch", "configmaps", "jupyterhub-users,jupyterhub-created"),
+    ],
+    // Bound in the namespace jupyterhub only.
+    "jupyterhub-release": [
+      ...each(
+        "cluster",
+        "get list watch create update patch delete",
+        "configmaps pods secrets serviceaccounts services deployments roles rolebindings",
+      ),
+      ...each("cluster", "get list watch", "replicasets events"),
     ],
   };
   for (const [name, expected] of Object.entries(rights)) {
@@ -233,6 +328,11 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os-revoked-nodes",
       "cluster-os-records",
       "cluster-os-dissolving",
+      "cluster-os-workspace-operator",
+      "cluster-os-storage-recovery",
+      "cluster-os-notebook-pods",
+      "cluster-os-notebook-users",
+      "cluster-os-jupyterhub-operator",
     ]);
   });
 });

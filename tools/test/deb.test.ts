@@ -3,10 +3,11 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { ALL_PACKAGES, parse, PACKAGE_NAMES, REPOSITORY } from "../deb/args.ts";
+import { parse, REPOSITORY } from "../deb/args.ts";
 import { deliver, fill, pack } from "../deb/dpkg.ts";
 import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
-import { programsCalled, unitsOf } from "../deb/units.ts";
+import { ALL_PACKAGES, PACKAGE_NAMES } from "../deb/packages.ts";
+import { ownerOf, programsCalled, unitsOf } from "../deb/units.ts";
 
 describe("deb: arguments", () => {
   it("builds both packages into dist by default", () => {
@@ -93,11 +94,28 @@ describe("deb: units", () => {
   it("every unit of infra/systemd is in exactly one package", async () => {
     const both = await Promise.all(ALL_PACKAGES.map(unitsOf));
     const packed = both.flatMap((units) => units.entries).sort();
-    const present = (await readdir(join(REPOSITORY, "infra/systemd")))
-      .filter((name) => name.includes("."))
+    const present = (await readdir(join(REPOSITORY, "infra/systemd"), { recursive: true }))
+      .filter((name) => name.includes(".") && !name.endsWith(".d") && !name.startsWith("libexec/"))
       .sort();
     expect(packed).to.deep.equal(present.filter((name) => !name.endsWith(".md")));
     expect(new Set(packed).size).to.equal(packed.length);
+  });
+
+  for (const [path, owner] of Object.entries({
+    "cluster-os-node-agent.service": "cluster-os",
+    "cluster-os-node-agent.service.d/cluster-os-slurm.conf": "cluster-os-slurm",
+    "cluster-os-node-agent.service.d/cluster-os-storage.conf": "cluster-os-storage",
+    "slurmd.service.d/cluster-os.conf": "cluster-os-slurm",
+    "getty@tty1.service.d/cluster-os.conf": "cluster-os-image",
+    "cluster-os-ceph-osd.service": "cluster-os-storage",
+    "libexec/k3s-stop-pods": "cluster-os-k3s",
+  })) {
+    it(`${path} belongs to ${owner}`, () => expect(ownerOf(path)).to.equal(owner));
+  }
+
+  it("an upgrade restarts only units of its own package", async () => {
+    for (const { entries, restarted } of await Promise.all(ALL_PACKAGES.map(unitsOf)))
+      expect(entries).to.include.members([...restarted]);
   });
 
   it("what keeps slurmctld alive gets a processor before it", async () => {

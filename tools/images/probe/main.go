@@ -23,6 +23,8 @@ const usage = `usage:
   probe get URL           print the answer to one GET
   probe dns NAME          print the addresses of NAME
   probe fill MIB          take so much memory and keep it
+  probe write FILE TEXT   write TEXT to FILE
+  probe read FILE         print FILE
   probe sleep             do nothing until stopped
 `
 
@@ -52,6 +54,12 @@ func run(arguments []string) error {
 		return get(ctx, arguments[1])
 	case len(arguments) == 2 && arguments[0] == "dns":
 		return lookUp(ctx, arguments[1])
+	case len(arguments) == 3 && arguments[0] == "write":
+		return os.WriteFile(arguments[1], []byte(arguments[2]), 0o644)
+	case len(arguments) == 2 && arguments[0] == "read":
+		content, err := os.ReadFile(arguments[1])
+		fmt.Print(string(content))
+		return err
 	case len(arguments) == 1 && arguments[0] == "sleep":
 		<-ctx.Done()
 		return nil

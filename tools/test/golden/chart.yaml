@@ -35,6 +35,38 @@ spec:
       app.kubernetes.io/name: slurm-operator
       app.kubernetes.io/part-of: cluster-os
 ---
+# Source: cluster-os/templates/pod-disruption-budget.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: workspace-operator
+      app.kubernetes.io/part-of: cluster-os
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+# workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: jupyterhub-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+automountServiceAccountToken: false
+---
 # Source: cluster-os/templates/service-account.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -57,6 +89,20 @@ metadata:
   namespace: cluster-os
   labels:
     app.kubernetes.io/name: slurm-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+# Only pods that say so get its token.
+automountServiceAccountToken: false
+---
+# Source: cluster-os/templates/service-account.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.1.0"
@@ -90,6 +136,88 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+# admission-policies.yaml limits the names of what it creates.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:jupyterhub-operator
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [cluster-os.dev]
+    resources: [jupyterhubs]
+    verbs: [get, list, watch, create, patch]
+  - apiGroups: [cluster-os.dev]
+    resources: [jupyterhubs/status]
+    verbs: [patch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusternodes]
+    verbs: [list, watch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterusers]
+    verbs: [get, list, watch, create]
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
+  # It reads these before the namespace jupyterhub exists.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [proxy-public]
+    verbs: [get]
+  # It creates that namespace, and binds the role below in it.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get, create]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    verbs: [create]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: [jupyterhub-operator]
+    verbs: [get]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: ["cluster-os:jupyterhub-release"]
+    verbs: [bind]
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+# What Helm needs in the namespace jupyterhub, including the rights that the release grants to the hub.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:jupyterhub-release
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [""]
+    resources: [configmaps, pods, secrets, serviceaccounts, services]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [roles, rolebindings]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, list, watch]
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 # What slurm-operator may do: by name, but for looking at machines and at who was revoked. What is made has no name yet
@@ -126,11 +254,56 @@ rules:
     resources: [secrets]
     verbs: [create, patch]
   - apiGroups: [cluster-os.dev]
-    resources: [clusternodes]
+    resources: [clusternodes, clusterusers, jupyterhubs]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
+---
+# Source: cluster-os/templates/rbac/workspace-operator.yaml
+# What workspace-operator may do. admission-policies.yaml limits the names of what it creates.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:workspace-operator
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [cluster-os.dev]
+    resources: [clusternodes, slurmclusters]
+    verbs: [get, list, watch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterusers]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [cluster-os.dev]
+    resources: [sharedfilesystems]
+    verbs: [get, list, watch, create]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterusers/status, sharedfilesystems/status]
+    verbs: [update, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims/status]
+    verbs: [patch]
+  # After a node has mounted again, its pods that hold the previous mount are deleted.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, delete]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get, list, watch, create]
+  # The events of a claim are in the claim's namespace.
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -151,6 +324,25 @@ subjects:
     name: clusternode-operator
     namespace: cluster-os
 ---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:jupyterhub-operator
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: cluster-os:jupyterhub-operator
+subjects:
+  - kind: ServiceAccount
+    name: jupyterhub-operator
+    namespace: cluster-os
+---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -168,6 +360,25 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: slurm-operator
+    namespace: cluster-os
+---
+# Source: cluster-os/templates/rbac/workspace-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:workspace-operator
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: cluster-os:workspace-operator
+subjects:
+  - kind: ServiceAccount
+    name: workspace-operator
     namespace: cluster-os
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
@@ -195,6 +406,49 @@ rules:
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
     verbs: [delete]
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: cluster-os:jupyterhub-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [jupyterhub-operator]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [user-passwords, password-links, jupyterhub-setup]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [slurm-default-munge]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [jupyter-ca, jupyter-front-door]
+    verbs: [get, patch]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [jupyter-front-door]
+    verbs: [delete]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [jupyterhub-users, jupyterhub-created]
+    verbs: [get, create, patch]
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -254,6 +508,46 @@ rules:
     resources: [events]
     verbs: [create, patch]
 ---
+# Source: cluster-os/templates/rbac/workspace-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: cluster-os:workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [workspace-operator]
+    verbs: [get, update]
+  # Each node has its own storage Secrets, and RBAC has no name prefixes.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, create, update, patch, delete]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [user-accounts, user-passwords, user-seed]
+    verbs: [list, watch]
+  # It watches the revocations by label.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get, list, watch, create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [user-ids, storage-directories]
+    verbs: [update, patch]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [jupyterhub-operator]
+    verbs: [get, create, patch, delete]
+---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -272,6 +566,26 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: clusternode-operator
+    namespace: cluster-os
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: cluster-os:jupyterhub-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: cluster-os:jupyterhub-operator
+subjects:
+  - kind: ServiceAccount
+    name: jupyterhub-operator
     namespace: cluster-os
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
@@ -314,6 +628,45 @@ subjects:
     name: slurm-operator
     namespace: cluster-os
 ---
+# Source: cluster-os/templates/rbac/workspace-operator.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: cluster-os:workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: cluster-os:workspace-operator
+subjects:
+  - kind: ServiceAccount
+    name: workspace-operator
+    namespace: cluster-os
+---
+# Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: jupyterhub-accounts
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  selector:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+  ports:
+    - name: http
+      port: 8090
+---
 # Source: cluster-os/templates/service.yaml
 apiVersion: v1
 kind: Service
@@ -348,6 +701,26 @@ metadata:
 spec:
   selector:
     app.kubernetes.io/name: slurm-operator
+    app.kubernetes.io/part-of: cluster-os
+  ports:
+    - name: http
+      port: 8080
+      targetPort: http
+---
+# Source: cluster-os/templates/service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  selector:
+    app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
   ports:
     - name: http
@@ -573,6 +946,133 @@ spec:
           image: registry.local/cluster-os/operators:0.1.0-abc
           imagePullPolicy: IfNotPresent
           args: [/usr/lib/cluster-os/slurm-operator.js, --log-level, info]
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            # The machine's own balancer instead of the Service's address: it knows within seconds of a server that lost its
+            # power, the Service after kube-proxy and the endpoints' leases, which need a server to say so.
+            - name: KUBERNETES_SERVICE_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            - name: KUBERNETES_SERVICE_PORT
+              value: "7443"
+            - name: CLUSTER_OS_PATIENCE
+              value: "1"
+          ports:
+            - name: http
+              containerPort: 8080
+          startupProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 1
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            # A minute: another one leads long before, and on a busy machine a new start would only add to the load.
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: 192Mi
+            requests:
+              cpu: 20m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+# Source: cluster-os/templates/deployment.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: workspace-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: workspace-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  replicas: 2
+  revisionHistoryLimit: 3
+  # Each replica is on a machine of its own: a new one may have to wait until an old one made place.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: workspace-operator
+      app.kubernetes.io/part-of: cluster-os
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: workspace-operator
+        app.kubernetes.io/part-of: cluster-os
+        app.kubernetes.io/managed-by: cluster-os
+        app.kubernetes.io/version: "0.1.0"
+    spec:
+      serviceAccountName: workspace-operator
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      priorityClassName: system-cluster-critical
+      # Its own stop: 30 s for what is under way, and the lease given back.
+      terminationGracePeriodSeconds: 40
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      affinity:
+        nodeAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 50
+              preference:
+                matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: Exists
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: workspace-operator
+                  app.kubernetes.io/part-of: cluster-os
+      tolerations:
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+          effect: NoSchedule
+        # A lost machine's replica is made anew elsewhere after this time, instead of five minutes.
+        - key: node.kubernetes.io/not-ready
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+        - key: node.kubernetes.io/unreachable
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+      containers:
+        - name: operator
+          image: registry.local/cluster-os/operators:0.1.0-abc
+          imagePullPolicy: IfNotPresent
+          args: [/usr/lib/cluster-os/workspace-operator.js, --log-level, info]
           env:
             - name: POD_NAME
               valueFrom:
@@ -891,6 +1391,212 @@ spec:
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-workspace-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - leases
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - secrets
+          - configmaps
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - persistentvolumes
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: request.resource.resource != "leases" || (request.name in ["workspace-operator"])
+      message: workspace-operator creates only its own Lease
+    - expression: request.resource.resource != "secrets" || (request.name in ["user-accounts","user-passwords","user-seed","storage-state"] || request.name.startsWith("storage-node-") || request.name.startsWith("storage-recovery-"))
+      message: workspace-operator writes only the Secrets of users and storage
+    - expression: request.resource.resource != "secrets" || (object == null || object.type == "Opaque")
+      message: workspace-operator writes only Secrets of type Opaque
+    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories"])
+      message: workspace-operator writes only the ConfigMaps of users and storage
+    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").startsWith("/srv/cluster-os/volumes/"))'
+      message: workspace-operator creates and deletes only volumes in the shared file system
+    - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
+      message: workspace-operator does not set the labels of the servers' objects
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-storage-recovery
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - secrets
+  matchConditions:
+    - name: who
+      expression: '"cluster-os:node-agents" in request.userInfo.groups'
+  validations:
+    - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.?data.orValue({}).all(entry, entry == "data.json")
+      message: a node-agent may write only the entry data.json of its storage recovery Secret
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-notebook-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/notebooks
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:jupyterhub:hub"
+  validations:
+    - expression: object.spec.?securityContext.?runAsUser.orValue(0) >= 1000 && object.spec.?securityContext.?runAsUser.orValue(0) <= 59999 && object.spec.securityContext.?runAsGroup.orValue(0) == object.spec.?securityContext.?runAsUser.orValue(0) && !object.spec.securityContext.?fsGroup.hasValue() && !object.spec.securityContext.?supplementalGroups.hasValue() && object.spec.containers.all(c, c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0))
+      message: a notebook pod must run with one user's UID and GID, and no other groups
+    - expression: object.spec.containers.all(c, !c.?securityContext.?allowPrivilegeEscalation.orValue(true) && !c.securityContext.?privileged.orValue(false) && "ALL" in c.securityContext.?capabilities.?drop.orValue([]) && !c.securityContext.capabilities.?add.hasValue())
+      message: a notebook pod must drop all capabilities and forbid privilege escalation
+    - expression: object.spec.?securityContext.?seccompProfile.?type.orValue("") == "RuntimeDefault" && !object.spec.securityContext.?appArmorProfile.hasValue() && !object.spec.securityContext.?seLinuxOptions.hasValue() && !object.spec.securityContext.?sysctls.hasValue() && object.spec.containers.all(c, !c.?securityContext.?seccompProfile.hasValue() && !c.?securityContext.?appArmorProfile.hasValue() && !c.?securityContext.?seLinuxOptions.hasValue() && !c.?securityContext.?procMount.hasValue()) && !object.metadata.?annotations.orValue({}).exists(name, name.startsWith("container.apparmor."))
+      message: a notebook pod must keep the runtime's default confinement
+    - expression: '!object.spec.?hostNetwork.orValue(false) && !object.spec.?hostPID.orValue(false) && !object.spec.?hostIPC.orValue(false) && !object.spec.?initContainers.hasValue() && !object.spec.?nodeName.hasValue() && !object.spec.?resourceClaims.hasValue() && !object.spec.?priorityClassName.orValue("").startsWith("system-") && object.spec.containers.all(c, c.?ports.orValue([]).all(port, port.?hostPort.orValue(0) == 0))'
+      message: a notebook pod must not use the host's namespaces or ports, init containers, a node name, resource claims or a system priority
+    - expression: object.spec.containers.all(c, !c.?livenessProbe.hasValue() && !c.?readinessProbe.hasValue() && !c.?startupProbe.hasValue() && !c.?lifecycle.?postStart.hasValue() && !c.?lifecycle.?preStop.hasValue())
+      message: a notebook pod must not have probes or lifecycle hooks
+    - expression: "!object.spec.?automountServiceAccountToken.orValue(true) && object.spec.containers.all(c, !c.?envFrom.hasValue() && c.?env.orValue([]).all(variable, !variable.?valueFrom.?secretKeyRef.hasValue() && !variable.?valueFrom.?configMapKeyRef.hasValue()))"
+      message: a notebook pod must not get a service account token, Secrets or ConfigMaps
+    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/usr/lib/cluster-os/jupyter"])
+      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /usr/lib/cluster-os/jupyter
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-notebook-users
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  paramKind:
+    apiVersion: v1
+    kind: ConfigMap
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/notebooks
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:jupyterhub:hub"
+  validations:
+    - expression: string(object.spec.?securityContext.?runAsUser.orValue(0)) in params.?data.?uids.orValue("").split(" ")
+      message: a notebook pod must run with the UID of an enabled ClusterUser
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-jupyterhub-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - namespaces
+          - secrets
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - leases
+      - apiGroups:
+          - rbac.authorization.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - rolebindings
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:jupyterhub-operator"
+  validations:
+    - expression: request.resource.resource != "namespaces" || (request.name == "jupyterhub")
+      message: jupyterhub-operator creates only the namespace jupyterhub
+    - expression: request.resource.resource != "rolebindings" || (request.namespace == "jupyterhub")
+      message: jupyterhub-operator binds roles only in the namespace jupyterhub
+    - expression: request.resource.resource != "leases" || (request.name == "jupyterhub-operator")
+      message: jupyterhub-operator creates only its own Lease
+    - expression: request.resource.resource != "secrets" || (request.namespace == "jupyterhub" || (request.name in ["user-passwords","password-links","jupyterhub-setup","jupyter-ca","jupyter-front-door"] && object.type in ["Opaque", "kubernetes.io/tls"]))
+      message: jupyterhub-operator creates only the Secrets of passwords and certificates
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: cluster-os-node-agents
@@ -974,3 +1680,70 @@ spec:
         - key: cluster-os.dev/frozen
           operator: Exists
     parameterNotFoundAction: Allow
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-workspace-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-workspace-operator
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-storage-recovery
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-storage-recovery
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-notebook-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-notebook-pods
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-notebook-users
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-notebook-users
+  validationActions:
+    - Deny
+  paramRef:
+    namespace: cluster-os
+    selector:
+      matchExpressions:
+        - key: cluster-os.dev/jupyterhub-users
+          operator: Exists
+    parameterNotFoundAction: Allow
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-jupyterhub-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-jupyterhub-operator
+  validationActions:
+    - Deny

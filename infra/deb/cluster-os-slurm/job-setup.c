@@ -1,0 +1,103 @@
+/*
+ * SLURM plugin, see spank(8). It runs as root, with two arguments in plugstack.conf: a directory that only root can write, and
+ * a program. Before a step opens any file, the plugin waits for the program and points TMPDIR at a private directory of the
+ * job. It removes that directory when the job ends. A failure never fails the job or drains the node.
+ *
+ * Prolog and Epilog belong to the site, and would drain a node that lacks the script, such as one that has not been upgraded yet.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The part of SLURM's plugin interface that is used here, so that the build host needs no SLURM headers. */
+typedef struct spank_handle *spank_t;
+enum { S_JOB_UID = 0, S_JOB_GID = 1, S_JOB_ID = 2 };
+enum { ESPANK_SUCCESS = 0, ESPANK_NOSPACE = 3005 };
+int spank_remote(spank_t spank);
+int spank_get_item(spank_t spank, int item, ...);
+int spank_getenv(spank_t spank, const char *name, char *value, int size);
+int spank_setenv(spank_t spank, const char *name, const char *value, int overwrite);
+void slurm_error(const char *format, ...);
+int slurm_spank_init(spank_t spank, int argc, char **argv);
+int slurm_spank_job_epilog(spank_t spank, int argc, char **argv);
+
+const char plugin_name[] = "cluster-os-job-setup";
+const char plugin_type[] = "spank";
+/* SLURM loads only plugins of its own release: 24.11. */
+const unsigned int plugin_version = 24 << 16 | 11 << 8;
+const unsigned int spank_plugin_version = 1;
+
+struct job {
+  uid_t uid;
+  char directory[PATH_MAX];
+};
+
+/* The name includes the UID, so that a reused job ID never gives one user another's files. */
+static bool read_job(spank_t spank, const char *base, struct job *job) {
+  uint32_t id;
+  if (spank_get_item(spank, S_JOB_ID, &id) != ESPANK_SUCCESS) return false;
+  if (spank_get_item(spank, S_JOB_UID, &job->uid) != ESPANK_SUCCESS) return false;
+  return snprintf(job->directory, sizeof job->directory, "%s/%u.%u", base, id, job->uid) < (int)sizeof job->directory;
+}
+
+/* Runs a program to its end, with nothing of the job's environment. */
+static void run(char *const arguments[]) {
+  char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
+  pid_t pid;
+  int error = posix_spawn(&pid, arguments[0], NULL, NULL, arguments, environment);
+  if (error != 0) {
+    slurm_error("cannot run %s: %s. Reinstall cluster-os-slurm on this node.", arguments[0], strerror(error));
+    return;
+  }
+  while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) continue;
+}
+
+/* Steps of one job may do this at the same time. Users cannot replace the entry, because they cannot write to its parent. */
+static bool make_directory(spank_t spank, const struct job *job) {
+  gid_t gid;
+  if (spank_get_item(spank, S_JOB_GID, &gid) != ESPANK_SUCCESS) return false;
+  if ((mkdir(job->directory, 0700) == 0 || errno == EEXIST) && lchown(job->directory, job->uid, gid) == 0) return true;
+  slurm_error("cannot create %s: %s. The job uses /tmp instead.", job->directory, strerror(errno));
+  return false;
+}
+
+static bool is_within(const char *path, const char *directory) {
+  size_t length = strlen(directory);
+  return strncmp(path, directory, length) == 0 && (path[length] == '/' || path[length] == '\0');
+}
+
+/* A path in another job's directory is not the user's choice: it was inherited from the job that submitted this one. */
+static bool keeps_tmpdir(spank_t spank, const char *base, const struct job *job) {
+  char value[PATH_MAX];
+  int result = spank_getenv(spank, "TMPDIR", value, sizeof value);
+  if (result != ESPANK_SUCCESS) return result == ESPANK_NOSPACE;
+  return value[0] != '\0' && (!is_within(value, base) || is_within(value, job->directory));
+}
+
+int slurm_spank_init(spank_t spank, int argc, char **argv) {
+  struct job job;
+  if (argc < 2 || spank_remote(spank) != 1 || !read_job(spank, argv[0], &job)) return 0;
+  char uid[16];
+  snprintf(uid, sizeof uid, "%u", job.uid);
+  run((char *const[]){argv[1], "step", uid, NULL});
+  bool exists = make_directory(spank, &job);
+  if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
+  return 0;
+}
+
+int slurm_spank_job_epilog(spank_t spank, int argc, char **argv) {
+  struct job job;
+  if (argc < 1 || !read_job(spank, argv[0], &job)) return 0;
+  if (rmdir(job.directory) == 0 || errno == ENOENT) return 0;
+  /* rm follows no symbolic link, even one that replaces a directory while it runs. */
+  run((char *const[]){"/bin/rm", "--recursive", "--force", "--one-file-system", "--", job.directory, NULL});
+  return 0;
+}

@@ -1,0 +1,28 @@
+import { existsSync } from "node:fs";
+import { chmod, copyFile, mkdir, readdir, stat } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
+import { REPOSITORY } from "./args.ts";
+import type { PackageName } from "./packages.ts";
+
+/** The files that a package installs unchanged, laid out as on a node. */
+export function staticFilesOf(name: PackageName): string {
+  return join(REPOSITORY, "infra/deb", name, "root");
+}
+
+export async function stageStaticFiles(root: string, name: PackageName): Promise<void> {
+  const sources = staticFilesOf(name);
+  if (!existsSync(sources)) return;
+  for (const entry of await readdir(sources, { recursive: true, withFileTypes: true })) {
+    if (entry.isDirectory()) continue;
+    const path = relative(sources, join(entry.parentPath, entry.name));
+    await mkdir(dirname(join(root, path)), { recursive: true });
+    await copyFile(join(sources, path), join(root, path));
+    await chmod(join(root, path), modeOf(path, (await stat(join(sources, path))).mode));
+  }
+}
+
+/** The modes in a checkout depend on the umask of whoever cloned it. */
+function modeOf(path: string, checkedOut: number): number {
+  if (path.startsWith("etc/sudoers.d/")) return 0o440;
+  return checkedOut & 0o100 ? 0o755 : 0o644;
+}
