@@ -24,7 +24,7 @@ const RESILIENCE = ["faults/daemons", "faults/resilience", "slurm/controller", "
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
   ["lab", LAB],
   ["resilience", RESILIENCE],
-  ["cluster", ["lab", "resilience", "network"]],
+  ["cluster", ["lab", "resilience", "network", "storage", "jupyter"]],
   [
     "long",
     [

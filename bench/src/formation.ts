@@ -56,7 +56,7 @@ try {
 
 async function up(): Promise<string> {
   const root = join(import.meta.dirname, "../..");
-  const { stdout } = await execa("cluster-os", ["up", "--nodes", String(nodes)], {
+  const { stdout } = await execa("cluster-os", ["up", "--features", "none", "--nodes", String(nodes)], {
     cwd: root,
     env: { CLUSTER_OS_LAB: NAME },
     preferLocal: true,

@@ -113,7 +113,7 @@ async function loseController(
 
 async function up(): Promise<void> {
   const root = join(import.meta.dirname, "../..");
-  await execa("cluster-os", ["up", "--nodes", String(NODES)], {
+  await execa("cluster-os", ["up", "--features", "none", "--nodes", String(NODES)], {
     cwd: root,
     env: { CLUSTER_OS_LAB: NAME },
     preferLocal: true,

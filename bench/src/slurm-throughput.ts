@@ -217,7 +217,7 @@ function speedTable(
 }
 
 async function up(): Promise<void> {
-  await execa("cluster-os", ["up", "--nodes", String(NODES)], {
+  await execa("cluster-os", ["up", "--features", "none", "--nodes", String(NODES)], {
     cwd: join(import.meta.dirname, "../.."),
     env: { CLUSTER_OS_LAB: NAME },
     preferLocal: true,

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
+import { Lab, labOptionsFrom, type Machine } from "@cluster-os/lab";
 import { execa } from "execa";
 import { findReadyServer } from "./ready-server.ts";
 
@@ -22,7 +22,8 @@ export async function clusterOs(
 ): Promise<Ended> {
   const { exitCode, stdout, stderr } = await execa("cluster-os", args, {
     cwd: root,
-    env: { CLUSTER_OS_LAB: LAB },
+    // Each feature adds to the time of a boot, so a scenario names those that it needs with --features.
+    env: { CLUSTER_OS_LAB: LAB, CLUSTER_OS_FEATURES: "none" },
     preferLocal: true,
     localDir: root,
     reject: false,
@@ -42,17 +43,37 @@ export async function must(
   throw new Error(`cluster-os ${args.join(" ")} ended with ${exitCode}:\n${stderr}${stdout}`);
 }
 
-/**
- * Runs kubectl on a ready server and returns its output. Scenarios poll with this, and starting `cluster-os` for each poll would take
- * a whole core from the cluster under test.
- */
-export async function kubectl(...args: readonly string[]): Promise<string> {
-  const server = await findReadyServer(new Lab({ ...labOptionsFrom(process.env), name: LAB }));
-  if (server === undefined) throw new Error(`cannot run kubectl ${args.join(" ")}: no server is ready`);
-  return server.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args]);
+/** Scenarios poll through the lab itself: starting `cluster-os` for each poll would take a whole core from the cluster under test. */
+function openLab(): Lab {
+  return new Lab({ ...labOptionsFrom(process.env), name: LAB });
 }
 
-/** The same, with its output as JSON. */
+export function labMachine(number: number): Promise<Machine> {
+  return openLab().machine(number);
+}
+
+/** Runs kubectl on a ready server and returns its output. */
+export function kubectl(...args: readonly string[]): Promise<string> {
+  return runKubectl(args, {});
+}
+
+/** Creates an object on a ready server. */
+export async function create(object: object): Promise<void> {
+  await runKubectl(["create", "--validate=false", "--filename=-"], {
+    stdin: Buffer.from(JSON.stringify(object)),
+  });
+}
+
+async function runKubectl(
+  args: readonly string[],
+  options: { readonly stdin?: Uint8Array },
+): Promise<string> {
+  const server = await findReadyServer(openLab());
+  if (server === undefined) throw new Error(`cannot run kubectl ${args.join(" ")}: no server is ready`);
+  return server.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args], options);
+}
+
+/** Runs kubectl, and parses its output as JSON. */
 export async function kubectlJson<T>(...args: readonly string[]): Promise<T> {
   return JSON.parse(await kubectl(...args, "--output=json")) as T;
 }

@@ -1,5 +1,5 @@
 import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
-import { kubectlJson, must } from "./cluster-os.ts";
+import { kubectlJson, labMachine, must } from "./cluster-os.ts";
 
 export type { ClusterNodeObject };
 
@@ -39,9 +39,10 @@ interface EtcdMembers {
 /** Names of the members whose votes count, as etcd itself says on a server. */
 export async function etcdVoters(machine: number): Promise<readonly string[]> {
   const keys = "/etc/kubernetes/pki/etcd";
+  const server = await labMachine(machine);
   const { members } = JSON.parse(
-    await must([
-      ...["shell", `m${machine}`, "--", "curl", "--silent", "--fail", "--max-time", "5"],
+    await server.run([
+      ...["curl", "--silent", "--fail", "--max-time", "5"],
       ...[
         "--cacert",
         `${keys}/ca.crt`,

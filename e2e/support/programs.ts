@@ -6,6 +6,8 @@ export type Program =
   | "cluster-os-node-agent"
   | "cluster-os-balancer"
   | "cluster-os-slurmctld"
+  | "cluster-os-ceph-mds"
+  | "cluster-os-ceph-osd"
   | "containerd"
   | "kubelet"
   | "slurmd"

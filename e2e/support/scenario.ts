@@ -9,6 +9,12 @@ export const MINUTE_MS = 60_000;
 
 const LOGS = join(import.meta.dirname, "../../dist/logs");
 
+/**
+ * Options of `cluster-os up` for a cluster with feature packages. On two cores each node gets half a core, and with the default timeouts
+ * the operators lose their Leases and restart, which adds more load.
+ */
+export const SLOW_NODES = ["--config-line", "timeoutScale: 3"] as const;
+
 /** Boots so many bare machines in place of whatever the lab had, and waits until all are Ready. `options` are those of `cluster-os up`. */
 export async function bootAnew(machines: number, ...options: readonly string[]): Promise<string> {
   await must(["down"]);
@@ -63,6 +69,18 @@ async function keepJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
   }
 }
 
+let leastTimeoutMs = 0;
+let everyMs = 500;
+
+/**
+ * Gives every wait at least this long, for a scenario whose cluster keeps the host busy and that asserts no durations. `pauseMs` is the
+ * time between two checks.
+ */
+export function waitAtLeast(timeoutMs: number, pauseMs = 500): void {
+  leastTimeoutMs = timeoutMs;
+  everyMs = pauseMs;
+}
+
 /** Waits for a condition of the cluster, and prints how long that took. */
 export async function timed(
   what: string,
@@ -70,7 +88,7 @@ export async function timed(
   timeoutMs = 2 * MINUTE_MS,
 ): Promise<void> {
   const started = performance.now();
-  await waitFor(condition, { what, timeoutMs, everyMs: 500 });
+  await waitFor(condition, { what, timeoutMs: Math.max(timeoutMs, leastTimeoutMs), everyMs });
   console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
 }
 

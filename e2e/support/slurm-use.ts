@@ -25,7 +25,9 @@ export class SlurmUse {
   static async begin(lab: Lab): Promise<SlurmUse> {
     const { node, epoch } = (await slurmCluster()).status?.activeController ?? {};
     const controller = await machineOf(lab, node ?? expect.fail("no controller"));
-    const user = (await lab.machines()).find(({ number }) => number !== controller.number);
+    const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
+    const statuses = await Promise.all(others.map((machine) => machine.status()));
+    const user = others.find((_, index) => statuses[index]?.isRunning);
     return new SlurmUse(
       controller,
       user ?? expect.fail("one machine only"),

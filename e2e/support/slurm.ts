@@ -1,6 +1,6 @@
 import type { SlurmClusterObject } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
-import { clusterOs, kubectlJson, must } from "./cluster-os.ts";
+import { kubectlJson, labMachine } from "./cluster-os.ts";
 import { timed } from "./scenario.ts";
 
 /** A user of docs/examples/slurmcluster.yaml. */
@@ -12,7 +12,7 @@ export function slurmCluster(): Promise<SlurmClusterObject> {
 
 /** What a command prints on machine `number`; it has to succeed. */
 export async function onMachine(number: number, ...command: readonly string[]): Promise<string> {
-  return (await must(["shell", `m${number}`, "--", ...command])).trim();
+  return (await (await labMachine(number)).run(command)).trim();
 }
 
 /** The same as a user declared in the spec, in their home directory. */
@@ -48,36 +48,16 @@ export function submit(machine: Machine, ...args: readonly string[]): Promise<st
 
 /** SLURM's word for what a job does, asked on a machine; undefined while nobody answers. */
 export async function jobState(machine: Machine, id: string): Promise<string | undefined> {
-  const { exitCode, stdout } = await clusterOs([
-    "shell",
-    `m${machine.number}`,
-    "--",
-    "scontrol",
-    "show",
-    "job",
-    id,
-  ]);
-  return exitCode === 0 ? /JobState=([A-Z_]+)/.exec(stdout)?.[1] : undefined;
+  const job = await onMachine(machine.number, "scontrol", "show", "job", id).catch(() => "");
+  return /JobState=([A-Z_]+)/.exec(job)?.[1];
 }
 
 /** How many nodes SLURM has, by state; undefined while it does not answer. */
 export async function nodeStates(number: number): Promise<Readonly<Record<string, number>> | undefined> {
-  const { exitCode, stdout } = await clusterOs([
-    "shell",
-    `m${number}`,
-    "--",
-    "sinfo",
-    "--noheader",
-    "--Node",
-    "--format=%N %T",
-  ]);
-  if (exitCode !== 0) return undefined;
-  const nodes = new Map(
-    stdout
-      .trim()
-      .split("\n")
-      .map((line) => line.split(" ") as [string, string]),
-  );
+  const sinfo = ["sinfo", "--noheader", "--Node", "--format=%N %T"];
+  const lines = await onMachine(number, ...sinfo).catch(() => undefined);
+  if (lines === undefined) return undefined;
+  const nodes = new Map(lines.split("\n").map((line) => line.split(" ") as [string, string]));
   const counts: Record<string, number> = {};
   for (const state of nodes.values()) counts[state] = (counts[state] ?? 0) + 1;
   return counts;

@@ -17,7 +17,7 @@ export async function oursUp(
   graceS: number,
 ): Promise<{ readonly subject: Subject; readonly upS: number }> {
   const root = join(import.meta.dirname, "../../..");
-  const words = ["up", "--nodes", String(nodes), "--failed-server-grace", `${graceS}s`];
+  const words = ["up", "--features", "none", "--nodes", String(nodes), "--failed-server-grace", `${graceS}s`];
   const { stdout } = await execa("cluster-os", words, {
     cwd: root,
     env: { CLUSTER_OS_LAB: name },

@@ -80,7 +80,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
       },
       3 * MINUTE_MS,
     );
-    for (const operator of ["clusternode-operator", "slurm-operator"])
+    for (const operator of ["clusternode-operator", "slurm-operator", "workspace-operator"])
       await must([
         "kubectl",
         "rollout",

@@ -57,7 +57,7 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   "slurmd.service": [SLURM_WAS_SILENT],
 };
 
-const OPERATORS = ["clusternode-operator", "slurm-operator"];
+const OPERATORS = ["clusternode-operator", "slurm-operator", "workspace-operator"];
 
 /** Those that have most to lose, for a run that has not the time for all. */
 export const MOST_DELICATE = [

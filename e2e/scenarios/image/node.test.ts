@@ -1,12 +1,7 @@
-import { randomBytes } from "node:crypto";
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
-import { CONFIG_FILE_PATH } from "@cluster-os/api";
-import { LAN, renderMetaData, renderUserData } from "@cluster-os/lab";
+import { LAN } from "@cluster-os/lab";
+import { built, kubectl, Pc, runJob, Site, statusOf, untilReady } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { kubectl, runJob, statusOf, untilReady } from "../../support/pc/node.ts";
-import { Pc } from "../../support/pc/pc.ts";
-import { built, Site } from "../../support/pc/site.ts";
+import { makeSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("image");
@@ -27,7 +22,7 @@ describe("the disk image of a node", function () {
 
   it("boots by BIOS, and accepts the SSH key of a NoCloud seed", async () => {
     await pc.reset(image());
-    await pc.powerOn({ seed: await makeSeed() });
+    await pc.powerOn({ seed: await makeSeed(site) });
     await pc.untilSsh();
   });
 
@@ -87,17 +82,3 @@ describe("the disk image of a node", function () {
     expect(await runJob(pc, "hostname")).to.equal((await statusOf(pc)).name);
   });
 });
-
-async function makeSeed(): Promise<string> {
-  const seed = join(site.folder, "seed.img");
-  const content = `joinKey: "${randomBytes(32).toString("base64")}"\nexpect: 1\npatience: 10\n`;
-  const files = {
-    "user-data": renderUserData(await site.publicKey(), [{ path: CONFIG_FILE_PATH, content, mode: 0o600 }]),
-    "meta-data": renderMetaData("node"),
-  };
-  await rm(seed, { force: true });
-  await site.tool(["mkfs.vfat", "-C", "-n", "CIDATA", seed, "1024"]);
-  for (const [name, text] of Object.entries(files))
-    await site.tool(["mcopy", "-i", seed, "-", `::${name}`], text);
-  return seed;
-}

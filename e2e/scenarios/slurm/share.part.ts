@@ -8,6 +8,8 @@ const GREEDY = "print(len(bytearray(2 ** 30)))";
 const MIB = 2 ** 20;
 /** The kubelet's evictionHard: of what it has, that much no pod is promised. */
 const KEPT_FREE_MIB = 100;
+/** What the default split reserves for the system. A fixed percentage for jobs reserves nothing. */
+const SYSTEM_MIB = 1472;
 /** What the kernel holds all pods together to, in either version of control groups and whoever makes these. */
 const PODS_LIMIT =
   "cat /sys/fs/cgroup/kubepods*/memory.max 2> /dev/null || cat /sys/fs/cgroup/memory/kubepods*/memory.limit_in_bytes";
@@ -70,25 +72,25 @@ export function describeShare(machine: () => Machine, nodes: number): void {
   it("the rest is what pods may have, by the scheduler's word and by the kernel's, and follows the spec", async function () {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const name = await onMachine(machine().number, "hostname");
-    const isTold = async (): Promise<boolean> => {
-      const jobsMib = (await memoryMax()) / MIB;
+    const isTold = async (percent = before): Promise<boolean> => {
+      const takenMib = (await memoryMax()) / MIB + (percent === undefined ? SYSTEM_MIB : 0);
       const { capacity, allocatable } = await resourcesOf(name);
       const limit = Number(await onMachine(machine().number, "sh", "-c", PODS_LIMIT)) / MIB;
       return (
-        isNear(allocatable.memoryMib, capacity.memoryMib - jobsMib - KEPT_FREE_MIB) &&
-        isNear(limit, capacity.memoryMib - jobsMib)
+        isNear(allocatable.memoryMib, capacity.memoryMib - takenMib - KEPT_FREE_MIB) &&
+        isNear(limit, capacity.memoryMib - takenMib)
       );
     };
     await timed("the kubelet has been told", isTold);
     const { capacity, allocatable } = await resourcesOf(name);
-    expect(allocatable.cpus).to.be.within(1, capacity.cpus - 1);
+    expect(allocatable.cpus).to.be.at.least(1).and.below(capacity.cpus);
     await fitsNowhere(Math.ceil(capacity.memoryMib / 2));
     const restarts = await restartsOn(name);
     await share(1);
     try {
       await timed("a smaller share of jobs", async () => {
         const { allocatable: now } = await resourcesOf(name);
-        return now.memoryMib > capacity.memoryMib * 0.9 && (await isTold());
+        return now.memoryMib > capacity.memoryMib * 0.9 && (await isTold(1));
       });
     } finally {
       await share(before);
@@ -140,7 +142,7 @@ async function resourcesOf(
     readonly status: { readonly capacity: Quantities; readonly allocatable: Quantities };
   }>("get", "node", name);
   const read = ({ cpu, memory }: Quantities): Resources => ({
-    cpus: Number(cpu),
+    cpus: cpu.endsWith("m") ? Number.parseInt(cpu, 10) / 1000 : Number(cpu),
     memoryMib: Number.parseInt(memory, 10) / 1024,
   });
   return { capacity: read(status.capacity), allocatable: read(status.allocatable) };

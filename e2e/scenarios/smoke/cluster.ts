@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
-import { bootAnew } from "../../support/scenario.ts";
+import { bootAnew, SLOW_NODES } from "../../support/scenario.ts";
 
 export const NODES = 4;
 
@@ -13,13 +13,16 @@ export class SmokeCluster {
   nodes: readonly LabNode[] = [];
   /** What `cluster-os up` printed. */
   upOutput = "";
+  /** The output of a job in the shared /home, and its content. */
+  jobOutput: { readonly path: string; readonly text: string } | undefined;
   #hostBefore: HostState | undefined;
   #lost: LabNode | undefined;
 
   async boot(): Promise<void> {
     await must(["down"]);
     this.#hostBefore = await hostState();
-    this.upOutput = await bootAnew(NODES, "--failed-server-grace", "20s", "--mpi");
+    const options = ["--failed-server-grace", "20s", "--features", "all", "--mpi"];
+    this.upOutput = await bootAnew(NODES, ...options, ...SLOW_NODES);
     this.nodes = await labNodes(this.lab);
   }
 

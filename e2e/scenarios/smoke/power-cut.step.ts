@@ -3,10 +3,14 @@ import { patch } from "../../support/cluster-os.ts";
 import { findParts, type LabNode } from "../../support/machines.ts";
 import { etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { writes } from "../../support/own-api.ts";
-import { timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { findSlurmctld, jobState, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
+import { isRedundant } from "../../support/storage.ts";
 import type { SmokeCluster } from "./cluster.ts";
+
+/** etcd, SLURM and Ceph fail over at the same time, on a host that four nodes keep busy. */
+const FAILOVER_MS = 4 * MINUTE_MS;
 
 export function powerCut(cluster: SmokeCluster): void {
   let worker: LabNode;
@@ -25,6 +29,7 @@ export function powerCut(cluster: SmokeCluster): void {
       const have = await Promise.all(cluster.survivors.map((machine) => isReplicated(controller, machine)));
       return have.filter(Boolean).length >= 2;
     });
+    await timed("the shared files have all their copies", isRedundant);
     await controller.kill();
   });
 
@@ -36,7 +41,8 @@ export function powerCut(cluster: SmokeCluster): void {
   });
 
   it("SLURM fails over and keeps its jobs", async () => {
-    await timed("the running job", async () => (await jobState(server(), running)) === "RUNNING");
+    const isRunning = async () => (await jobState(server(), running)) === "RUNNING";
+    await timed("the running job", isRunning, FAILOVER_MS);
     expect(await jobState(server(), held)).to.equal("PENDING");
     await timed("another controller", async () => {
       const node = await activeController();
@@ -58,6 +64,15 @@ export function powerCut(cluster: SmokeCluster): void {
     await onMachine(server().number, "scancel", running);
     await onMachine(server().number, "scontrol", "release", held);
     await timed("the held job's end", async () => (await jobState(server(), held)) === "COMPLETED");
+  });
+
+  // Last, so that Ceph fails over while the tests above wait.
+  it("every surviving node reads the job's output in the shared /home", async () => {
+    const { path, text } = cluster.jobOutput ?? expect.fail("this step needs the sharedHome step before it");
+    for (const machine of cluster.survivors) {
+      const read = async () => expect(await machine.run(["cat", path])).to.equal(text);
+      await eventually(machine.name, read, FAILOVER_MS);
+    }
   });
 }
 

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { must, namesOf } from "../../support/cluster-os.ts";
 import { allReady } from "../../support/nodes.ts";
 import { expectNewMungeKey, expectNewRingKey, isMember, isPeer } from "../../support/revocation.ts";
-import { timed } from "../../support/scenario.ts";
+import { eventually, timed } from "../../support/scenario.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function revocation(cluster: SmokeCluster): void {
@@ -11,7 +11,7 @@ export function revocation(cluster: SmokeCluster): void {
     const key = (await lost.machine.run(["wg", "show", "cos0", "public-key"])).trim();
     expect(await isMember(survivors, lost.name), "a member before").to.equal(true);
     expect(await isPeer(survivors, key), "a peer before").to.equal(true);
-    await must(["revoke", lost.name]);
+    await eventually("a server accepts the revocation", () => must(["revoke", lost.name]));
     await timed(
       "out of gossip and the mesh",
       async () => !(await isMember(survivors, lost.name)) && !(await isPeer(survivors, key)),

@@ -2,16 +2,18 @@
  * The cluster of `make test`: one boot, then one step per feature. To cover a new feature, add a step file and list it below. Put it
  * before the power cut unless it is about the loss of a node. Steps wait for conditions and never sleep.
  */
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
 import { formation } from "./formation.step.ts";
 import { network } from "./network.step.ts";
 import { nodeReturn } from "./node-return.step.ts";
+import { notebooks } from "./notebooks.step.ts";
 import { powerCut } from "./power-cut.step.ts";
 import { restart } from "./restart.step.ts";
 import { revocation } from "./revocation.step.ts";
 import { secrets } from "./secrets.step.ts";
 import { service } from "./service.step.ts";
+import { sharedHome } from "./shared-home.step.ts";
 import { teardown } from "./teardown.step.ts";
 import { userJob } from "./user-job.step.ts";
 
@@ -20,6 +22,8 @@ const STEPS = {
   service,
   network,
   userJob,
+  sharedHome,
+  notebooks,
   restart,
   powerCut,
   nodeReturn,
@@ -29,17 +33,20 @@ const STEPS = {
 };
 
 describe("smoke: the life of a four-node cluster", function () {
-  this.timeout(5 * MINUTE_MS);
+  this.timeout(15 * MINUTE_MS);
   // Each step builds on the ones before it.
   this.bail(true);
 
   const cluster = new SmokeCluster();
 
   before("four nodes boot", async function () {
-    this.timeout(15 * MINUTE_MS);
+    this.timeout(25 * MINUTE_MS);
+    // The nodes' own timeouts are three times the default. Each check starts kubectl, which takes CPU time from them.
+    waitAtLeast(6 * MINUTE_MS, 1500);
     await cluster.boot();
   });
 
+  after(() => waitAtLeast(0));
   after(endLab);
 
   for (const [name, step] of Object.entries(STEPS)) describe(name, () => step(cluster));

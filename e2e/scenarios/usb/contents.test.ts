@@ -2,9 +2,8 @@ import { createHash } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseConfigFile } from "@cluster-os/api";
+import { built, partitionOf, Site } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { built, Site } from "../../support/pc/site.ts";
-import { partitionOf } from "../../support/pc/stick.ts";
 import { MINUTE_MS } from "../../support/scenario.ts";
 
 const RECIPE = join(import.meta.dirname, "../../../infra/image");

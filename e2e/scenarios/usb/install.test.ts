@@ -1,12 +1,9 @@
 import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Pc, runJob, Site, statusOf, Stick, untilReady } from "@cluster-os/lab-pc";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { ACCESS_POINT, addWifi } from "../../support/pc/access-point.ts";
-import { runJob, statusOf, untilReady } from "../../support/pc/node.ts";
-import { Pc } from "../../support/pc/pc.ts";
-import { Site } from "../../support/pc/site.ts";
-import { Stick } from "../../support/pc/stick.ts";
+import { ACCESS_POINT, addWifi, untilWifiLease } from "../../support/pc/access-point.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("usb");
@@ -98,11 +95,7 @@ describe("PCs that boot from one USB stick", function () {
     const { ssid, password = "" } =
       (await stick.settings()).wifi ?? expect.fail("the stick names no WiFi network");
     await addWifi(b, ssid, password);
-    await b.until(
-      "a lease over WiFi",
-      async () => / wl\S+ +inet .* dynamic /.test(await b.run("ip", "-oneline", "-4", "address")),
-      10,
-    );
+    await untilWifiLease(b);
     await b.run("ping", "-c1", "-W20", ACCESS_POINT);
     await b.untilSerial(ssid, 5);
     const routes = await b.run("ip", "route", "show", "default");

@@ -52,7 +52,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
 
   it("ends a job that takes more memory than jobs have, and nothing else", async () => {
     const bytes = Number(await property("MemoryMax"));
-    expect(bytes).to.be.within(GIB, (MEMORY_GIB - 2) * GIB);
+    expect(bytes).to.be.within(GIB / 2, (MEMORY_GIB - 2) * GIB);
     expect(Number(await on(1, "cat", `${GROUP}/memory.max`))).to.equal(bytes);
     const slurmd = await property("MainPID");
     expect(await succeedsOn(1, ...srun(...takeMemory(bytes + GIB / 2)))).to.equal(false);

@@ -29,10 +29,11 @@ export async function expectNodeNamesOnHosts(nodes: readonly LabNode[]): Promise
 
 /** Looks up every node's name from a pod on the node `from`. */
 export async function expectNodeNamesInPods(from: LabNode, nodes: readonly LabNode[]): Promise<void> {
-  const lookUp = async ({ name, meshAddress }: LabNode): Promise<void> => {
-    expect(await mustProbe(from.name, ["dns", name]), `${name} in a pod`).to.equal(meshAddress);
-  };
-  await eventually("node names in pods", () => Promise.all(nodes.map(lookUp)));
+  // One at a time: a retry must not start new pods while those of the last attempt are still starting.
+  for (const { name, meshAddress } of nodes)
+    await eventually(`${name} in a pod`, async () => {
+      expect(await mustProbe(from.name, ["dns", name])).to.equal(meshAddress);
+    });
 }
 
 /** A pod on the node resolves the name that only the LAN's name server knows, within a minute. */

@@ -1,5 +1,5 @@
 import { waitFor } from "@cluster-os/std/drivers";
-import { kubectl, kubectlJson, must } from "../cluster-os.ts";
+import { create, kubectl, kubectlJson } from "../cluster-os.ts";
 import { MINUTE_MS } from "../scenario.ts";
 
 /** The image of the probe program, which every node has. */
@@ -23,13 +23,13 @@ export async function probe(
   const container = { name: "probe", image: PROBE_IMAGE, imagePullPolicy: "Never", args };
   const spec = { nodeName: node, restartPolicy: "Never", containers: [container] };
   const pod = { apiVersion: "v1", kind: "Pod", metadata: { name }, spec };
-  await must(["kubectl", "apply", "--filename=-"], { input: JSON.stringify(pod) });
+  await create(pod);
   const phase = await waitFor(
     async () => {
       const { status } = await kubectlJson<{ status: { phase?: string } }>("get", "pod", name);
       return (status.phase === "Succeeded" || status.phase === "Failed") && status.phase;
     },
-    { what: `the end of pod ${name} on ${node}`, timeoutMs, everyMs: 500 },
+    { what: `the end of pod ${name} on ${node}`, timeoutMs, everyMs: 1000 },
   );
   const output = (await kubectl("logs", name)).trim();
   await kubectl("delete", "pod", name, "--wait=false");

@@ -1,4 +1,4 @@
-import type { Pc } from "./pc.ts";
+import type { Pc } from "@cluster-os/lab-pc";
 
 export const ACCESS_POINT = "192.168.88.1";
 
@@ -30,4 +30,18 @@ systemctl start iwd
 /** Gives an emulated PC a WiFi card, and an access point in its range. Both last until the PC restarts. */
 export async function addWifi(pc: Pc, ssid: string, passphrase: string): Promise<void> {
   await pc.run("sh", "-c", SCRIPT, "access-point", ssid, passphrase);
+}
+
+/**
+ * Waits for a DHCP lease on the WiFi card. On a busy emulator, the access point can give up the key handshake without telling the
+ * station, which then still reports a connection. Restarting the station's iwd repeats the handshake.
+ */
+export async function untilWifiLease(pc: Pc): Promise<void> {
+  const hasLease = async (): Promise<boolean> => {
+    if (/ wl\S+ +inet .* dynamic /.test(await pc.run("ip", "-oneline", "-4", "address"))) return true;
+    if ((await pc.run("tail", "-n", "1", "/run/ap/log")).includes("handshake failed"))
+      await pc.run("systemctl", "restart", "iwd");
+    return false;
+  };
+  await pc.until("a lease over WiFi", hasLease, 10, 20_000);
 }

@@ -1,6 +1,5 @@
+import type { Pc, Site } from "@cluster-os/lab-pc";
 import { MINUTE_MS } from "../scenario.ts";
-import type { Pc } from "./pc.ts";
-import type { Site } from "./site.ts";
 
 /** Sets up a suite whose tests build on each other. After each test, it prints the time and saves the PCs' screens. */
 export function usePcs(suite: Mocha.Suite, site: Site, pcs: readonly Pc[]): void {

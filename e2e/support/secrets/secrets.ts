@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeConfigFile, parseConfigFile } from "@cluster-os/api";
+import { decodeConfigFile, parseConfigFile, STORAGE_DESIRED_PATH, StorageNodeSpec } from "@cluster-os/api";
 import { decodeNodeState } from "@cluster-os/formation";
 import type { Machine } from "@cluster-os/lab";
 import { z } from "zod";
@@ -51,11 +51,23 @@ export async function secretsOf(machine: Machine): Promise<readonly Secret[]> {
     ...(authoritySeed ? [{ name: "the authority's seed", bytes: authoritySeed }] : []),
     ...(await Promise.all(keys)),
     ...(await Promise.all(slurm)).flat(),
+    ...(await cephKeysOf(machine)),
     ...signing.map(({ k }, at) => ({
       name: `${SLURM_JWKS}, key ${at + 1}`,
       bytes: Buffer.from(k, "base64"),
     })),
   ];
+}
+
+/** None without shared storage. */
+async function cephKeysOf(machine: Machine): Promise<readonly Secret[]> {
+  const { exitCode, stdout } = await machine.exec(["cat", STORAGE_DESIRED_PATH]);
+  if (exitCode !== 0) return [];
+  const { clientKey, monitorKey, osd } = StorageNodeSpec.parse(JSON.parse(stdout));
+  // A cephx key is a header of 12 bytes, then the secret.
+  return Object.entries({ client: clientKey, monitor: monitorKey, OSD: osd?.key }).flatMap(([name, key]) =>
+    key === undefined ? [] : [{ name: `Ceph's ${name} key`, bytes: Buffer.from(key, "base64").subarray(12) }],
+  );
 }
 
 /** What lets whoever has it ask for a place in Kubernetes: tokens that were made for a join and still stand. */

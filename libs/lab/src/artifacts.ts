@@ -41,11 +41,12 @@ export async function findArtifacts(
   repository: string,
   env: NodeJS.ProcessEnv,
   driver: DriverName = "nspawn",
+  features: readonly string[] = [],
 ): Promise<Artifacts> {
   const cache =
     env["CLUSTER_OS_CACHE"] ?? join(env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
   const withSlurm = driver === "nspawn" || hasSlurm(env);
-  const debs = await findDebs(join(repository, "dist"), withSlurm);
+  const debs = await findDebs(join(repository, "dist"), withSlurm, features);
   const [baseTree = "", tools = ""] = await Promise.all(
     treeBuilds(driver, env).map((build) => findTree(repository, ...build)),
   );

@@ -3,6 +3,8 @@
  * the machines do with each other.
  */
 export { findArtifacts, labOptionsFrom, machineSizeFrom, treeBuilds, type Artifacts } from "./artifacts.ts";
+export { findFeatures } from "./drivers/artifact-files.ts";
+export { chooseFeatures } from "./features.ts";
 export type { ExecOptions, ExecResult } from "./drivers/enter.ts";
 export { Lab, type LabStep, type UpOptions, type Wanted } from "./lab.ts";
 export type { LabOptions } from "./options.ts";
@@ -17,5 +19,12 @@ export { DriverName, type LanSettings } from "./state.ts";
 export { startDaemon } from "./drivers/daemon.ts";
 export { runTool, toolCommand, type Tools } from "./drivers/tools.ts";
 export { IsolatedLan, type LanPort } from "./isolated-lan.ts";
-export { EMULATED_PROCESSOR, findPanic, quoteForShell, renderMetaData, renderUserData } from "./qemu.ts";
+export {
+  EMULATED_PROCESSOR,
+  EMULATOR,
+  findPanic,
+  quoteForShell,
+  renderMetaData,
+  renderUserData,
+} from "./qemu.ts";
 export { TOOLS_SCRIPT } from "./scripts.ts";

@@ -14,6 +14,11 @@ export class Laptop {
     this.#site = site;
   }
 
+  /** The path of its network namespace, for programs that a library starts, such as a browser. */
+  async networkNamespace(): Promise<string> {
+    return `${NAMESPACES}/${(await this.#site()).names.laptop}`;
+  }
+
   /** Runs a command and waits for it. Throws only if it could not be run; its own failure is the exit code. */
   async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
     const site = await this.#site();

@@ -15,12 +15,16 @@ export interface Command {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Folders of a machine that have to lie on a real file system: overlayfs is refused as the upper side of an overlay. */
+/**
+ * Folders of a machine that have to lie on a real file system: overlayfs is refused as the upper side of an overlay, and Ceph
+ * needs direct I/O on a preallocated file.
+ */
 export const REAL_FOLDERS = [
   { name: "containerd", machine: "/var/lib/containerd", mode: 0o711 },
   { name: "kubelet", machine: "/var/lib/kubelet", mode: 0o755 },
   { name: "etcd", machine: "/var/lib/etcd", mode: 0o700 },
   { name: "cluster-os", machine: "/var/lib/cluster-os", mode: 0o700 },
+  { name: "storage", machine: "/var/lib/cluster-os-storage", mode: 0o711 },
 ] as const;
 
 /** Where machines see the folder that they share, if they share one. */

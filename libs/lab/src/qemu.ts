@@ -57,6 +57,12 @@ const KERNEL_ARGUMENTS = [
  */
 export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
 
+/**
+ * The cache of translated code has nearly the largest size that QEMU allows, in MiB. A control-plane node needs more than 512, and
+ * QEMU empties a full cache and translates everything again. Memory is only used as the cache fills.
+ */
+export const EMULATOR = "tcg,thread=multi,tb-size=2000";
+
 /** How QEMU runs a machine. */
 export function qemuCommand(emulation: Emulation): readonly string[] {
   const { number, name, make, disk, seed, console, monitor, pidFile } = emulation;
@@ -64,7 +70,7 @@ export function qemuCommand(emulation: Emulation): readonly string[] {
     "qemu-system-x86_64",
     ...["-name", name],
     // Never what happens to open: a /dev/kvm may be one that boots no ordinary kernel.
-    ...(make.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", "tcg,thread=multi,tb-size=512"]),
+    ...(make.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", EMULATOR]),
     ...["-machine", "q35", "-cpu", make.accelerator === "kvm" ? "host" : EMULATED_PROCESSOR],
     ...["-smp", String(make.processors), "-m", String(make.memoryMib)],
     ...["-nodefaults", "-no-user-config", "-device", "VGA"],

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { labOptionsFrom, machineSizeFrom, treeBuilds } from "../src/artifacts.ts";
-import { findDebs } from "../src/drivers/artifact-files.ts";
+import { findDebs, findFeatures } from "../src/drivers/artifact-files.ts";
+import { chooseFeatures } from "../src/features.ts";
 
 describe("labOptionsFrom", () => {
   it("takes name and place from the environment, and nothing empty", () => {
@@ -42,6 +43,35 @@ describe("treeBuilds", () => {
   });
 });
 
+describe("features", () => {
+  const KNOWN = ["storage", "jupyter"];
+
+  it("come from the table of packages", async () => {
+    expect(await findFeatures(join(import.meta.dirname, "../../.."))).to.include("storage");
+  });
+
+  it("are all installed by default, in the table's order", () => {
+    for (const choice of [undefined, "all", "jupyter,storage,storage"])
+      expect(chooseFeatures(choice, KNOWN, "nspawn")).to.deep.equal(KNOWN);
+    expect(chooseFeatures("storage", KNOWN, "nspawn")).to.deep.equal(["storage"]);
+    expect(chooseFeatures("none", KNOWN, "nspawn")).to.deep.equal([]);
+  });
+
+  it("bring the features that they depend on", () => {
+    expect(chooseFeatures("jupyter", KNOWN, "nspawn")).to.deep.equal(["storage", "jupyter"]);
+  });
+
+  it("refuse an unknown name", () => {
+    for (const choice of ["", "ceph", "none,storage"])
+      expect(() => chooseFeatures(choice, KNOWN, "nspawn")).to.throw(/unknown feature[^]*storage, jupyter/);
+  });
+
+  it("are not available on virtual machines", () => {
+    expect(chooseFeatures(undefined, KNOWN, "qemu")).to.deep.equal([]);
+    expect(() => chooseFeatures("storage", KNOWN, "qemu")).to.throw("make image");
+  });
+});
+
 describe("findDebs", () => {
   let folder: string;
   beforeEach(async () => {
@@ -55,15 +85,17 @@ describe("findDebs", () => {
       "cluster-os_0.2.0_amd64.deb",
       "cluster-os-kubernetes_0.1.0_amd64.deb",
       "cluster-os-slurm_0.1.0_amd64.deb",
+      "cluster-os-storage_0.1.0_amd64.deb",
     ];
     for (const [index, name] of files.entries()) {
       await writeFile(join(folder, name), "");
       await utimes(join(folder, name), index, index);
     }
-    const found = async (withSlurm: boolean) =>
-      (await findDebs(folder, withSlurm)).map((path) => path.slice(folder.length + 1));
+    const found = async (withSlurm: boolean, ...features: string[]) =>
+      (await findDebs(folder, withSlurm, features)).map((path) => path.slice(folder.length + 1));
     expect(await found(false)).to.deep.equal([files[2], files[1]]);
     expect(await found(true)).to.deep.equal([files[2], files[1], files[3]]);
+    expect(await found(true, "storage")).to.deep.equal([files[2], files[1], files[3], files[4]]);
   });
 
   it("says how to build what is missing", async () => {

@@ -30,13 +30,30 @@ const PACKAGES = ["cluster-os-kubernetes", "cluster-os"];
 /** What stands on Debian packages that only the lab's tree has. */
 const SLURM_PACKAGE = "cluster-os-slurm";
 
+const FEATURE_PREFIX = "cluster-os-";
+
+/** The optional features of this checkout: "storage" for the package cluster-os-storage. */
+export async function findFeatures(repository: string): Promise<readonly string[]> {
+  const table = join(repository, "tools/deb/packages.ts");
+  const { stdout } = await execa(process.execPath, [table, "feature"], { lines: true });
+  return stdout.map((name) => name.slice(FEATURE_PREFIX.length));
+}
+
 /** The newest build of each package, in the order in which to install them. */
-export async function findDebs(folder: string, withSlurm: boolean): Promise<string[]> {
+export async function findDebs(
+  folder: string,
+  withSlurm: boolean,
+  features: readonly string[] = [],
+): Promise<string[]> {
   const names = (await readdir(folder).catch(() => []))
     .filter((name) => name.endsWith(".deb"))
     .sort(compareText);
   return Promise.all(
-    [...PACKAGES, ...(withSlurm ? [SLURM_PACKAGE] : [])].map(async (packageName) => {
+    [
+      ...PACKAGES,
+      ...(withSlurm ? [SLURM_PACKAGE] : []),
+      ...features.map((name) => FEATURE_PREFIX + name),
+    ].map(async (packageName) => {
       const found = names.filter((name) => name.startsWith(`${packageName}_`));
       const aged = await Promise.all(
         found.map(async (name) => ({

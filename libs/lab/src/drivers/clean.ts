@@ -4,6 +4,7 @@ import { planCleanup, type CleanupAction, type Leftovers } from "../cleanup.ts";
 import { LabError } from "../lab-error.ts";
 import type { LabNames } from "../names.ts";
 import { exists, findCgroups, membersOf, readCgroupFacts, removeCgroup } from "./cgroup-files.ts";
+import { abortFuseMountsOf } from "./fuse.ts";
 import { listNamespaces, NAMESPACES, removeCable, removeNamespace } from "./ip.ts";
 import {
   findLaunches,
@@ -125,6 +126,8 @@ async function perform(action: CleanupAction): Promise<void> {
 }
 
 const DEATH_TIMEOUT_MS = 15_000;
+/** A killed process that is still there after this long may be waiting for a FUSE server. */
+const STUCK_MS = 1_000;
 
 /** Kills processes and waits until they are gone. Their numbers may be others' by then. */
 async function killAll(pids: readonly number[]): Promise<void> {
@@ -134,12 +137,14 @@ async function killAll(pids: readonly number[]): Promise<void> {
     return victims.filter((_, index) => alive[index]);
   };
   for (const { pid } of victims) signalProcess(pid, "SIGKILL");
+  const started = performance.now();
+  const haveExited = async (): Promise<boolean> => {
+    const left = await remaining();
+    if (performance.now() - started > STUCK_MS) await abortFuseMountsOf(left.map(({ pid }) => pid));
+    return left.length === 0;
+  };
   try {
-    await waitFor(async () => (await remaining()).length === 0, {
-      what: "the processes to exit",
-      timeoutMs: DEATH_TIMEOUT_MS,
-      everyMs: 20,
-    });
+    await waitFor(haveExited, { what: "the processes to exit", timeoutMs: DEATH_TIMEOUT_MS, everyMs: 20 });
   } catch (cause) {
     const names = (await remaining()).map(({ name, pid }) => `${name} (${pid})`);
     throw new LabError(`cannot kill ${names.join(", ")}`, {

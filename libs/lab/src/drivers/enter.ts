@@ -77,6 +77,8 @@ export async function runProgram(
       extendEnv: false,
       cwd: "/",
       stripFinalNewline: false,
+      // execa would also keep what goes into a stream, and end the command at 100 MB.
+      buffer: { stdout: typeof stdout === "string", stderr: true },
       ...(stdin instanceof Uint8Array
         ? { input: stdin }
         : { stdin: stdin === "ignore" || stdin === "inherit" ? stdin : ([stdin, "pipe"] as const) }),

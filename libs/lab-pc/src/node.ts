@@ -1,6 +1,5 @@
 /** Questions to the node that runs on an emulated PC. They use small programs, because starting the CLI is slow there. */
-import { LOCAL_API_SOCKET, type ClusterNodeObject, type NodeStatus } from "@cluster-os/api";
-import { isReady } from "../nodes.ts";
+import { findCondition, LOCAL_API_SOCKET, type ClusterNodeObject, type NodeStatus } from "@cluster-os/api";
 import type { Pc } from "./pc.ts";
 
 /** kubectl and sinfo take CPU time from the services that the test waits for. */
@@ -25,7 +24,9 @@ export async function untilReady(pc: Pc, cluster: readonly Pc[] = [pc]): Promise
   const server = cluster[roles.indexOf("server")] ?? pc;
   const clusterNode = async (): Promise<ClusterNodeObject> =>
     JSON.parse(await kubectl(server, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
-  await pc.until("Ready", async () => isReady(await clusterNode()), 30, SELDOM_MS);
+  const isReady = async (): Promise<boolean> =>
+    findCondition((await clusterNode()).status?.conditions, "Ready")?.status === "True";
+  await pc.until("Ready", isReady, 30, SELDOM_MS);
 }
 
 /** Waits until the node accepts jobs, runs a command there as a SLURM job, and returns its output. */

@@ -1,4 +1,4 @@
-import { EMULATED_PROCESSOR, type LanPort } from "@cluster-os/lab";
+import { EMULATED_PROCESSOR, EMULATOR, type LanPort } from "@cluster-os/lab";
 
 /** UEFI firmware that enforces Secure Boot, and variables with Microsoft's keys, as in a PC from a shop. */
 export const OVMF = {
@@ -34,7 +34,7 @@ export function qemuCommand(hardware: Hardware): readonly string[] {
   const { name, port, disk, variables, serialLog, qmpSocket, stick, first, seed } = hardware;
   return [
     ...["qemu-system-x86_64", "-name", name, "-nodefaults", "-no-user-config"],
-    ...["-accel", "tcg,thread=multi,tb-size=512", "-cpu", EMULATED_PROCESSOR, "-smp", "2", "-m", "4096"],
+    ...["-accel", EMULATOR, "-cpu", EMULATED_PROCESSOR, "-smp", "2", "-m", "4096"],
     ...(variables === undefined ? ["-machine", "q35"] : secureBoot(variables)),
     ...["-device", "VGA", "-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
     ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],

@@ -4,10 +4,11 @@ import { stripVTControlCharacters } from "node:util";
 import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { MINUTE_MS } from "../scenario.ts";
 import { OVMF, qemuCommand, STICK_DEVICE, type Media } from "./hardware.ts";
 import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
+
+const MINUTE_MS = 60_000;
 
 /** An emulated PC on a site's LAN. Its state is in files, so a later test run can continue with it. */
 export class Pc {

@@ -1,0 +1,55 @@
+/** What a user does on the pages of the hub and of JupyterLab. */
+import { join } from "node:path";
+import { expect } from "chai";
+import type { Page } from "playwright-core";
+import { timed } from "../../support/scenario.ts";
+
+const SCREENSHOTS = join(import.meta.dirname, "../../../dist/screenshots");
+
+export async function screenshot(page: Page, name: string): Promise<void> {
+  await page.screenshot({ path: join(SCREENSHOTS, `jupyter-${name}.png`), animations: "disabled" });
+}
+
+/** Submits the form on /hub/spawn, and waits for JupyterLab. */
+export async function startServer(page: Page, profile: string): Promise<void> {
+  await page.check(`input[name=profile][value=${profile}]`);
+  await page.click("#spawn_form button[type=submit]");
+  const lab = page.locator("#jp-main-dock-panel");
+  const failure = page
+    .locator("#progress-bar.bg-danger, .spawn-error-msg")
+    .or(page.getByText("Spawn failed"));
+  await lab.or(failure).first().waitFor();
+  if ((await lab.count()) === 0) expect.fail(`${profile} did not start: ${await page.innerText("body")}`);
+}
+
+/** Runs `code` in a new notebook, and returns its output. */
+export async function runInNewNotebook(page: Page, code: string): Promise<string> {
+  await page.locator("#jupyterlab-splash").waitFor({ state: "detached" });
+  await page.locator('.jp-LauncherCard[data-category="Notebook"]').first().click();
+  const notebook = page.locator(".jp-NotebookPanel:visible");
+  // The notebook's own indicator shows "idle" before it has a kernel, and running a cell then starts a second one.
+  await page
+    .locator("#jp-main-statusbar")
+    .getByText(/ipykernel.*\| Idle/)
+    .waitFor();
+  await notebook.locator(".jp-Cell .cm-content").first().click();
+  await page.keyboard.insertText(code);
+  await page.keyboard.press("Shift+Enter");
+  const output = await notebook.locator(".jp-OutputArea-output").first().innerText();
+  return output.trim();
+}
+
+/** Ends on the form of /hub/spawn. */
+export async function stopServer(page: Page): Promise<void> {
+  await page.goto(new URL("/hub/home", page.url()).href);
+  // The button does nothing until the page's script has loaded.
+  await page.waitForLoadState("networkidle");
+  await page.click("#stop");
+  await page.locator("#stop").waitFor({ state: "hidden" });
+  // The hub answers before a slow stop has ended, and shows the form only afterwards.
+  const showsForm = async (): Promise<boolean> => {
+    await page.goto(new URL("/hub/spawn", page.url()).href);
+    return page.isVisible("#spawn_form");
+  };
+  await timed("the server has stopped", showsForm);
+}

@@ -1,0 +1,105 @@
+import type { JupyterProfile } from "@cluster-os/api";
+import { expect } from "chai";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { WHO_AND_WHERE } from "../../support/jupyter.ts";
+import { isFailoverReady } from "../../support/slurm-state.ts";
+import { slurmCluster } from "../../support/slurm.ts";
+import { runAs } from "../../support/users.ts";
+import { patch } from "../../support/cluster-os.ts";
+import type { JupyterCluster } from "./cluster.ts";
+
+const SMALL = { cpus: 1, memory: "512Mi" };
+const AWKWARD = `<b id="bold">"R&D"</b> it's $(date) {{ 6 * 7 }}\nsecond line`;
+
+const PROFILES: JupyterProfile[] = [
+  { ...SMALL, name: "no-image", spawner: "kubernetes", image: "registry.local/absent:1" },
+  { ...SMALL, name: "huge-pod", spawner: "kubernetes", cpus: 4000 },
+  { ...SMALL, name: "huge-job", spawner: "slurm", cpus: 4000 },
+  { ...SMALL, name: "no-partition", spawner: "slurm", partition: "absent" },
+  { ...SMALL, name: "awkward", spawner: "slurm", displayName: AWKWARD, description: AWKWARD },
+];
+
+export function spawns(cluster: JupyterCluster): void {
+  // One release for all of these tests.
+  beforeEach("the hub has the profiles", () => cluster.useProfiles(PROFILES));
+
+  async function expectRefusal(profile: string, why: RegExp): Promise<void> {
+    const user = await cluster.newUser("refused");
+    const { isReady, message } = await user.tryStart(profile);
+    expect(isReady).to.equal(false);
+    expect(message).to.match(why);
+    await cluster.expectNothingLeft(user);
+  }
+
+  for (const [what, profile, why] of [
+    ["an unknown profile", "absent", /profile/i],
+    ["a missing image", "no-image", /registry\.local\/absent:1/],
+    ["a pod that is larger than any node", "huge-pod", /cpu/i],
+    ["a job that is larger than any node", "huge-job", /cpu|node configuration|processors/i],
+    ["an unknown partition", "no-partition", /partition/i],
+  ] as const) {
+    it(`${what} is explained and leaves nothing behind`, () => expectRefusal(profile, why));
+  }
+
+  it("a partition that is down is explained and leaves nothing behind", async () => {
+    const listed = await cluster.machine.run(["sinfo", "--noheader", "--format=%P"]);
+    const partition = /^(\S+)\*$/m.exec(listed)?.[1] ?? expect.fail("there is no default partition");
+    const set = (state: string) =>
+      cluster.machine.run(["scontrol", "update", `partitionname=${partition}`, `state=${state}`]);
+    await set("down");
+    await expectRefusal("slurm", /partition.*down/is).finally(() => set("up"));
+  });
+
+  it("a profile's texts stay text on the page and in the job", async () => {
+    const user = await cluster.newUser("text");
+    await user.start("awkward");
+    expect(await user.runCell(WHO_AND_WHERE)).to.match(/^\d+ \d+\n$/);
+    await user.stop();
+    const { text } = await user.page("/hub/spawn");
+    expect(text).to.include("&lt;b id=").and.include("$(date) {{ 6 * 7 }}").and.not.include('<b id="bold">');
+  });
+
+  it("a full home is explained and leaves nothing behind", async () => {
+    const user = await cluster.newUser("full");
+    await patch("clusteruser", user.name, { spec: { homeQuota: "20Mi" } });
+    await eventually(
+      "the quota",
+      async () => {
+        const write =
+          "dd if=/dev/zero of=big.$$ bs=1M count=60 conv=fsync; dd if=/dev/zero of=small.$$ bs=4k count=1 conv=fsync";
+        expect((await runAs(cluster.machine, user.name, write)).stderr).to.match(
+          /small.*Disk quota exceeded/,
+        );
+      },
+      2 * MINUTE_MS,
+    );
+    for (const profile of ["pod", "slurm"]) {
+      const { isReady, message } = await user.tryStart(profile);
+      expect(isReady).to.equal(false);
+      expect(message).to.include(`/home/${user.name} is full`);
+      await cluster.expectNothingLeft(user);
+    }
+  });
+
+  it("a SLURM failover during a spawn ends in exactly one job, or in a reason and none", async () => {
+    const user = await cluster.newUser("moved");
+    await timed("SLURM is ready for a failover", isFailoverReady);
+    const { activeController, replicas = [] } = (await slurmCluster()).status ?? {};
+    const next = cluster.node(replicas.find(({ node }) => node !== activeController?.node)?.node).name;
+    const prefer = (preference: readonly string[]) =>
+      patch("slurmcluster", "default", { spec: { controller: { preference } } });
+    const moved = timed(
+      "the controller has moved",
+      async () => (await slurmCluster()).status?.activeController?.node === next,
+    );
+    const [{ isReady, message }] = await Promise.all([user.tryStart("slurm"), prefer([next]), moved]).finally(
+      () => prefer([]),
+    );
+    if (isReady) {
+      const job = (await user.runCell(WHO_AND_WHERE)).trim().split(" ")[1];
+      await eventually("one job", async () => expect(await cluster.jobsOf(user)).to.deep.equal([job]));
+      await user.stop();
+    } else expect(message).to.match(/SLURM/);
+    await cluster.expectNothingLeft(user);
+  });
+}

@@ -1,0 +1,156 @@
+import { findCondition, STORAGE_LABEL } from "@cluster-os/api";
+import { expect } from "chai";
+import { namesOf } from "../../support/cluster-os.ts";
+import { signalProgram, thaw } from "../../support/programs.ts";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { SlurmUse } from "../../support/slurm-use.ts";
+import { askCeph, metadataNode, storageStatus } from "../../support/storage.ts";
+import { addUser, laptopKey, runAs, ssh, uniqueName } from "../../support/users.ts";
+import type { StorageCluster } from "./cluster.ts";
+import { expectFile, writeFile } from "./files.ts";
+import { WriteStream } from "./write-stream.ts";
+
+/** Several times the deadline at which slurmctld is fenced. */
+const STALL_MS = 90_000;
+
+export function faults(cluster: StorageCluster): void {
+  const { lab } = cluster;
+  const everywhere = (...argv: readonly string[]) =>
+    Promise.all(cluster.machines.map((machine) => machine.run(argv)));
+  const labelled = () => namesOf("nodes", `--selector=${STORAGE_LABEL}`);
+
+  it("a power cut of the active metadata server loses no flushed write", async () => {
+    const [lost, writer, reader] = cluster.three(await metadataNode(cluster.nodes));
+    const stream = new WriteStream(writer.machine);
+    await stream.start();
+    await lost.machine.kill();
+    try {
+      await stream.advance();
+      await stream.expectNoneLost(reader.machine);
+    } finally {
+      await lost.machine.start();
+    }
+  });
+
+  it("after all nodes were off, /home returns while the Kubernetes API is down", async () => {
+    const [{ machine }] = cluster.three();
+    const user = uniqueName("blackout");
+    await addUser(lab, user, cluster.machines);
+    await ssh(lab, user, machine, "echo saved | dd of=notes conv=fsync status=none && sync .");
+    await everywhere("systemctl", "mask", "kubelet");
+    try {
+      await Promise.all(cluster.machines.map((one) => one.kill()));
+      await Promise.all(cluster.machines.map((one) => one.start()));
+      for (const one of cluster.machines) {
+        const read = async () =>
+          expect(await ssh(lab, user, one, "touch new && cat notes")).to.equal("saved\n");
+        await eventually(`a login to ${one.name}`, read, 4 * MINUTE_MS);
+        expect((await one.exec(["pidof", "kube-apiserver"])).stdout).to.equal("");
+      }
+    } finally {
+      await everywhere("systemctl", "unmask", "kubelet");
+    }
+  });
+
+  it("a partitioned node returns after its eviction and mounts again", async () => {
+    const [metadata, isolated, other] = cluster.three(await metadataNode(cluster.nodes));
+    const hasSession = async (): Promise<boolean> =>
+      JSON.stringify(await askCeph([metadata, other], "tell", "mds.home:0", "session", "ls")).includes(
+        isolated.name,
+      );
+    expect(await hasSession(), "a session before").to.equal(true);
+    await lab.unplug(isolated.machine.number);
+    let path: string;
+    try {
+      await timed("it is evicted", async () => !(await hasSession()), 6 * MINUTE_MS);
+      path = await writeFile(other.machine);
+    } finally {
+      await lab.heal();
+    }
+    await expectFile([isolated.machine], path);
+    await expectFile([other.machine], await writeFile(isolated.machine));
+  });
+
+  it("while storage stalls, slurmctld is not fenced, root logs in and no node is drained", async () => {
+    const [{ machine }] = cluster.three();
+    const key = await lab.laptop().run(["cat", `${await laptopKey(lab)}.pub`]);
+    await machine.run(["sh", "-c", "umask 077; mkdir -p /root/.ssh; cat >/root/.ssh/authorized_keys"], {
+      stdin: Buffer.from(key),
+    });
+    const use = await SlurmUse.begin(lab);
+    const stream = new WriteStream(machine);
+    await stream.start();
+    const freeze = async (one: typeof machine) => [
+      ...(await signalProgram(one, "cluster-os-ceph-mds", "STOP")),
+      ...(await signalProgram(one, "cluster-os-ceph-osd", "STOP")),
+    ];
+    const frozen = await Promise.all(cluster.machines.map(freeze));
+    try {
+      const before = await stream.count();
+      await use.goOn(STALL_MS);
+      expect(await ssh(lab, "root", machine, "id -u")).to.equal("0\n");
+      expect(await stream.count(), "writes during the stall").to.be.at.most(before + 1);
+      expect(await machine.run(["sinfo", "--noheader", "--states=drain", "--format=%N"])).to.match(/^\s*$/);
+      expect(await labelled()).to.include.members(cluster.nodes.map(({ name }) => name));
+      await use.expectUnmoved();
+      await machine.run(["systemctl", "restart", "kubelet", "chrony"]);
+      await eventually("the kubelet restarts", () =>
+        machine.run(["curl", "--fail", "--max-time", "5", "http://127.0.0.1:10248/healthz"]),
+      );
+    } finally {
+      await Promise.all(cluster.machines.map((one, index) => thaw(one, frozen[index] ?? [])));
+    }
+    await stream.advance();
+    await stream.expectNoneLost(machine);
+  });
+
+  it("a node whose mount fails takes no work, and nothing is written below the mount point", async () => {
+    const [other, broken] = cluster.three(await metadataNode(cluster.nodes));
+    const user = uniqueName("unmounted");
+    await addUser(lab, user, [broken.machine]);
+    const client = "cluster-os-ceph-fuse@.service";
+    await broken.machine.run(["systemctl", "mask", "--runtime", client]);
+    try {
+      await broken.machine.run(["systemctl", "stop", "cluster-os-ceph-fuse@*"]);
+      await timed("no label", async () => !(await labelled()).includes(broken.name), 4 * MINUTE_MS);
+      await eventually("drained", async () => {
+        const drained = await other.machine.run(["sinfo", "--noheader", "--states=drain", "--format=%N"]);
+        expect(drained.trim()).to.equal(broken.name);
+      });
+      for (const path of [`/home/${user}/file`, "/shared/file"])
+        expect((await runAs(broken.machine, user, `touch ${path}`)).exitCode, path).not.to.equal(0);
+    } finally {
+      await broken.machine.run(["systemctl", "unmask", "--runtime", client]);
+    }
+    await expectFile([broken.machine], await writeFile(other.machine));
+  });
+
+  it("a full file system gives No space left, deleting cures it, and no daemon crashes", async () => {
+    const [{ machine }, other] = cluster.three();
+    const daemons = () =>
+      everywhere(
+        "systemctl",
+        "show",
+        "--property=MainPID",
+        ...["mon", "mds", "osd"].map((one) => `cluster-os-ceph-${one}`),
+      );
+    const before = await daemons();
+    const kept = await writeFile(machine);
+    const directory = `/shared/${uniqueName("fill")}`;
+    // 6 GiB, twice the space of a lab node.
+    const fill =
+      'mkdir "$1"; for n in $(seq 96); do dd if=/dev/zero of="$1/$n" bs=4M count=16 conv=fsync status=none; done';
+    try {
+      expect((await machine.exec(["sh", "-ec", fill, "fill", directory])).stderr).to.include("No space left");
+      await timed(
+        "NearFull",
+        async () => findCondition((await storageStatus()).conditions, "NearFull")?.status === "True",
+      );
+      await expectFile([other.machine], kept);
+    } finally {
+      await machine.run(["rm", "-rf", directory]);
+    }
+    await eventually("writing works again", () => writeFile(machine), 4 * MINUTE_MS);
+    expect(await daemons()).to.deep.equal(before);
+  });
+}

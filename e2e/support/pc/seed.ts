@@ -1,0 +1,21 @@
+import { randomBytes } from "node:crypto";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { CONFIG_FILE_PATH } from "@cluster-os/api";
+import { renderMetaData, renderUserData } from "@cluster-os/lab";
+import type { Site } from "@cluster-os/lab-pc";
+
+/** Creates a NoCloud seed with the site's SSH key and the config file of a one-node cluster. */
+export async function makeSeed(site: Site): Promise<string> {
+  const seed = join(site.folder, "seed.img");
+  const content = `joinKey: "${randomBytes(32).toString("base64")}"\nexpect: 1\npatience: 10\n`;
+  const files = {
+    "user-data": renderUserData(await site.publicKey(), [{ path: CONFIG_FILE_PATH, content, mode: 0o600 }]),
+    "meta-data": renderMetaData("node"),
+  };
+  await rm(seed, { force: true });
+  await site.tool(["mkfs.vfat", "-C", "-n", "CIDATA", seed, "1024"]);
+  for (const [name, text] of Object.entries(files))
+    await site.tool(["mcopy", "-i", seed, "-", `::${name}`], text);
+  return seed;
+}

@@ -1,0 +1,28 @@
+import { LabError } from "./lab-error.ts";
+import type { DriverName } from "./state.ts";
+
+/** The other features that a feature's package depends on. */
+const REQUIRED: Readonly<Record<string, readonly string[]>> = { jupyter: ["storage"] };
+
+/** The features that `choice` selects: "all", "none", or names separated by commas. The default is all that the driver supports. */
+export function chooseFeatures(
+  choice: string | undefined,
+  known: readonly string[],
+  driver: DriverName,
+): readonly string[] {
+  if (choice === "none" || (choice === undefined && driver === "qemu")) return [];
+  const names = choice === undefined || choice === "all" ? known : choice.split(",");
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    throw new LabError(`unknown feature ${JSON.stringify(unknown)}`, {
+      hint: `use all, none, or any of: ${known.join(", ")}`,
+    });
+  }
+  if (driver === "qemu") {
+    throw new LabError("the lab's virtual machines do not support feature packages", {
+      hint: "use --driver nspawn, or boot the disk image from: make image",
+    });
+  }
+  const wanted = names.flatMap((name) => [name, ...(REQUIRED[name] ?? [])]);
+  return known.filter((name) => wanted.includes(name));
+}
