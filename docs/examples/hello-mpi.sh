@@ -3,7 +3,7 @@
 #SBATCH --job-name=hello
 #SBATCH --nodes=3
 #SBATCH --ntasks-per-node=1
-# A folder that is on every machine: home directories are each machine's own.
+# /tmp works without shared storage. With it, remove the next line to get the output where you submit the job.
 #SBATCH --chdir=/tmp
 #SBATCH --output=hello-%j.txt
 

@@ -15,9 +15,6 @@ spec:
     - name: ada
       uid: 2000
       fullName: Ada Lovelace
-  resources:
-    cpuPercent: 75
-    memoryPercent: 75
   extraConfiguration:
     - name: SchedulerParameters
       value: bf_interval=10,batch_sched_delay=1
