@@ -18,6 +18,8 @@ PASSWORD = " correct 'horse' $(id) "
 
 
 def start(command, environment):
+    # Servers run as the caller here, who may be root. jupyter_server_config.json allows that.
+    environment = environment | {"JUPYTER_CONFIG_PATH": os.path.dirname(__file__)}
     return subprocess.Popen(command, env=environment, cwd="/", start_new_session=True)
 
 
