@@ -169,7 +169,8 @@ describe("the release, with helm and a real API server", function () {
   const own = { name: "hub", namespace };
   const secret = async () => (await admin.get(RESOURCES.secret, own)).data;
   const image = async () =>
-    ((await admin.get(RESOURCES.deployment, own)) as unknown as V1Deployment).spec?.template.spec?.containers[0]?.image;
+    ((await admin.get(RESOURCES.deployment, own)) as unknown as V1Deployment).spec?.template.spec
+      ?.containers[0]?.image;
   const history = async () =>
     historyOf((await admin.list(RESOURCES.secret, { namespace, labelSelector: "owner=helm" })).items);
   const isPending = () =>
@@ -232,51 +233,54 @@ describe("the release, with helm and a real API server", function () {
     }
   });
 
-  it("shows a manual edit as Drifted, and restores it on request", async () => {
-    await admin.patch(RESOURCES.configMap, own, { data: { "cluster-os.json": "{}" } });
-    await admin.patch(JUPYTER_HUBS, HUB, { metadata: { annotations: { touched: "1" } } });
-    expect(await reaches("Drifted", "EditedByHand")).to.contain("ConfigMap hub differs");
-    await admin.patch(JUPYTER_HUBS, HUB, {
-      metadata: { annotations: { [JUPYTERHUB_REDEPLOY_ANNOTATION]: "1" } },
+  // Mocha runs nested suites after plain tests, and the tests above need the release that these uninstall.
+  describe("later changes", () => {
+    it("shows a manual edit as Drifted, and restores it on request", async () => {
+      await admin.patch(RESOURCES.configMap, own, { data: { "cluster-os.json": "{}" } });
+      await admin.patch(JUPYTER_HUBS, HUB, { metadata: { annotations: { touched: "1" } } });
+      expect(await reaches("Drifted", "EditedByHand")).to.contain("ConfigMap hub differs");
+      await admin.patch(JUPYTER_HUBS, HUB, {
+        metadata: { annotations: { [JUPYTERHUB_REDEPLOY_ANNOTATION]: "1" } },
+      });
+      await reaches("Drifted", "InSync");
     });
-    await reaches("Drifted", "InSync");
-  });
 
-  it("releases a spec that is edited during a release", async () => {
-    await hubTag("missing");
-    await isPending();
-    await hubTag("other");
-    await reaches("Released", "Deployed");
-    expect(await image()).to.match(/:other$/);
-  });
+    it("releases a spec that is edited during a release", async () => {
+      await hubTag("missing");
+      await isPending();
+      await hubTag("other");
+      await reaches("Released", "Deployed");
+      expect(await image()).to.match(/:other$/);
+    });
 
-  it("recovers an interrupted release, and rolls back one that fails", async () => {
-    await hubTag("missing");
-    await isPending();
-    await stopOperator();
-    expect((await history()).at(-1)?.status).to.equal("pending-upgrade");
-    await startOperator(4000);
-    expect(await reaches("Released", "ReleaseFailed")).to.match(/UPGRADE FAILED.*roll/s);
-    expect(await image()).to.match(/:other$/);
-    await stopOperator();
-    await startOperator();
-  });
+    it("recovers an interrupted release, and rolls back one that fails", async () => {
+      await hubTag("missing");
+      await isPending();
+      await stopOperator();
+      expect((await history()).at(-1)?.status).to.equal("pending-upgrade");
+      await startOperator(4000);
+      expect(await reaches("Released", "ReleaseFailed")).to.match(/UPGRADE FAILED.*roll/s);
+      expect(await image()).to.match(/:other$/);
+      await stopOperator();
+      await startOperator();
+    });
 
-  it("reports values that the chart refuses", async () => {
-    await edit({ values: { hub: { image: { tag: "other" }, replcas: 2 } } });
-    expect(await reaches("Released", "ReleaseFailed")).to.contain("replcas");
-    await edit({ values: { hub: { replcas: null } } });
-    await reaches("Released", "Deployed");
-  });
+    it("reports values that the chart refuses", async () => {
+      await edit({ values: { hub: { image: { tag: "other" }, replcas: 2 } } });
+      expect(await reaches("Released", "ReleaseFailed")).to.contain("replcas");
+      await edit({ values: { hub: { replcas: null } } });
+      await reaches("Released", "Deployed");
+    });
 
-  it("uninstalls a deleted JupyterHub, and has kept the same secrets throughout", async () => {
-    await admin.delete(JUPYTER_HUBS, HUB);
-    await until("the deletion", async () => (await admin.find(JUPYTER_HUBS, HUB)) === undefined);
-    expect((await admin.list(RESOURCES.deployment, { namespace })).items).to.deep.equal([]);
-    expect(await secret()).to.deep.equal(firstSecret);
-  });
+    it("uninstalls a deleted JupyterHub, and has kept the same secrets throughout", async () => {
+      await admin.delete(JUPYTER_HUBS, HUB);
+      await until("the deletion", async () => (await admin.find(JUPYTER_HUBS, HUB)) === undefined);
+      expect((await admin.list(RESOURCES.deployment, { namespace })).items).to.deep.equal([]);
+      expect(await secret()).to.deep.equal(firstSecret);
+    });
 
-  it("was never refused", () => {
-    expect(logged.filter((line) => /forbidden|denied/i.test(line))).to.deep.equal([]);
+    it("was never refused", () => {
+      expect(logged.filter((line) => /forbidden|denied/i.test(line))).to.deep.equal([]);
+    });
   });
 });
