@@ -17,7 +17,7 @@ export interface Pod extends KubeObject {
   readonly status?: V1PodStatus;
 }
 
-export const PODS: Resource<Pod> = RESOURCES.pod as Resource<KubeObject>;
+export const PODS: Resource<Pod> = RESOURCES.pod;
 
 /** How long after the end of its grace period a pod counts as stuck. */
 const STUCK_MS = 15_000;

@@ -17,6 +17,7 @@ import { KubeClient, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
 import { signToken } from "@cluster-os/slurm";
 import { silentLogger } from "@cluster-os/std";
+import { systemRng } from "@cluster-os/std/drivers";
 import { compare, hashSync } from "bcryptjs";
 import { expect } from "chai";
 import { startAccountsService, type AccountsService } from "../src/accounts/index.ts";
@@ -100,7 +101,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     else fake.world.create("secrets", secret);
   }
   function linkFor(user: ClusterUserObject): string {
-    const { token, link } = newPasswordLink(user, nowMs);
+    const { token, link } = newPasswordLink(user, nowMs, systemRng);
     putSecret("password-links", passwordLinksData(new Map([[user.metadata.name, link]])));
     return token;
   }
@@ -185,7 +186,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     failing = /create ClusterUser/;
     expect(await statusOf("POST /setup", good)).to.equal(503);
     failing = undefined;
-    const wrong = { ...good, code: newSetupCode(), client: "192.0.2.1" };
+    const wrong = { ...good, code: newSetupCode(systemRng), client: "192.0.2.1" };
     for (let count = 0; count < 10; count++) expect(await statusOf("POST /setup", wrong)).to.equal(401);
     expect((await call("POST /setup", wrong)).headers.get("retry-after")).to.equal("10");
     expect(await statusOf("POST /setup", good)).to.equal(200);
@@ -195,7 +196,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     addUser("bob", { admin: true });
     await reconcile();
     expect(code()).to.equal(undefined);
-    putSecret("jupyterhub-setup", setupCodeData(newSetupCode()));
+    putSecret("jupyterhub-setup", setupCodeData(newSetupCode(systemRng)));
     expect(await statusOf("POST /setup", { code: code(), name: "ada", password: PASSWORD })).to.equal(409);
     await reconcile();
     expect(code()).to.equal(undefined);
@@ -237,7 +238,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     const jwt = new Uint8Array(32).fill(7);
     const current = { generation: 1, madeAt: "2026-01-01T00:00:00Z", secret: jwt };
     const keys = { current, jwt, askedBy: "", revocations: "" };
-    fake.world.create("secrets", slurmKeysObject(SLURM_CLUSTER_NAME, keys) as never);
+    fake.world.create("secrets", slurmKeysObject(SLURM_CLUSTER_NAME, keys));
     const status = { conditions: [{ type: "Ready", status: "False", reason: "AccountFailed" }] };
     for (const name of ["ada", "debian"])
       fake.world.mergePatch("clusterusers", name, { status }, { subresource: "status" });

@@ -13,7 +13,7 @@ import {
   userNameOf,
   type ClusterUserObject,
 } from "@cluster-os/api";
-import { waitFor } from "@cluster-os/std/drivers";
+import { systemRng, waitFor } from "@cluster-os/std/drivers";
 import { admit, Buckets, SECRET_RATE } from "./limits.ts";
 import { checkNewPassword, type AccountsContext } from "./passwords.ts";
 import { Refusal, tooManyAttempts } from "./refusal.ts";
@@ -55,7 +55,7 @@ export class Setup {
     if (secret && code === undefined) return;
     const hasAdministrator = (await store.users()).some(isAdministrator);
     if (!secret) {
-      const first = hasAdministrator ? {} : setupCodeData(newSetupCode());
+      const first = hasAdministrator ? {} : setupCodeData(newSetupCode(systemRng));
       const isCreated = await store.update(SETUP_CODE_SECRET, (data) => (data ? undefined : first));
       if (isCreated && !hasAdministrator) logger.info("issued the setup code");
     } else if (hasAdministrator && (await this.#swap(code, undefined))) {

@@ -50,7 +50,7 @@ describe("the front door's controller on an API server in memory", function () {
   }
 
   beforeEach(async () => {
-    fake = await FakeApiServer.start(Object.values(RESOURCES) as never);
+    fake = await FakeApiServer.start(Object.values(RESOURCES));
     client = new KubeClient(fake.connection, { timeoutMs: 60_000 });
     [hub, nodes] = [HUB, [node(2), node(1, { mdns: "Announcing" }), { metadata: { name: "plain" } }]];
     reconciler = new FrontDoorReconciler({

@@ -1,5 +1,6 @@
 /** What the accounts service, the CLI and the nodes share. Both Secrets are in the namespace cluster-os. */
-import { createHash, randomBytes, randomInt } from "node:crypto";
+import { createHash } from "node:crypto";
+import type { Rng } from "@cluster-os/std";
 import { z } from "zod";
 import type { ClusterUserObject } from "../users/cluster-user.ts";
 import { encodeSecretJson, parseSecretJson } from "../users/secrets.ts";
@@ -25,9 +26,9 @@ const CODE_ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE = /^[0-9A-Z]{4}(-[0-9A-Z]{4}){3}$/;
 
 /** 80 random bits, for example 7K2M-Q9XD-04TB-HW5E. */
-export function newSetupCode(): string {
+export function newSetupCode(rng: Rng): string {
   const group = (): string =>
-    Array.from({ length: 4 }, () => CODE_ALPHABET.charAt(randomInt(CODE_ALPHABET.length))).join("");
+    Array.from(rng.bytes(4), (byte) => CODE_ALPHABET.charAt(byte % CODE_ALPHABET.length)).join("");
   return Array.from({ length: 4 }, group).join("-");
 }
 
@@ -62,8 +63,9 @@ export function linkDigest(token: string): string {
 export function newPasswordLink(
   user: ClusterUserObject,
   nowMs: number,
+  rng: Rng,
 ): { readonly token: string; readonly link: PasswordLink } {
-  const token = randomBytes(24).toString("base64url");
+  const token = Buffer.from(rng.bytes(24)).toString("base64url");
   const expiresAt = new Date(nowMs + PASSWORD_LINK_DAYS * 86_400_000).toISOString();
   return { token, link: { digest: linkDigest(token), expiresAt, objectUid: user.metadata.uid ?? "" } };
 }

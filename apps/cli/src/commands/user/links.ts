@@ -15,6 +15,7 @@ import {
   type ClusterUserObject,
   type JupyterHubObject,
 } from "@cluster-os/api";
+import { systemRng } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../../command.ts";
 import { OPEN_PORT } from "../open.ts";
 import type { UserApi } from "./api.ts";
@@ -40,7 +41,7 @@ export async function issueLink(
   { clock }: Context,
 ): Promise<IssuedLink> {
   const name = userNameOf(user);
-  const { token, link } = newPasswordLink(user, clock.wallTime());
+  const { token, link } = newPasswordLink(user, clock.wallTime(), systemRng);
   await api.updateSecret(`create a link for ${name}`, PASSWORD_LINKS_SECRET, (data) =>
     passwordLinksData(readPasswordLinks(data, clock.wallTime()).set(name, link)),
   );
@@ -88,7 +89,7 @@ export async function issueSetupCode(
       hint: `${program} user link ${name}, or ${program} user add NAME --admin`,
     });
   }
-  const code = newSetupCode();
+  const code = newSetupCode(systemRng);
   await api.updateSecret("create a setup code", SETUP_CODE_SECRET, () => setupCodeData(code));
   return code;
 }
