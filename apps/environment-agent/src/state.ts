@@ -1,0 +1,57 @@
+/** What the agent's commands know about each other and from node-agent. */
+import { writeFile } from "node:fs/promises";
+import {
+  EnvironmentBuild,
+  EnvironmentBuildReport,
+  ENVIRONMENTS_DESIRED_PATH,
+  ENVIRONMENTS_RUN_DIRECTORY,
+  EnvironmentsDesired,
+} from "@cluster-os/api";
+import {
+  ASSIGNED_BUILD_PATH,
+  BUILD_REPORT_PATH,
+  LATEST_DESIRED_PATH,
+  WAKE_PATH,
+} from "@cluster-os/environments/node";
+import { z } from "zod";
+import { readJson } from "./drivers/files.ts";
+
+export const STORE_RECORD_PATH = `${ENVIRONMENTS_RUN_DIRECTORY}/store.json`;
+
+/** The outcome of the command `store`. */
+const StoreRecord = z.object({
+  /** By digest. `retryAt` is in seconds since the boot. */
+  failures: z.record(z.string(), z.object({ message: z.string(), retryAt: z.number() })),
+  removed: EnvironmentsDesired.shape.remove,
+});
+export type StoreRecord = z.infer<typeof StoreRecord>;
+
+export async function readStoreRecord(): Promise<StoreRecord> {
+  return (await readJson(STORE_RECORD_PATH, StoreRecord)) ?? { failures: {}, removed: [] };
+}
+
+/** A version that is both wanted and listed for removal is kept. */
+export async function readDesired(): Promise<EnvironmentsDesired | undefined> {
+  const desired =
+    (await readJson(LATEST_DESIRED_PATH, EnvironmentsDesired)) ??
+    (await readJson(ENVIRONMENTS_DESIRED_PATH, EnvironmentsDesired));
+  return (
+    desired && {
+      ...desired,
+      remove: desired.remove.filter(({ id }) => !desired.images.some((image) => image.id === id)),
+    }
+  );
+}
+
+/** The build that is assigned to this node, unless it has ended. */
+export async function readOpenBuild(): Promise<{ build: EnvironmentBuild; hasStarted: boolean } | undefined> {
+  const build = await readJson(ASSIGNED_BUILD_PATH, EnvironmentBuild);
+  if (!build) return undefined;
+  const report = await readJson(BUILD_REPORT_PATH, EnvironmentBuildReport);
+  if (report?.id !== build.id) return { build, hasStarted: false };
+  return report.state === "Running" ? { build, hasStarted: true } : undefined;
+}
+
+export function requestSync(): Promise<void> {
+  return writeFile(WAKE_PATH, "");
+}

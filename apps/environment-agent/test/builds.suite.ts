@@ -1,0 +1,143 @@
+import { existsSync } from "node:fs";
+import { readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
+import {
+  EnvironmentBuildReport,
+  ENVIRONMENTS_STORE_DIRECTORY,
+  environmentStorePath,
+  STORAGE_MOUNT_POINT,
+  type EnvironmentBuild,
+} from "@cluster-os/api";
+import { ASSIGNED_BUILD_PATH, BUILD_REPORT_PATH } from "@cluster-os/environments/node";
+import { silentLogger } from "@cluster-os/std";
+import { expect } from "chai";
+import { execa } from "execa";
+import { runBuilds } from "../src/build/supervisor.ts";
+import { BUILD_USER, INPUT, OUTPUT, PROGRESS } from "../src/build/workspace.ts";
+import { digestOf, readJson, writeJson } from "../src/drivers/files.ts";
+import { unmount } from "../src/drivers/mounts.ts";
+import { emptyDisk, makeVersion, NEW, newNode } from "./node.ts";
+
+const STORED_IMAGE = `${environmentStorePath(NEW)}/image.sqfs`;
+const BUILD: EnvironmentBuild = {
+  id: "1".repeat(16),
+  name: "science",
+  node: "n-a",
+  lockKey: "2".repeat(16),
+  settings: { version: 1 },
+  request: { version: 1, channels: ["conda-forge"], dependencies: ["tool"] },
+};
+const RETRY = { id: "3".repeat(16) };
+
+/** `runBuilder` takes the place of the builder's systemd unit. */
+async function attempt(
+  runBuilder: () => Promise<string>,
+  more: Partial<EnvironmentBuild> = {},
+  stopBuilder = async () => {},
+) {
+  await writeJson(ASSIGNED_BUILD_PATH, { ...BUILD, ...more });
+  await runBuilds({ start: async () => {}, runBuilder, stopBuilder }, silentLogger);
+  return readJson(BUILD_REPORT_PATH, EnvironmentBuildReport);
+}
+
+async function succeed(): Promise<string> {
+  await makeVersion(NEW, { directory: `${OUTPUT}/draft` });
+  await execa("sh", ["-c", `chown ${BUILD_USER} draft/* && mv draft/* .`], { cwd: OUTPUT });
+  return "success";
+}
+
+const mustNotRun = () => Promise.reject(new Error("the builder ran"));
+
+describe("builds", () => {
+  beforeEach(newNode);
+
+  it("are published as root's files, and run once", async () => {
+    const report = await attempt(succeed);
+    expect(report?.image).to.include({ id: NEW, digest: await digestOf(STORED_IMAGE), hasKernel: true });
+    expect(await stat(STORED_IMAGE)).to.include({ uid: 0, mode: 0o100644 });
+    expect(await readdir(environmentStorePath(NEW))).to.have.members([
+      "image.sqfs",
+      "lock.json",
+      "lock.txt",
+      "manifest.json",
+    ]);
+    expect(existsSync(OUTPUT)).to.equal(false);
+    expect(await attempt(mustNotRun)).to.deep.equal(report);
+  });
+
+  it("keep an intact stored image, and replace a damaged one", async () => {
+    const { digest } = await makeVersion(NEW, { content: "other bytes" });
+    expect((await attempt(succeed))?.image?.digest).to.equal(digest);
+    await writeFile(STORED_IMAGE, "damaged");
+    expect((await attempt(succeed, RETRY))?.image?.digest).to.equal(await digestOf(STORED_IMAGE));
+  });
+
+  it("report the builder's own words", async () => {
+    const failure = { stage: "Solving", reason: "Unsolvable", message: "No candidates were found for tool" };
+    const input = JSON.stringify({ version: 1, event: "failure", retryable: false, ...failure });
+    const report = await attempt(async () => {
+      await execa("setpriv", [`--reuid=${BUILD_USER}`, "tee", `${PROGRESS}/event.json`], { input });
+      return "exit-code";
+    });
+    expect(report).to.include({ state: "Failed", transient: false, ...failure });
+  });
+
+  it("pass the lock of a killed attempt to the next", async () => {
+    expect((await attempt(() => succeed().then(() => "oom-kill")))?.message).to.contain("out of memory");
+    let lock;
+    await attempt(async () => {
+      lock = await readFile(`${INPUT}/lock.json`, "utf8");
+      return succeed();
+    }, RETRY);
+    expect(lock).to.equal(`lock of ${NEW}`);
+  });
+
+  const replacements = {
+    "a link": (path: string) => symlink(`${INPUT}/settings.json`, path),
+    "a pipe": (path: string) => execa("setpriv", [`--reuid=${BUILD_USER}`, "mkfifo", path]),
+    "another user's file": (path: string) => writeFile(path, "root's"),
+  };
+  for (const [what, create] of Object.entries(replacements)) {
+    it(`publish nothing if an output is ${what}`, async () => {
+      const report = await attempt(async () => {
+        await succeed();
+        await rm(`${OUTPUT}/lock.txt`);
+        await create(`${OUTPUT}/lock.txt`);
+        return "success";
+      });
+      expect(report?.message).to.contain("lock.txt");
+      expect(await readdir(ENVIRONMENTS_STORE_DIRECTORY)).to.deep.equal(["locks"]);
+    });
+  }
+
+  it("say when the shared file system is full or missing", async () => {
+    await emptyDisk(STORAGE_MOUNT_POINT, "8k");
+    expect(await attempt(succeed)).to.include({ reason: "DiskFull", transient: true });
+    await unmount(STORAGE_MOUNT_POINT);
+    expect((await attempt(mustNotRun, RETRY))?.message).to.contain("not mounted");
+  });
+
+  it("stop when they are withdrawn", async () => {
+    let stop: ((result: string) => void) | undefined;
+    const run = async () => {
+      const stopped = new Promise<string>((resolve) => (stop = resolve));
+      await writeJson(ASSIGNED_BUILD_PATH, null);
+      return stopped;
+    };
+    expect((await attempt(run, {}, async () => stop?.("signal")))?.reason).to.equal("Cancelled");
+  });
+
+  it("fail for a retry if their supervisor was killed", async () => {
+    await writeJson(BUILD_REPORT_PATH, { id: BUILD.id, state: "Running" });
+    expect(await attempt(mustNotRun)).to.include({ reason: "Interrupted", transient: true });
+  });
+
+  it("verify an imported image", async () => {
+    const image = await makeVersion(NEW);
+    expect((await attempt(mustNotRun, { image }))?.solution?.packages).to.deep.equal(["tool=1.0"]);
+    await writeFile(STORED_IMAGE, "damaged");
+    expect(await attempt(mustNotRun, { image, ...RETRY })).to.include({
+      reason: "InvalidImage",
+      transient: false,
+    });
+  });
+});
