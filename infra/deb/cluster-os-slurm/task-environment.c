@@ -1,6 +1,7 @@
 /*
- * SLURM plugin, see spank(8). Before each task starts, it runs the program named in plugstack.conf as the job's user, and
- * applies the "export NAME=value" and "unset NAME" lines that the program prints. A failure never fails the task.
+ * SLURM plugin, see spank(8). Before each task starts, it runs the programs named in plugstack.conf as the job's user, and
+ * applies the "export NAME=value" and "unset NAME" lines that they print. A failure never fails the task. The programs after
+ * the first belong to optional packages, and are skipped where they are not installed.
  *
  * TaskProlog does the same, but a cluster has only one, which belongs to the site, and it fails every task on a node that
  * lacks the program, such as one that has not been upgraded yet.
@@ -67,18 +68,24 @@ static void apply_all(spank_t spank, int input) {
   fclose(lines);
 }
 
-int slurm_spank_task_init(spank_t spank, int argc, char **argv) {
+static void run(spank_t spank, char *program) {
   char **environment = NULL;
   int ends[2];
-  if (argc < 1 || spank_get_item(spank, S_JOB_ENV, &environment) != 0 || pipe2(ends, O_CLOEXEC) != 0) return 0;
+  if (spank_get_item(spank, S_JOB_ENV, &environment) != 0 || pipe2(ends, O_CLOEXEC) != 0) return;
   pid_t pid;
-  int error = start(&pid, argv[0], environment, ends[1]);
+  int error = start(&pid, program, environment, ends[1]);
   close(ends[1]);
   apply_all(spank, ends[0]);
   if (error != 0) {
-    slurm_error("cannot run %s: %s. Reinstall cluster-os-slurm on this node.", argv[0], strerror(error));
-    return 0;
+    slurm_error("cannot run %s: %s. Reinstall cluster-os-slurm on this node.", program, strerror(error));
+    return;
   }
   while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) continue;
+}
+
+int slurm_spank_task_init(spank_t spank, int argc, char **argv) {
+  for (int index = 0; index < argc; index++) {
+    if (index == 0 || access(argv[index], F_OK) == 0) run(spank, argv[index]);
+  }
   return 0;
 }
