@@ -15,6 +15,7 @@ import { openKube } from "./drivers/kube.ts";
 import { isKubeletHealthy, KUBELET_HEALTH_URL } from "./drivers/kubelet.ts";
 import { askPatience } from "./drivers/patience.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
+import { openEnvironmentsRole } from "./roles/environments/index.ts";
 import { openJupyterRole } from "./roles/jupyter/index.ts";
 import { openSlurmState } from "./roles/slurm/drivers/state.ts";
 import { hasSlurm, slurmMachine } from "./roles/slurm/drivers/machine.ts";
@@ -46,7 +47,12 @@ await runAgent(
     },
     openKube: (credentials) => openKube(credentials, { ...shared, patience, bootId }),
     ...((await hasSlurm()) && { slurm: { machine: slurmMachine(logger), openState: openSlurmState } }),
-    roles: { accounts: openAccountsRole, storage: openStorageRole, jupyter: openJupyterRole },
+    roles: {
+      accounts: openAccountsRole,
+      storage: openStorageRole,
+      jupyter: openJupyterRole,
+      environments: openEnvironmentsRole,
+    },
     patience,
     ...shared,
   },

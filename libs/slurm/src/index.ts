@@ -28,3 +28,4 @@ export { signToken, type TokenClaims } from "./token.ts";
 export { refusalOf, trialFiles } from "./trial.ts";
 export { planRegistered, type RegisteredAction, type RegisteredPlan } from "./registered.ts";
 export { planRepeats, type RepeatAction } from "./repeats.ts";
+export { JOB_IDS_ARGUMENTS, jobFiles, parseUnfinishedJobIds } from "./job-ids.ts";

@@ -1,4 +1,5 @@
 import {
+  ENVIRONMENTS_READY_CONDITION,
   findCondition,
   setCondition,
   STORAGE_MOUNTED_CONDITION,
@@ -18,6 +19,7 @@ const NODE_CONDITIONS: readonly string[] = ["MeshConnected", "KubernetesReady", 
 
 const ROLE_CONDITIONS: Readonly<Record<RoleName, readonly string[]>> = {
   accounts: [],
+  environments: [ENVIRONMENTS_READY_CONDITION],
   jupyter: [],
   slurm: ["SlurmRegistered"],
   storage: [STORAGE_MOUNTED_CONDITION],

@@ -3,7 +3,7 @@ import type { KubeClient, KubeObject, Resource } from "@cluster-os/kube";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 
 /** A role's name is also its field in the ClusterNode's status. */
-export type RoleName = "accounts" | "jupyter" | "slurm" | "storage";
+export type RoleName = "accounts" | "environments" | "jupyter" | "slurm" | "storage";
 
 /** A role's part of the ClusterNode's status: `{ storage: ... }` for the role `storage`, or `{}` to report nothing. */
 export type RoleStatus = Partial<Pick<ClusterNodeStatus, RoleName>>;

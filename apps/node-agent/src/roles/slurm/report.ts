@@ -7,8 +7,11 @@ import type { SlurmWish } from "./wish.ts";
 
 type ControllerStatus = NonNullable<SlurmNodeStatus["controller"]>;
 
+/** What the operator needs to know about jobs before it removes a version of a software environment. */
+export type JobUsage = Pick<ControllerStatus, "jobIds" | "jobEnvironments">;
+
 /** What slurmctld says of the cluster; asked where it runs. */
-export interface ControllerView {
+export interface ControllerView extends JobUsage {
   readonly jobs: NonNullable<ControllerStatus["jobs"]>;
   readonly nodes: NonNullable<ControllerStatus["nodes"]>;
   readonly drains: NonNullable<ControllerStatus["drains"]>;

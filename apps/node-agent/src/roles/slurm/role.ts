@@ -233,6 +233,9 @@ export class SlurmRole {
     } catch (error) {
       signal.throwIfAborted();
       logger.warn("slurmctld is not responding", { error: describeError(error) });
+      // An outdated job usage would let the operator remove an environment that a new job needs.
+      const last = this.#controllerView;
+      this.#controllerView = last && { jobs: last.jobs, nodes: last.nodes, drains: last.drains };
     }
   }
 

@@ -2,8 +2,10 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import {
+  JOB_IDS_ARGUMENTS,
   parseJobs,
   parseNodes,
+  parseUnfinishedJobIds,
   planDrains,
   planRepeats,
   QUEUE_QUESTION,
@@ -17,14 +19,16 @@ import {
 } from "@cluster-os/slurm";
 import { describeError, type Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
+import { EnvironmentFiles } from "../../environments/files.ts";
 import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
-import type { ControllerView } from "../report.ts";
+import type { ControllerView, JobUsage } from "../report.ts";
 import type { NodeSight } from "../node-sight.ts";
 import type { ControllerWish } from "../wish.ts";
 import { keepCompletions } from "./completions.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { DATABASE_UNIT, observeDatabaseDigest } from "./database.ts";
 import { readSecret, readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
+import { JobUsageReader } from "./job-usage.ts";
 import {
   CONTROLLER_ENVIRONMENT,
   CONTROLLER_UNIT,
@@ -122,9 +126,15 @@ export async function manage(
     signal.throwIfAborted();
     logger.warn("cannot trim the job completion log", { error: describeError(error) });
   });
+  const usage = await observeJobUsage(() => ask("squeue", JOB_IDS_ARGUMENTS)).catch((error: unknown) => {
+    signal.throwIfAborted();
+    logger.warn("cannot find out which environments the jobs use", { error: describeError(error) });
+    return {};
+  });
   const drained = nodes.filter(({ states }) => states.includes("DRAIN"));
   return {
     jobs: counts,
+    ...usage,
     nodes: summarise(nodes),
     drains: drained.map(({ name, states, reason }) => ({
       node: name,
@@ -132,6 +142,14 @@ export async function manage(
       reason: reason.slice(0, 256),
     })),
   };
+}
+
+const jobUsage = new JobUsageReader(SLURM_PATHS.state);
+
+/** Empty until the cluster has had an environment: an older CRD would refuse SLURM's whole status because of these fields. */
+async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsage> {
+  const versions = (await new EnvironmentFiles().readDesired())?.images.map(({ id }) => id);
+  return versions ? jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions) : {};
 }
 
 /** Each node once: what somebody wants counts before what a node needs. */

@@ -1,0 +1,83 @@
+import {
+  ENVIRONMENTS_CONFIG_MAP,
+  ENVIRONMENTS_DESIRED_KEY,
+  EnvironmentsDesired,
+  type EnvironmentsNodeStatus,
+} from "@cluster-os/api";
+import { mayTakeJobs, parseJson, readyCondition } from "@cluster-os/environments/node";
+import { RESOURCES, type ConfigMap } from "@cluster-os/kube";
+import type { NodeRole, RoleCondition, RoleContext, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import type { EnvironmentFiles } from "./files.ts";
+
+const ROUND_MS = 1000;
+
+type Context = Pick<RoleContext, "watch" | "self">;
+type Source = Watched<ConfigMap | undefined>;
+
+/** Connects environment-agent, which has no API access, to the operator. A missing ConfigMap changes nothing on the node. */
+export class EnvironmentsRole implements NodeRole {
+  readonly name = "environments";
+  readonly #context: Context;
+  readonly #files: EnvironmentFiles;
+  #nodeName: string | undefined;
+  #seen:
+    | { readonly desired: EnvironmentsDesired | undefined; readonly report: EnvironmentsNodeStatus }
+    | undefined;
+
+  constructor(context: Context, files: EnvironmentFiles) {
+    this.#context = context;
+    this.#files = files;
+  }
+
+  loops(): readonly RoleLoop[] {
+    const source = this.#context.watch(RESOURCES.configMap, ENVIRONMENTS_CONFIG_MAP);
+    return [
+      {
+        name: "environments-desired",
+        everyMs: ROUND_MS,
+        round: (signal) => this.#copyDesired(source, signal),
+      },
+      { name: "environments-report", everyMs: ROUND_MS, round: () => this.#readReport(source) },
+    ];
+  }
+
+  status(): RoleStatus | undefined {
+    return this.#seen && { environments: this.#seen.report };
+  }
+
+  conditions(): readonly RoleCondition[] | undefined {
+    return this.#seen && [readyCondition(this.#seen.desired, this.#seen.report)];
+  }
+
+  isReadyForJobs(): boolean {
+    return this.#seen !== undefined && mayTakeJobs(this.#seen.desired, this.#seen.report);
+  }
+
+  stop(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async #copyDesired(source: Source, signal: AbortSignal): Promise<void> {
+    if (!source.value) return;
+    const desired = desiredOf(source);
+    if (!desired)
+      throw new Error(
+        `ConfigMap ${ENVIRONMENTS_CONFIG_MAP} is damaged or from a newer version; keeping the local copy`,
+      );
+    this.#nodeName ??= (await this.#context.self(signal)).name;
+    await this.#files.writeDesired(desired, this.#nodeName);
+  }
+
+  async #readReport(source: Source): Promise<void> {
+    // The local copy lacks the environments that were created while this node was off.
+    if (!source.hasSynced && !source.isRefused) return;
+    this.#seen = {
+      desired: desiredOf(source) ?? (await this.#files.readDesired()),
+      report: await this.#files.readReport(),
+    };
+  }
+}
+
+function desiredOf(source: Source): EnvironmentsDesired | undefined {
+  return parseJson(source.value?.data?.[ENVIRONMENTS_DESIRED_KEY], EnvironmentsDesired);
+}

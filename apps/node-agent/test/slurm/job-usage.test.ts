@@ -1,0 +1,52 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseUnfinishedJobIds, SlurmAnswerError } from "@cluster-os/slurm";
+import { writeFileAtomic } from "@cluster-os/std/drivers";
+import { expect } from "chai";
+import { JobUsageReader } from "../../src/roles/slurm/drivers/job-usage.ts";
+
+const A = "a".repeat(16);
+const B = "b".repeat(16);
+
+describe("the environments that jobs use", () => {
+  let state: string;
+
+  before(async () => {
+    state = await mkdtemp(join(tmpdir(), "job-usage-"));
+    const files = {
+      "hash.7/job.7/environment": `PATH=/opt/cluster-os/envs/${A}/bin\0`,
+      "hash.2/job.12/script": `module load science/${B}`,
+    };
+    for (const [path, text] of Object.entries(files))
+      await writeFileAtomic(join(state, path), text, { mode: 0o600 });
+  });
+  after(() => rm(state, { recursive: true }));
+
+  it("come from unfinished jobs only", () => {
+    expect(
+      parseUnfinishedJobIds("ARRAY_JOB_ID|STATE\n12|RUNNING\n12|PENDING\n3|COMPLETED\n7|SPECIAL_EXIT\n"),
+    ).to.deep.equal([7, 12]);
+    expect(() => parseUnfinishedJobIds("")).to.throw(SlurmAnswerError);
+  });
+
+  it("are found in variables and scripts, until the jobs end", async () => {
+    const reader = new JobUsageReader(state);
+    expect(await reader.read([7, 12, 13], [A])).to.deep.equal({
+      jobIds: { lowest: 7, highest: 13 },
+      jobEnvironments: [A],
+    });
+    expect((await reader.read([7, 12], [A, B])).jobEnvironments).to.deep.equal([A, B]);
+    expect(await reader.read([], [A, B])).to.deep.equal({
+      jobIds: { lowest: 0, highest: 0 },
+      jobEnvironments: [],
+    });
+  });
+
+  it("are unknown until a long queue has been read", async () => {
+    const reader = new JobUsageReader(state);
+    const jobs = Array.from({ length: 501 }, (_, index) => index + 1);
+    expect(await reader.read(jobs, [A])).not.to.have.property("jobEnvironments");
+    expect((await reader.read(jobs, [A])).jobEnvironments).to.deep.equal([A]);
+  });
+});
