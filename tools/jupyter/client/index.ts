@@ -97,11 +97,12 @@ export class HubUser {
   }
 
   /** Returns what the cell printed. */
-  runCell(code: string): Promise<string> {
+  runCell(code: string, kernel?: string): Promise<string> {
     return this.#client.call("runCell", {
       server: `${this.#hub}/user/${this.name}`,
       token: this.#session.token,
       code,
+      kernel,
     });
   }
 

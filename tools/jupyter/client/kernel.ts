@@ -8,6 +8,8 @@ export interface CellRequest {
   readonly server: string;
   readonly token: string;
   readonly code: string;
+  /** The name of a kernel. Default: the server's own Python. */
+  readonly kernel?: string | undefined;
   /** How long to wait for the server to answer at all. */
   readonly waitMs?: number;
 }
@@ -25,9 +27,15 @@ interface Message {
 
 const TIMEOUT_MS = 180_000;
 
-/** Returns what the cell printed, and throws what it raised. All cells of one server share a kernel. */
-export async function runCell({ server, token, code, waitMs = 0 }: CellRequest): Promise<string> {
-  const kernel = await kernelOf(server, token, performance.now() + waitMs);
+/** Returns what the cell printed, and throws what it raised. Cells that name the same kernel share its process. */
+export async function runCell({
+  server,
+  token,
+  code,
+  kernel: name = "python3",
+  waitMs = 0,
+}: CellRequest): Promise<string> {
+  const kernel = await kernelOf(server, token, name, performance.now() + waitMs);
   const [session, id] = [randomUUID(), randomUUID()];
   const url = `${server.replace(/^http/, "ws")}/api/kernels/${kernel}/channels?session_id=${session}`;
   const socket = new WebSocket(url, { headers: authorized(token) });
@@ -50,12 +58,13 @@ export async function runCell({ server, token, code, waitMs = 0 }: CellRequest):
   return promise.finally(() => socket.close());
 }
 
-async function kernelOf(server: string, token: string, deadline: number): Promise<string> {
+async function kernelOf(server: string, token: string, name: string, deadline: number): Promise<string> {
   const call = async (method: string): Promise<unknown> => {
     const { status, text } = await request({
       url: `${server}/api/kernels`,
       headers: authorized(token),
       method,
+      ...(method === "POST" && { body: JSON.stringify({ name }) }),
     });
     if (status >= 300)
       throw new Error(`${method} ${server}/api/kernels returned ${status}: ${text.slice(0, 500)}`);
@@ -63,7 +72,8 @@ async function kernelOf(server: string, token: string, deadline: number): Promis
   };
   for (;;) {
     try {
-      const [running] = (await call("GET")) as readonly { readonly id: string }[];
+      const kernels = (await call("GET")) as readonly { readonly id: string; readonly name: string }[];
+      const running = kernels.find((kernel) => kernel.name === name);
       return (running ?? ((await call("POST")) as { readonly id: string })).id;
     } catch (error) {
       if (performance.now() >= deadline) throw error;

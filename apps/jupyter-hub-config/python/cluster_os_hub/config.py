@@ -74,6 +74,8 @@ class Runtime:
     state_directory: Path = Path("/srv/jupyterhub")
     token_file: Path = Path("/var/run/secrets/cluster-os/token")
     homes: Path = Path("/home")
+    #: Software environments and their kernels, on nodes and in notebook pods.
+    environments: Path = Path("/opt/cluster-os")
     #: The server tree. It has the same path in the hub, in notebook pods and on nodes.
     tree: Path = Path(sys.prefix)
 

@@ -24,6 +24,7 @@ def account_annotations(name: str, launch: Launch) -> dict[str, str]:
 def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
     """Values for KubeSpawner's settings."""
     profile, tree = launch.profile, str(cluster.runtime.tree)
+    environments = str(cluster.runtime.environments)
     identity = {"runAsUser": launch.uid, "runAsGroup": launch.uid, "runAsNonRoot": True}
     files = ("passwd", "group")
     items = [
@@ -33,12 +34,21 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
     volumes: list[dict[str, Any]] = [
         {"name": "home", "hostPath": {"path": "/home", "type": "Directory"}},
         {"name": "shared", "hostPath": {"path": "/shared", "type": "Directory"}},
+        # A node without cluster-os-environments lacks the directory.
+        {"name": "environments", "hostPath": {"path": environments, "type": "DirectoryOrCreate"}},
         {"name": "shm", "emptyDir": {"medium": "Memory"}},
         {"name": "account", "downwardAPI": {"items": items}},
     ]
     mounts: list[dict[str, Any]] = [
         {"name": "home", "mountPath": "/home", "mountPropagation": "HostToContainer"},
         {"name": "shared", "mountPath": "/shared", "mountPropagation": "HostToContainer"},
+        {
+            "name": "environments",
+            "mountPath": environments,
+            "readOnly": True,
+            # The node mounts new environments while the server runs.
+            "mountPropagation": "HostToContainer",
+        },
         {"name": "shm", "mountPath": "/dev/shm"},
         *(
             {"name": "account", "mountPath": f"/etc/{file}", "subPath": file, "readOnly": True}

@@ -88,6 +88,7 @@ class ClusterSpawner(Spawner):
             "USER": self.user.name,
             "LOGNAME": self.user.name,
             "JUPYTERHUB_ROOT_DIR": home,
+            "JUPYTER_PATH": str(self.cluster.runtime.environments / "jupyter"),
             "NOTEBOOK_CPUS": str(profile.cpus),
         }
         launch = Launch(profile, uid, home, environment)

@@ -59,6 +59,7 @@ class Hub:
         self.url, direct = f"http://127.0.0.1:{public}", f"http://127.0.0.1:{self.port}"
         self.direct = direct
         self.homes, self.log = directory / "home", directory / "hub.log"
+        self.environments = directory / "environments"
         urls = {"accountsUrl": self.accounts.url, "slurmRestUrl": self.slurm.url, "hubConnectUrl": direct}
         (directory / "config.json").write_text(json.dumps(DEFAULT_CONFIG | urls | config))
         (directory / "token").write_text(mocks.HUB_TOKEN)
@@ -82,7 +83,7 @@ class Hub:
         addresses = {"namespace": "jupyterhub", "hub_url_for_nodes": direct, "host": "127.0.0.1"}
         addresses |= {"port": self.port, "proxy_api_url": f"http://127.0.0.1:{api}"}
         paths = {"config_file": directory / "config.json", "token_file": directory / "token"}
-        paths |= {"state_directory": directory, "homes": self.homes}
+        paths |= {"state_directory": directory, "homes": self.homes, "environments": self.environments}
         self.command = [sys.executable, "-c", RUN, json.dumps([addresses, paths], default=str)]
         options = ["--ip=127.0.0.1", f"--port={public}", "--api-ip=127.0.0.1", f"--api-port={api}"]
         options.append(f"--default-target={direct}")
@@ -176,8 +177,8 @@ class Browser(requests.Session):
         url = self.hub.url.replace("http", "ws") + base + path.format(**made)
         return closing(websocket.create_connection(url, cookie=cookie, timeout=300))
 
-    def run_cell(self, code):
-        with self.connect("kernels", {"name": "python3"}, "api/kernels/{id}/channels") as channel:
+    def run_cell(self, code, kernel="python3"):
+        with self.connect("kernels", {"name": kernel}, "api/kernels/{id}/channels") as channel:
             header = {"msg_id": uuid.uuid4().hex, "msg_type": "execute_request", "version": "5.3"}
             message = {"header": header, "parent_header": {}, "metadata": {}, "channel": "shell"}
             channel.send(json.dumps(message | {"content": {"code": code, "silent": False}}))

@@ -1,8 +1,19 @@
+import json
 import os
 import signal
+import sys
 
 import pytest
 from harness import HOSTILE, eventually
+
+
+def check_new_kernel(hub, browser, name):
+    """The running server finds a kernel that was added after its start."""
+    directory = hub.environments / "jupyter/kernels" / name
+    directory.mkdir(parents=True)
+    argv = ["env", f"KERNEL={name}", sys.executable, "-m", "ipykernel_launcher", "-f", "{connection_file}"]
+    (directory / "kernel.json").write_text(json.dumps({"argv": argv, "display_name": name}))
+    assert browser.run_cell("import os; print(os.environ['KERNEL'])", name) == f"{name}\n"
 
 
 def test_a_job_reads_what_a_pod_wrote(hub):
@@ -12,6 +23,7 @@ def test_a_job_reads_what_a_pod_wrote(hub):
     assert "ready" in ada.start("pod")
     (hub.homes / "ada/tornado.py").unlink()
     assert ada.run_cell("print(open('note', 'w').write('hello'))") == "5\n"
+    check_new_kernel(hub, ada, "science")
     assert "new-server-name" not in ada.open("/hub/home").text
     hub.stop("ada")
     assert hub.kubernetes.pods == {}
@@ -23,6 +35,7 @@ def test_a_job_reads_what_a_pod_wrote(hub):
     assert (
         ada.run_in_terminal("echo $USER $NOTEBOOK_JOB_ID $SLURM_JOB_ID $JUPYTERHUB_API_TOKEN") == f"ada {id}"
     )
+    check_new_kernel(hub, ada, "physics")
     # Other users of the node cannot connect to the kernel.
     cell = "import os; app = get_ipython().kernel.parent; mode = os.stat(os.path.dirname(app.ip)).st_mode"
     assert ada.run_cell(f"{cell}; print(app.transport, mode & 0o077)") == "ipc 0\n"
@@ -142,7 +155,10 @@ def test_a_pod_has_the_users_uid_and_no_privileges(hub):
     unprivileged = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
     assert container["securityContext"] == identity | unprivileged
     assert (spec["automountServiceAccountToken"], spec["activeDeadlineSeconds"]) == (False, 60)
-    assert [one["hostPath"]["path"] for one in spec["volumes"] if "hostPath" in one] == ["/home", "/shared"]
+    paths = {one["hostPath"]["path"]: one["hostPath"]["type"] for one in spec["volumes"] if "hostPath" in one}
+    assert paths == {"/home": "Directory", "/shared": "Directory", str(hub.environments): "DirectoryOrCreate"}
+    [mount] = [one for one in container["volumeMounts"] if one["name"] == "environments"]
+    assert (mount["readOnly"], mount["mountPropagation"]) == (True, "HostToContainer")
     assert [len(one["downwardAPI"]["items"]) for one in spec["volumes"] if "downwardAPI" in one] == [2]
     assert (spec["restartPolicy"], spec["enableServiceLinks"]) == ("Never", False)
     assert container["resources"]["limits"]["nvidia.com/gpu"] == "1"
