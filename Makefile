@@ -6,6 +6,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 NODES ?= 3
 # Only from the command line.
 FEATURES =
+FILES =
 MINUTES ?= 30
 # Only from the command line: CONFIG is a common name in the environment.
 CONFIG =
@@ -14,7 +15,7 @@ export CONFIG
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
-.PHONY: help deps debian-packages node node-image cluster lab-update down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-stick clean \
+.PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
 	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-vm-all test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
@@ -58,6 +59,9 @@ cluster: node ## Boot NODES machines (default 3) on this host as a cluster with 
 
 lab-update: node_modules ## Put new code on that cluster: ONLY="<packages, or apps such as storage-agent>" (default: its packages)
 	node --conditions=@cluster-os/source e2e/update-lab.ts $(ONLY)
+
+lab-mirror: node_modules ## Add the packages of FILES="<environment.yml files>" to that cluster's conda mirror
+	node --conditions=@cluster-os/source e2e/serve-mirror.ts $(FILES)
 
 down: node_modules ## Stop and delete that cluster
 	cluster-os down
@@ -160,6 +164,9 @@ bench-storage: node ## Measure the shared /home: time to mount, stall after a po
 
 bench-jupyter: node ## Measure JupyterHub: time to the first cell beside kubectl run and sbatch, and memory (as root)
 	node --conditions=@cluster-os/source bench/src/jupyter.ts
+
+bench-environments: node ## Measure software environments: import time, time to mount on three nodes, reproducibility (as root)
+	node --conditions=@cluster-os/source bench/src/environments.ts
 
 bench-stick: deps ## Build the stick, and measure an emulated PC from power-on to its first job (as root)
 	node --conditions=@cluster-os/source bench/src/stick.ts

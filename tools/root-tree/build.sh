@@ -104,13 +104,14 @@ systemctl --quiet --root="$root" disable munge.service sackd.service slurmctld.s
 if $is_container; then systemctl --quiet --root="$root" disable ssh.service; fi
 # Cluster-OS runs Ceph's daemons from its own units.
 find "$root/etc/systemd/system" -type l \( -name 'ceph*' -o -name 'rbdmap*' -o -name 'rsync*' \) -delete
-systemctl --quiet --root="$root" enable systemd-networkd.service systemd-resolved.service
+systemctl --quiet --root="$root" enable lab-loop-devices.service systemd-networkd.service systemd-resolved.service
 mkdir -p "$root/etc/systemd/system/sysinit.target.wants"
 ln -sf ../lab-cgroups.service "$root/etc/systemd/system/sysinit.target.wants/lab-cgroups.service"
 # Mount points of what a lab machine keeps on a real disk: an overlay cannot be the upper side of another overlay.
 mkdir -p "$root"/var/lib/containerd "$root"/var/lib/kubelet "$root"/var/lib/cni "$root"/var/log/journal "$root"/mnt
 install -d -m 0700 "$root"/var/lib/etcd "$root"/var/lib/cluster-os
 install -d -m 0711 "$root"/var/lib/cluster-os-storage
+install -d -m 0755 "$root"/var/lib/cluster-os-environments
 
 if [ ! -d "$tree" ]; then touch "$root" && mv -T "$root" "$tree"; fi
 rm -rf --one-file-system "$draft"

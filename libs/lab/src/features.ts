@@ -2,7 +2,10 @@ import { LabError } from "./lab-error.ts";
 import type { DriverName } from "./state.ts";
 
 /** The other features that a feature's package depends on. */
-const REQUIRED: Readonly<Record<string, readonly string[]>> = { jupyter: ["storage"] };
+const REQUIRED: Readonly<Record<string, readonly string[]>> = {
+  jupyter: ["storage"],
+  environments: ["storage"],
+};
 
 /** The features that `choice` selects: "all", "none", or names separated by commas. The default is all that the driver supports. */
 export function chooseFeatures(

@@ -4,6 +4,7 @@
  */
 export { findArtifacts, labOptionsFrom, machineSizeFrom, treeBuilds, type Artifacts } from "./artifacts.ts";
 export { findFeatures } from "./drivers/artifact-files.ts";
+export { buildCondaMirror, CONDA_MIRROR } from "./drivers/conda-mirror.ts";
 export { chooseFeatures } from "./features.ts";
 export type { ExecOptions, ExecResult } from "./drivers/enter.ts";
 export { Lab, type LabStep, type UpOptions, type Wanted } from "./lab.ts";

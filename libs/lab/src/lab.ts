@@ -154,6 +154,11 @@ export class Lab {
     );
   }
 
+  /** Whether the lab is up and has a router and a laptop. */
+  async hasLan(): Promise<boolean> {
+    return (await this.#store.readLab())?.lan !== undefined;
+  }
+
   /** The LAN's router. Its methods throw LabError in a lab without one. */
   router(): Router {
     return new Router(

@@ -16,8 +16,8 @@ export interface Command {
 }
 
 /**
- * Folders of a machine that have to lie on a real file system: overlayfs is refused as the upper side of an overlay, and Ceph
- * needs direct I/O on a preallocated file.
+ * Folders of a machine that have to lie on a real file system: overlayfs is refused as the upper side of an overlay, Ceph
+ * needs direct I/O on a preallocated file, and environment images back loop devices.
  */
 export const REAL_FOLDERS = [
   { name: "containerd", machine: "/var/lib/containerd", mode: 0o711 },
@@ -25,6 +25,7 @@ export const REAL_FOLDERS = [
   { name: "etcd", machine: "/var/lib/etcd", mode: 0o700 },
   { name: "cluster-os", machine: "/var/lib/cluster-os", mode: 0o700 },
   { name: "storage", machine: "/var/lib/cluster-os-storage", mode: 0o711 },
+  { name: "environments", machine: "/var/lib/cluster-os-environments", mode: 0o755 },
 ] as const;
 
 /** Where machines see the folder that they share, if they share one. */

@@ -1,5 +1,5 @@
 import { emptyNamespace } from "./drivers/clean.ts";
-import { startRouter } from "./drivers/lan.ts";
+import { copyToWebRoot, isInWebRoot, startRouter } from "./drivers/lan.ts";
 import { LabError } from "./lab-error.ts";
 import type { LanSite } from "./lan.ts";
 import type { Machine } from "./machine.ts";
@@ -17,6 +17,24 @@ export class Router {
   constructor(site: () => Promise<LanSite>, machines: () => Promise<readonly Machine[]>) {
     this.#site = site;
     this.#machines = machines;
+  }
+
+  /** Serves a copy of the host's `directory` as /`name`, in place of what was there, and returns its URL. */
+  async serve(name: string, directory: string): Promise<string> {
+    if (!/^[\w-]+$/.test(name)) {
+      throw new LabError(`the router cannot serve a directory as "${name}"`, {
+        hint: "use letters, digits, - and _",
+      });
+    }
+    const site = await this.#site();
+    await copyToWebRoot(site, name, directory);
+    return `http://${site.router}/${name}`;
+  }
+
+  /** The URL of `path` on the web server, or undefined if nothing is there. */
+  async urlOf(path: string): Promise<string | undefined> {
+    const site = await this.#site();
+    return (await isInWebRoot(site, path)) ? `http://${site.router}/${path}` : undefined;
   }
 
   /** Stops its services. Machines keep the leases that they have. */

@@ -59,6 +59,8 @@ describe("features", () => {
 
   it("bring the features that they depend on", () => {
     expect(chooseFeatures("jupyter", KNOWN, "nspawn")).to.deep.equal(["storage", "jupyter"]);
+    const chosen = chooseFeatures("environments", [...KNOWN, "environments"], "nspawn");
+    expect(chosen).to.deep.equal(["storage", "environments"]);
   });
 
   it("refuse an unknown name", () => {

@@ -183,6 +183,20 @@ describe("a real lab", function () {
     expect(await linkLocal(one)).to.equal(address);
   });
 
+  it("mounts an image on a loop device, which a power cut releases", async () => {
+    const one = await machine(2);
+    const image = `/var/lib/cluster-os-environments/${NAME}.sqfs`;
+    await one.run(["mksquashfs", "/usr/share/lab-probe", image, "-comp", "zstd"]);
+    await one.run(["mount", "--mkdir", "-t", "squashfs", "-o", "ro,loop", image, "/mnt/image"]);
+    expect(await one.run(["cat", "/mnt/image/installed"])).to.equal("by its own script\n");
+    const isAttached = async () => (await execa("losetup", ["--list"])).stdout.includes(`${NAME}.sqfs`);
+    expect(await isAttached()).to.equal(true);
+    await one.kill();
+    await waitFor(async () => !(await isAttached()), { what: "a free loop device", timeoutMs: 20_000 });
+    await one.start();
+    await one.waitBooted();
+  });
+
   it("shuts a machine down in order", async () => {
     const one = await machine(2);
     await one.run([
@@ -311,6 +325,15 @@ describe("a real lab", function () {
     it("has a laptop that reaches the machines and the router", async () => {
       await lab.laptop().run(["ping", "-c", "1", "-W", "10", await lease(await machine(1))]);
       expect(await lab.laptop().run(page)).to.include(LAN.outsideName);
+    });
+
+    it("serves a directory of the host", async () => {
+      const directory = await mkdtemp(join(work, "served-"));
+      await writeFile(join(directory, "file"), "content");
+      expect(await lab.router().urlOf("files")).to.equal(undefined);
+      const url = await lab.router().serve("files", directory);
+      expect(await lab.router().urlOf("files")).to.equal(url);
+      expect(await (await machine(1)).run(["curl", "--silent", `${url}/file`])).to.equal("content");
     });
 
     it("gives a machine its address again after a power cut", async () => {

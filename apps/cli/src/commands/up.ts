@@ -5,6 +5,7 @@ import { UsageError, CommandError, type Command, type Context } from "../command
 import { describeMachine, isFormed, readyNodes, remember, whatHappened } from "../formation.ts";
 import { showFirstLogin } from "../jupyter/summary.ts";
 import { findServer, kubectlCommand, listClusterNodes, pickServer } from "../kubectl.ts";
+import { useLabMirror } from "../lab-mirror.ts";
 import { parseLan } from "../lab-network.ts";
 import { openProgress, type Progress } from "../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
@@ -123,6 +124,7 @@ export const up: Command = {
     }
     const server = await findServer(machines, context);
     await showCluster(server, context);
+    await useLabMirror(server, context);
     if (values.mpi) await runMpiJob(machines, patience, context);
     await waitForSharedHome(machines, patience, context);
     await showFirstLogin(server, context);

@@ -1,7 +1,9 @@
 import type { Duplex } from "node:stream";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import {
+  buildCondaMirror,
   chooseFeatures,
+  CONDA_MIRROR,
   findArtifacts,
   findFeatures,
   Lab,
@@ -10,6 +12,7 @@ import {
   type Machine as RealMachine,
   type Place,
 } from "@cluster-os/lab";
+import { describeError } from "@cluster-os/std";
 import { CommandError } from "../command.ts";
 import type {
   Captured,
@@ -53,6 +56,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
       await lab.check({ nodes, driver, ...(lan && { lan }), ...(driver === "qemu" ? { memoryMib } : {}) });
       await buildLab(repository, driver, env, onStep);
       const artifacts = await findArtifacts(repository, env, driver, chosen);
+      const mirror = lan && chosen.includes("environments") ? await tryMirror(repository, onStep) : undefined;
       const machines = await lab.up({
         ...artifacts,
         nodes,
@@ -60,13 +64,28 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         ...(lan && { lan }),
         onStep: ({ what }) => onStep(what),
       });
+      if (mirror !== undefined) await lab.router().serve(CONDA_MIRROR, mirror);
       return machines.map((machine) => new RealLabMachine(machine));
     },
     partition: (groups) => lab.partition(groups),
     heal: () => lab.heal(),
     runOnLaptop: (argv) => lab.laptop().shell(argv),
+    mirrorOf: async (channel) =>
+      (await lab.hasLan()) ? lab.router().urlOf(`${CONDA_MIRROR}/${channel}`) : undefined,
     down: () => lab.down(),
   };
+}
+
+/** Everything else in a lab works without the mirror, so a failure is only reported. */
+async function tryMirror(repository: string, onStep: (what: string) => void): Promise<string | undefined> {
+  try {
+    const mirror = await buildCondaMirror(repository);
+    onStep("the conda mirror is ready");
+    return mirror;
+  } catch (error) {
+    onStep(describeError(error));
+    return undefined;
+  }
 }
 
 function driverFrom(env: NodeJS.ProcessEnv): LabDriver {
@@ -115,7 +134,8 @@ class RealLabMachine implements LabMachine {
   }
 
   capture(argv: readonly string[], { env = {}, input }: RunOptions = {}): Promise<Captured> {
-    return this.#machine.exec(argv, { env, ...(input !== undefined && { stdin: Buffer.from(input) }) });
+    const stdin = typeof input === "string" ? Buffer.from(input) : input;
+    return this.#machine.exec(argv, { env, ...(stdin !== undefined && { stdin }) });
   }
 
   connect(port: number, socket: Duplex): Promise<void> {

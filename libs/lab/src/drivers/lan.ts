@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { waitFor } from "@cluster-os/std/drivers";
 import { COMMON_BRIDGE } from "../fabric.ts";
@@ -7,6 +7,7 @@ import { routerCommands, type LanSite } from "../lan.ts";
 import { hardwareAddress } from "../names.ts";
 import { startDaemon } from "./daemon.ts";
 import { ip, NAMESPACES } from "./ip.ts";
+import { isThere } from "./layers.ts";
 import { readIfThere } from "./processes.ts";
 
 /** What each of the router's programs prints once it listens. */
@@ -34,6 +35,17 @@ export async function startRouter(site: LanSite, nameServer: string | undefined)
   await writeFile(join(site.folder, "laptop/resolv.conf"), nameServer ? `nameserver ${nameServer}\n` : "");
   const programs = Object.entries(routerCommands(site, nameServer));
   await Promise.all(programs.map(([name, argv]) => startProgram(site, name, argv)));
+}
+
+/** Replaces the directory `path` of the router's web server with a copy of `source`. */
+export async function copyToWebRoot(site: LanSite, path: string, source: string): Promise<void> {
+  const target = join(site.folder, "router/www", path);
+  await rm(target, { recursive: true, force: true });
+  await cp(source, target, { recursive: true });
+}
+
+export function isInWebRoot(site: LanSite, path: string): Promise<boolean> {
+  return isThere(join(site.folder, "router/www", path));
 }
 
 async function startProgram(site: LanSite, name: string, argv: readonly string[]): Promise<void> {

@@ -24,7 +24,7 @@ export interface RootOptions {
 }
 
 /** Layers that no chain in use needs are removed, but for this many of the latest. */
-const KEPT_LAYERS = 6;
+const KEPT_LAYERS = 8;
 
 /**
  * The read-only folders that make up a machine's root, the uppermost first: each package is installed once per content
