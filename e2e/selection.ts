@@ -24,13 +24,14 @@ const RESILIENCE = ["faults/daemons", "faults/resilience", "slurm/controller", "
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
   ["lab", LAB],
   ["resilience", RESILIENCE],
-  ["cluster", ["lab", "resilience", "network", "storage", "jupyter"]],
+  ["cluster", ["lab", "resilience", "network", "storage", "jupyter", "environments/environments"]],
   [
     "long",
     [
       "control-plane/five-voters",
       "control-plane/lost-servers",
       "control-plane/promotion-cut",
+      "environments/pytorch",
       "faults/flapping",
       "formation/growth",
       "formation/merger",

@@ -4,6 +4,7 @@
  */
 import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
+import { environment, environmentBuild } from "./environment.step.ts";
 import { formation } from "./formation.step.ts";
 import { network } from "./network.step.ts";
 import { nodeReturn } from "./node-return.step.ts";
@@ -19,11 +20,13 @@ import { userJob } from "./user-job.step.ts";
 
 const STEPS = {
   formation,
+  environmentBuild,
   service,
   network,
   userJob,
   sharedHome,
   notebooks,
+  environment,
   restart,
   powerCut,
   nodeReturn,
