@@ -8,9 +8,9 @@ import { execa } from "execa";
 
 export const KUBECTL = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf"];
 
-export async function boot(lab: Lab): Promise<void> {
+export async function boot(lab: Lab, features = "jupyter"): Promise<void> {
   await lab.down();
-  const up = ["up", "--nodes", "3", "--features", "jupyter", "--config-line", "timeoutScale: 3"];
+  const up = ["up", "--nodes", "3", "--features", features, "--config-line", "timeoutScale: 3"];
   console.error(await clusterOs(lab, up));
 }
 
