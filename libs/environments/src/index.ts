@@ -1,0 +1,4 @@
+/** Reads a conda environment.yml into the request that the builder solves. A node's decisions are exported by `./node`. */
+export { MAX_ENVIRONMENT_FILE_BYTES } from "./file/document.ts";
+export * from "./file/read.ts";
+export type { EnvironmentRequest, PipRequest } from "./file/request.ts";
