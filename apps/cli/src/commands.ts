@@ -7,6 +7,7 @@ import { dissolve } from "./commands/dissolve.ts";
 import { doctor } from "./commands/doctor.ts";
 import { down } from "./commands/down.ts";
 import { drain, uncordon } from "./commands/drain.ts";
+import { env } from "./commands/env.ts";
 import { firewall } from "./commands/firewall.ts";
 import { info } from "./commands/info.ts";
 import { joinKey } from "./commands/join-key.ts";
@@ -77,7 +78,7 @@ const LAB: CommandGroup = {
 export const GROUPS: readonly CommandGroup[] = [
   { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl] },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
-  { title: "Manage users", commands: [user] },
+  { title: "Manage users and software", commands: [user, env] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },
   { title: "Secure and recover the cluster", commands: [key, audit, recover, dissolve] },
   LAB,

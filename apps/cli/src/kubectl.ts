@@ -1,7 +1,7 @@
 import type { ClusterNodeObject } from "@cluster-os/api";
 import { CommandError, type Context } from "./command.ts";
 import { observe } from "./site.ts";
-import type { Machine, Observation } from "./machines.ts";
+import type { Captured, Machine, Observation } from "./machines.ts";
 import { isMember } from "./witness.ts";
 
 /** Where kubeadm keeps the administrator's access; servers only. */
@@ -12,6 +12,22 @@ export const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 /** kubectl as the administrator, with these arguments. */
 export function kubectlCommand(args: readonly string[]): readonly string[] {
   return ["kubectl", `--kubeconfig=${ADMIN_KUBECONFIG}`, ...args];
+}
+
+/** Runs kubectl as the administrator, with `input` as JSON on its standard input. */
+export function captureKubectl(server: Machine, args: readonly string[], input?: object): Promise<Captured> {
+  const command = kubectlCommand([...args, "--request-timeout=30s"]);
+  return server.capture(command, input && { input: JSON.stringify(input) });
+}
+
+/** The output of a command that succeeded. Otherwise throws "cannot WHAT" with the reason. */
+export function outputOf(what: string, { exitCode, stdout, stderr }: Captured, program: string): string {
+  if (exitCode === 0) return stdout;
+  const reason = stderr.trim().split("\n").at(-1) ?? "";
+  let hint = `${program} status`;
+  if (/permission denied/i.test(reason)) hint = "run the command as root";
+  if (reason.includes("doesn't have a resource type")) hint = "upgrade the package cluster-os on all servers";
+  throw new CommandError(`cannot ${what}: ${reason}`, { hint });
 }
 
 /** A machine that runs an API server and holds the administrator's access, if there is one. */

@@ -1,4 +1,4 @@
-import type { Duplex } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
 import type {
   AuditAnswer,
   ClusterStatus,
@@ -42,7 +42,7 @@ export interface RunOptions {
   /** Variables for the command. Never secrets: anybody on the machine reads them. */
   readonly env?: Readonly<Record<string, string>>;
   /** Standard input of a captured command. */
-  readonly input?: string;
+  readonly input?: string | Readable;
 }
 
 export interface Captured {
@@ -121,6 +121,8 @@ export interface LabControl {
   heal(): Promise<void>;
   /** Runs a program on the lab's laptop, on this terminal, and returns its exit code. */
   runOnLaptop(argv: readonly string[]): Promise<number>;
+  /** The URL at which the lab's router serves a conda channel, if it does. */
+  mirrorOf?(channel: string): Promise<string | undefined>;
   /** Says whether there was anything to end. */
   down(): Promise<boolean>;
 }

@@ -7,6 +7,7 @@ import type { InterfaceFacts, MachineFacts, NeighbourFacts, UnitFacts } from "..
 import { readNeighbours } from "../src/doctor/neighbours.ts";
 import { parseInterfaces } from "../src/doctor/parse.ts";
 import { UNITS } from "../src/doctor/checks/units.ts";
+import { ENVIRONMENT_CASES } from "./doctor-environment-cases.ts";
 import { JUPYTER_CASES } from "./doctor-jupyter-cases.ts";
 import { STORAGE_CASES } from "./doctor-storage-cases.ts";
 import { clusterStatus, nodeStatus, NOW_MS } from "./support.ts";
@@ -141,7 +142,10 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  ...[...STORAGE_CASES, ...JUPYTER_CASES].map(({ change, ...rest }) => ({ ...rest, facts: facts(change) })),
+  ...[...STORAGE_CASES, ...ENVIRONMENT_CASES, ...JUPYTER_CASES].map(({ change, ...rest }) => ({
+    ...rest,
+    facts: facts(change),
+  })),
   { name: "nothing on a healthy machine", facts: facts(), expected: [] },
   {
     name: "nothing on a machine that has just begun to look",

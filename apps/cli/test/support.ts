@@ -17,7 +17,12 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
-import { JUPYTER_PACKAGE_PATH, STORAGE_AGENT_PATH, STORAGE_REPORT_PATH } from "@cluster-os/api";
+import {
+  ENVIRONMENT_AGENT_PATH,
+  JUPYTER_PACKAGE_PATH,
+  STORAGE_AGENT_PATH,
+  STORAGE_REPORT_PATH,
+} from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Context, Output } from "../src/command.ts";
@@ -63,6 +68,8 @@ export class FakeMachine implements LabMachine {
   filesystems: (object | Error)[] = [];
   /** Whether the package cluster-os-jupyter is installed. */
   hasJupyter = false;
+  /** Whether the package cluster-os-environments is installed. */
+  hasEnvironments = false;
   /** What certain programs write, by their first words; others write `captured`. */
   readonly outputs = new Map<string, string>();
 
@@ -119,6 +126,12 @@ export class FakeMachine implements LabMachine {
       return Promise.resolve({
         exitCode: Number(!this.hasJupyter),
         stdout: JUPYTER_PACKAGE_PATH,
+        stderr: "",
+      });
+    if (argv.at(-1) === ENVIRONMENT_AGENT_PATH)
+      return Promise.resolve({
+        exitCode: Number(!this.hasEnvironments),
+        stdout: ENVIRONMENT_AGENT_PATH,
         stderr: "",
       });
     const storage = this.#storage(argv.at(-1) ?? "");

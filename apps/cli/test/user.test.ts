@@ -119,7 +119,7 @@ describe("user: with kubectl and a real API server", function () {
     const server = new FakeMachine(1);
     server.capture = async (argv: readonly string[], { input }: RunOptions = {}) => {
       ran.push(argv.join(" "));
-      const options = input === undefined ? {} : { input: JSON.parse(input) as unknown };
+      const options = typeof input === "string" ? { input: JSON.parse(input) as unknown } : {};
       const { isDone, stdout, stderr } = await api.kubectl(argv.slice(2), options);
       return { exitCode: isDone ? 0 : 1, stdout, stderr };
     };

@@ -1,6 +1,7 @@
 import type { ClusterStatus } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
+import { describeEnvironments } from "../environments/summary.ts";
 import { describeJupyter } from "../jupyter/summary.ts";
 import { findSite, observe, type Site } from "../site.ts";
 import { describeStorage } from "../storage/summary.ts";
@@ -10,7 +11,7 @@ import { pickWitness } from "../witness.ts";
 export const status: Command = {
   name: "status",
   usage: "[-o json]",
-  summary: "show the cluster's nodes, control plane, mesh, storage and problems",
+  summary: "show the cluster's nodes, control plane, mesh, storage, software and problems",
   details: [
     "On a node, it queries that node. On a lab host, it queries all machines.",
     "Root also sees JupyterHub's address, the fingerprint of the cluster's CA and, if there is one, the setup code.",
@@ -34,6 +35,8 @@ export const status: Command = {
     );
     const storage = await describeStorage(site.machines, seen);
     if (storage !== "") context.stdout.write(`\n${storage}`);
+    const environments = await describeEnvironments(pickWitness(site.machines, seen));
+    if (environments !== "") context.stdout.write(`\n${environments}`);
     const jupyter = await describeJupyter(pickWitness(site.machines, seen));
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
     return 0;

@@ -239,6 +239,18 @@ export const CATALOGUE = {
     remedy:
       "follow the advice in the message; `journalctl -u cluster-os-node-agent` on that node has the details",
   },
+  "environment-failed": {
+    severity: "warning",
+    means: "a software environment was not built; its previous version, if there is one, still works",
+    remedy:
+      "read the cause with `cluster-os env show NAME`; then run `cluster-os env update NAME -f FILE` or `cluster-os env retry NAME`",
+  },
+  "environment-not-mounted": {
+    severity: "error",
+    means:
+      "this node cannot provide a software environment, and takes no jobs while it lacks a default version",
+    remedy: "fix the cause in the message, such as a full disk; the node tries again by itself",
+  },
   "jupyterhub-not-ready": {
     severity: "warning",
     means: "nobody can log in to the page or start a notebook",

@@ -3,6 +3,7 @@ import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
 import { checkConnections } from "./checks/connections.ts";
+import { checkEnvironments } from "./checks/environments.ts";
 import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/machine.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
@@ -30,6 +31,7 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
   checkKubernetes,
   checkStorage,
   checkAccounts,
+  checkEnvironments,
   checkJupyter,
 ];
 

@@ -5,6 +5,7 @@ import type {
   SharedFilesystemObject,
   StorageNodeStatus,
 } from "@cluster-os/api";
+import type { EnvironmentFacts } from "../environments/read.ts";
 import type { PathCarries } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
 import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
@@ -145,6 +146,8 @@ export interface MachineFacts {
   }[];
   /** Only a server can read it. */
   readonly jupyterHub?: Pick<JupyterHubObject, "status"> | undefined;
+  /** Absent without the package cluster-os-environments. */
+  readonly environments?: EnvironmentFacts | undefined;
   /** Of all nodes. Only a server can read them. */
   readonly frontDoorProblems?: readonly { readonly node: string; readonly message: string }[];
   /** `spec.resources` of the SlurmCluster. Only a server can read it. */

@@ -1,4 +1,4 @@
-/** Gathers the facts about shared storage, users, JupyterHub and the split of resources. */
+/** Gathers the facts about shared storage, users, environments, JupyterHub and the split of resources. */
 import {
   ClusterNode,
   SLURM_CLUSTER_NAME,
@@ -7,6 +7,7 @@ import {
   type NodeStatus,
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
+import { readEnvironments } from "../environments/read.ts";
 import { readJupyterHub } from "../jupyter/read.ts";
 import type { Machine } from "../machines.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
@@ -14,7 +15,7 @@ import type { MachineFacts } from "./facts.ts";
 
 type WorkspaceFacts = Pick<
   MachineFacts,
-  "storage" | "accountProblems" | "jobShare" | "jupyterHub" | "frontDoorProblems"
+  "storage" | "environments" | "accountProblems" | "jobShare" | "jupyterHub" | "frontDoorProblems"
 >;
 
 export async function gatherWorkspace(
@@ -22,11 +23,12 @@ export async function gatherWorkspace(
   status: NodeStatus | undefined,
 ): Promise<WorkspaceFacts> {
   const isReady = status?.kubernetes.state === "ready";
-  const [storage, ofCluster] = await Promise.all([
+  const [environments, storage, ofCluster] = await Promise.all([
+    readEnvironments(machine),
     gatherStorage(machine, isReady ? status.role : undefined),
     isReady && status.role === "server" ? gatherAsAdministrator(machine) : {},
   ]);
-  return { storage, ...ofCluster };
+  return { storage, environments, ...ofCluster };
 }
 
 async function gatherStorage(machine: Machine, role: string | undefined): Promise<MachineFacts["storage"]> {

@@ -8,10 +8,12 @@ const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>>
   EISDIR: ["it is a directory", "name the file in it"],
 };
 
-/** Reads at most `maxBytes` from the start of a file, a pipe or a device. */
+/** Reads at most `maxBytes` from the start of a file, a pipe or a device. "-" is standard input. */
 export async function readFileStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
-    return await buffer(createReadStream(path, { end: maxBytes - 1 }));
+    return await buffer(
+      createReadStream(path, { end: maxBytes - 1, ...(path === "-" && { fd: 0, autoClose: false }) }),
+    );
   } catch (cause) {
     const { code = "", message } = cause as NodeJS.ErrnoException;
     const [reason = message, hint] = REASONS[code] ?? [];

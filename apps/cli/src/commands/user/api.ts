@@ -13,9 +13,9 @@ import {
   type SecretData,
 } from "@cluster-os/api";
 import { readObject } from "../../api-objects.ts";
-import { CommandError, type Context } from "../../command.ts";
-import { findServer, kubectlCommand } from "../../kubectl.ts";
-import type { Captured, Machine } from "../../machines.ts";
+import type { Context } from "../../command.ts";
+import { captureKubectl, findServer, outputOf } from "../../kubectl.ts";
+import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 
 const USERS = `${ClusterUser.plural}.${ClusterUser.group}`;
@@ -98,28 +98,13 @@ export class UserApi {
     const data = change(live?.data ?? {});
     if (data === undefined) return;
     const object = { apiVersion: "v1", kind: "Secret", metadata, ...live, data };
-    const result = await this.#run([live ? "replace" : "create", "--filename=-"], object);
+    const result = await captureKubectl(this.#server, [live ? "replace" : "create", "--filename=-"], object);
     // Another writer was faster.
     if (/\((Conflict|AlreadyExists)\)/.test(result.stderr)) return this.updateSecret(what, name, change);
-    this.#check(what, result);
+    outputOf(what, result, this.#program);
   }
 
   async #kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
-    return this.#check(what, await this.#run(args, input));
-  }
-
-  #run(args: readonly string[], input: object | undefined): Promise<Captured> {
-    const command = kubectlCommand([...args, "--request-timeout=30s"]);
-    return this.#server.capture(command, input && { input: JSON.stringify(input) });
-  }
-
-  #check(what: string, { exitCode, stdout, stderr }: Captured): string {
-    if (exitCode === 0) return stdout;
-    const reason = stderr.trim().split("\n").at(-1) ?? "";
-    let hint = `${this.#program} status`;
-    if (reason.includes("permission denied")) hint = "run the command as root";
-    if (reason.includes("doesn't have a resource type"))
-      hint = "upgrade the package cluster-os on all servers";
-    throw new CommandError(`cannot ${what}: ${reason}`, { hint });
+    return outputOf(what, await captureKubectl(this.#server, args, input), this.#program);
   }
 }

@@ -9,8 +9,9 @@ import {
   type ClusterUserObject,
 } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
-import { parseFormat, parseWhole, parseWords } from "../../arguments.ts";
+import { parseWhole, parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
+import { printer } from "../../output/printer.ts";
 import { UserApi } from "./api.ts";
 import { readSshKeys } from "./keys.ts";
 import { describeLink, issueLink, issueSetupCode, requireJupyterHub, revokeLink } from "./links.ts";
@@ -166,11 +167,6 @@ export const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ["link", link],
   ["setup-code", setupCode],
 ]);
-
-function printer(output: string | undefined, { stdout }: Context): (value: unknown, text: string) => void {
-  const format = parseFormat(output);
-  return (value, text) => stdout.write(`${format === "json" ? JSON.stringify(value, undefined, 2) : text}\n`);
-}
 
 async function requireUser(api: UserApi, name: string, { program }: Context): Promise<ClusterUserObject> {
   const user = await api.find(name);

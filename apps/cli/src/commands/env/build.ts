@@ -1,0 +1,114 @@
+/** `env build`: runs environment-builder on this computer and packs its output. */
+import { existsSync } from "node:fs";
+import { mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import {
+  EnvironmentBuildEvent,
+  storageSizeText,
+  type EnvironmentBuildRequest,
+  type EnvironmentManifest,
+} from "@cluster-os/api";
+import { execa } from "execa";
+import { parseWords } from "../../arguments.ts";
+import { CommandError, UsageError, type Context } from "../../command.ts";
+import { findRepository } from "../../drivers/repository.ts";
+import { parseJson } from "../../json.ts";
+import { printer } from "../../output/printer.ts";
+import { readBundle, writeBundle } from "./bundle.ts";
+import { loadEnvironmentFile, NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import { withStages } from "./progress.ts";
+
+interface Build {
+  readonly name: string;
+  readonly path: string;
+  readonly request: EnvironmentBuildRequest;
+  readonly lock: string | undefined;
+  readonly report: (stage: string, message: string) => void;
+}
+
+export async function build(args: readonly string[], context: Context): Promise<void> {
+  const { values, positionals } = parseWords(args, { ...OUTPUT, ...SOURCE, to: TEXT, lock: TEXT }, NAME);
+  if (values.output?.includes("."))
+    throw new UsageError("-o sets the format; name the file to write with --to");
+  const print = printer(values.output, context);
+  const name = parseName(positionals[0]);
+  const cuda = parseCuda(values.cuda);
+  const file = await loadEnvironmentFile(values.file, context);
+  const { to = ".", lock } = values;
+  const path = (await stat(to).catch(() => undefined))?.isDirectory() ? join(to, `${name}.bundle`) : to;
+  for (const note of file.notes) context.stderr.write(`note: ${note}\n`);
+  const request = { version: 1, ...file.request, cuda } as const;
+  const manifest = await withStages(context, (report) => buildBundle({ name, path, request, lock, report }));
+  print(
+    { name, path, ...manifest },
+    `Wrote ${path}: version ${manifest.id}, ${storageSizeText(manifest.sizeBytes)}\n` +
+      "Copy it to a server of the cluster, and run `sudo cluster-os env import FILE` there.",
+  );
+}
+
+async function buildBundle(build: Build): Promise<EnvironmentManifest> {
+  const partial = `${build.path}.part`;
+  const leftovers: string[] = [];
+  // Ctrl-C must not leave gigabytes behind.
+  const interrupt = new AbortController();
+  const abort = (): void => interrupt.abort();
+  process.once("SIGINT", abort).once("SIGTERM", abort);
+  try {
+    // Finds a destination that is not writable before the build.
+    await writeFile(partial, "");
+    leftovers.push(partial);
+    // /tmp is often in memory.
+    const directory = await mkdtemp(resolve(process.env["TMPDIR"] || "/var/tmp", "cluster-os-env-"));
+    leftovers.push(directory);
+    const out = await runBuilder(build, directory, interrupt.signal);
+    build.report("Writing", build.path);
+    await writeBundle(partial, build.name, out);
+    const { manifest } = await readBundle(partial);
+    await rename(partial, build.path);
+    return manifest;
+  } catch (cause) {
+    if (!(cause instanceof Error && "syscall" in cause)) throw cause;
+    throw new CommandError(`cannot write ${build.path}: ${cause.message}`, {
+      cause,
+      hint: "choose another destination with --to, or another directory for temporary files with TMPDIR",
+    });
+  } finally {
+    process.off("SIGINT", abort).off("SIGTERM", abort);
+    for (const path of leftovers) await rm(path, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
+/** Returns the output directory. */
+async function runBuilder(
+  { name, request, lock, report }: Build,
+  directory: string,
+  cancelSignal: AbortSignal,
+): Promise<string> {
+  const [requestPath, out] = [join(directory, "request.json"), join(directory, "out")];
+  await writeFile(requestPath, JSON.stringify(request));
+  const args = ["build", "--request", requestPath, "--work", join(directory, "work"), "--out", out];
+  if (lock !== undefined) args.push("--lock", resolve(lock));
+  const builder = execa(findBuilder(), args, { reject: false, stdin: "ignore", cancelSignal });
+  let failure: string | undefined;
+  for await (const line of builder) {
+    const event = parseJson(EnvironmentBuildEvent, line);
+    if (event?.event === "progress") report(event.stage, event.message);
+    if (event?.event === "failure") failure = event.message;
+  }
+  const { failed, signal, stderr, shortMessage } = await builder;
+  if (cancelSignal.aborted) throw new CommandError(`the build of ${name} was interrupted`);
+  if (!failed) return out;
+  if (signal === "SIGKILL")
+    failure ??= "the builder was killed, probably for lack of memory; close other programs";
+  failure ??= stderr.slice(-2000) || (shortMessage ?? "");
+  throw new CommandError(`the build of ${name} failed:\n${failure.replaceAll(/^/gm, "  ")}`);
+}
+
+function findBuilder(): string {
+  const repository = findRepository(import.meta.dirname);
+  const path = join(repository ? join(repository, "apps") : "/usr/lib/cluster-os", "environment-builder/run");
+  if (existsSync(path)) return path;
+  throw new CommandError("the environment builder is not installed on this computer", {
+    hint: "install the package cluster-os-environments, or run `npx cluster-os env build` in a source checkout",
+  });
+}

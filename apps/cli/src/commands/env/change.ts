@@ -1,0 +1,137 @@
+/** The subcommands that change a SoftwareEnvironment. */
+import { storageSizeText, type SoftwareEnvironmentObject } from "@cluster-os/api";
+import { parseWords } from "../../arguments.ts";
+import { CommandError, UsageError, type Context } from "../../command.ts";
+import { viewOf } from "../../environments/view.ts";
+import { printer } from "../../output/printer.ts";
+import { EnvironmentApi, type Spec } from "./api.ts";
+import { readBundle } from "./bundle.ts";
+import { FLAG, loadEnvironmentFile, NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import { reporter } from "./inspect.ts";
+import { withStages } from "./progress.ts";
+import { ImageStore } from "./store.ts";
+
+const RESULT = { ...OUTPUT, "no-wait": FLAG };
+const KERNEL = { kernel: FLAG, "no-kernel": FLAG };
+
+export async function create(args: readonly string[], context: Context): Promise<void> {
+  const { values, positionals } = parseWords(args, { ...RESULT, ...KERNEL, ...SOURCE }, NAME);
+  const report = reporter(values.output, !values["no-wait"], context);
+  const name = parseName(positionals[0]);
+  const spec = { ...specOf(values), ...(await fileSpec(values.file, context)) };
+  const api = await EnvironmentApi.open(context);
+  const live = await api.find(name);
+  await api.checkCanBuild(live);
+  // The command can be repeated after an interruption, and with a corrected file after a failure.
+  if (live && live.spec.file !== spec.file && !hasOnlyFailed(live))
+    throw new CommandError(`the environment ${name} already exists`, {
+      hint: `${context.program} env update ${name} -f ${values.file}`,
+    });
+  await (live ? api.change(name, { ...spec, ...retryOf(live) }) : api.create(name, spec));
+  await report(api, name);
+}
+
+export async function update(args: readonly string[], context: Context): Promise<void> {
+  const { values, positionals } = parseWords(args, { ...RESULT, ...KERNEL, ...SOURCE }, NAME);
+  const report = reporter(values.output, !values["no-wait"], context);
+  const [name = ""] = positionals;
+  const spec = {
+    ...specOf(values),
+    ...(values.file !== undefined && (await fileSpec(values.file, context))),
+  };
+  const api = await EnvironmentApi.open(context);
+  const live = await api.get(name);
+  await api.checkCanBuild(live);
+  const isRefresh = Object.keys(spec).length === 0;
+  if (live.spec.image && spec.file === undefined && (isRefresh || spec.cuda !== undefined))
+    throw new CommandError(`${name} was imported, so the cluster has no file to solve`, {
+      hint: `add -f FILE, or run \`${context.program} env import FILE --replace\``,
+    });
+  await api.change(name, isRefresh ? nextRevision(live) : { ...spec, ...retryOf(live) });
+  await report(api, name);
+}
+
+export async function retry(args: readonly string[], context: Context): Promise<void> {
+  const { values, positionals } = parseWords(args, RESULT, NAME);
+  const report = reporter(values.output, !values["no-wait"], context);
+  const [name = ""] = positionals;
+  const api = await EnvironmentApi.open(context);
+  const live = await api.get(name);
+  if (hasFailed(live)) await api.change(name, nextRevision(live));
+  else
+    context.stderr.write(
+      `${name} has not failed. To build it again: ${context.program} env update ${name}\n`,
+    );
+  await report(api, name);
+}
+
+export async function importBundle(args: readonly string[], context: Context): Promise<void> {
+  const options = { ...RESULT, ...KERNEL, name: TEXT, replace: FLAG };
+  const { values, positionals } = parseWords(args, options, { names: ["FILE"] });
+  const report = reporter(values.output, !values["no-wait"], context);
+  const [path = ""] = positionals;
+  const settings = specOf(values);
+  const givenName = values.name === undefined ? undefined : parseName(values.name);
+  await withStages(context, async (stage) => {
+    stage("Checking", path);
+    const bundle = await readBundle(path);
+    const name = givenName ?? bundle.name;
+    const api = await EnvironmentApi.open(context);
+    const live = await api.find(name);
+    await api.checkCanBuild(live);
+    if (live && live.spec.image?.id !== bundle.manifest.id && !hasOnlyFailed(live) && !values.replace)
+      throw new CommandError(`the environment ${name} already exists`, {
+        hint: "add --replace to make this its new version, or choose another name with --name",
+      });
+    stage("Copying", `${storageSizeText(bundle.manifest.sizeBytes)} to the shared file system`);
+    const image = await new ImageStore(api.server, context.program).add(bundle);
+    const spec = { ...settings, image, file: undefined, cuda: undefined };
+    await (live ? api.change(name, { ...spec, ...retryOf(live) }) : api.create(name, spec));
+    await report(api, name);
+  });
+}
+
+export async function remove(args: readonly string[], context: Context): Promise<void> {
+  const { values, positionals } = parseWords(args, OUTPUT, NAME);
+  const print = printer(values.output, context);
+  const [name = ""] = positionals;
+  const api = await EnvironmentApi.open(context);
+  const view = viewOf(await api.get(name));
+  await api.remove(name);
+  const message = `${name} is removed as soon as no job, pod or volume claim can use it`;
+  print({ ...view, stage: "Deleting", message }, message);
+}
+
+/** The fields for the flags that were given. */
+function specOf(flags: {
+  readonly cuda?: string;
+  readonly kernel?: boolean;
+  readonly "no-kernel"?: boolean;
+}): Spec {
+  if (flags.kernel && flags["no-kernel"]) throw new UsageError("use either --kernel or --no-kernel");
+  return {
+    ...(flags.cuda !== undefined && { cuda: parseCuda(flags.cuda) }),
+    ...((flags.kernel || flags["no-kernel"]) && { kernel: flags.kernel === true }),
+  };
+}
+
+async function fileSpec(path: string | undefined, context: Context): Promise<Spec> {
+  return { file: (await loadEnvironmentFile(path, context)).text, image: undefined };
+}
+
+function hasFailed(live: SoftwareEnvironmentObject): boolean {
+  return ["Failed", "Retrying"].includes(viewOf(live).stage);
+}
+
+function hasOnlyFailed(live: SoftwareEnvironmentObject): boolean {
+  return hasFailed(live) && live.status?.id === undefined;
+}
+
+function nextRevision({ spec }: SoftwareEnvironmentObject): Spec {
+  return { revision: (spec.revision ?? 0) + 1 };
+}
+
+/** After a failure, a command builds again even if it leaves the spec as it is. */
+function retryOf(live: SoftwareEnvironmentObject): Spec {
+  return hasFailed(live) ? nextRevision(live) : {};
+}

@@ -1,0 +1,57 @@
+import { describeError } from "@cluster-os/std";
+import { delay } from "@cluster-os/std/drivers";
+import { CommandError, type Context } from "../../command.ts";
+import { viewOf, type EnvironmentView } from "../../environments/view.ts";
+import { EnvironmentApi } from "./api.ts";
+import { withStages } from "./progress.ts";
+
+/** Longer than the failover of a server. */
+const API_TIMEOUT_MS = 180_000;
+const STALL_MINUTES = 30;
+/** Each poll starts kubectl, which competes with the build. */
+const POLL_FACTOR = 4;
+
+/** Shows the progress until the environment is Ready or Failed. */
+export function follow(name: string, context: Context): Promise<EnvironmentView> {
+  const { clock, pollMs } = context;
+  return withStages(context, async (report) => {
+    let last = { state: "", since: clock.now() };
+    for (;;) {
+      const view = await poll(name, context);
+      if (view === undefined || view.stage === "Deleting") throw new CommandError(`${name} was removed`);
+      if (view.stage === "Ready" || view.stage === "Failed") return view;
+      report(view.stage, view.message);
+      const state = `${view.stage}: ${view.message}`;
+      if (state !== last.state) last = { state, since: clock.now() };
+      else if (clock.now() - last.since > STALL_MINUTES * 60_000)
+        throw stoppedWaiting(name, `no progress for ${STALL_MINUTES} minutes (${state})`, context);
+      await delay(pollMs * POLL_FACTOR);
+    }
+  });
+}
+
+export function failureOf({ name, message, id }: EnvironmentView, { program }: Context): CommandError {
+  const kept = id === undefined ? "" : `; version ${id} stays in use`;
+  return new CommandError(`the build of ${name} failed${kept}:\n${message.replaceAll(/^/gm, "  ")}`, {
+    hint: `fix the cause, then run \`${program} env update ${name} -f FILE\` or \`${program} env retry ${name}\``,
+  });
+}
+
+async function poll(name: string, context: Context): Promise<EnvironmentView | undefined> {
+  const end = context.clock.now() + API_TIMEOUT_MS;
+  for (;;) {
+    try {
+      const live = await (await EnvironmentApi.open(context)).find(name);
+      return live && viewOf(live);
+    } catch (error) {
+      if (context.clock.now() >= end) throw stoppedWaiting(name, describeError(error), context);
+      await delay(context.pollMs * POLL_FACTOR);
+    }
+  }
+}
+
+function stoppedWaiting(name: string, reason: string, { program }: Context): CommandError {
+  return new CommandError(`stopped waiting for ${name}, which the cluster continues to build: ${reason}`, {
+    hint: `${program} env show ${name} --wait`,
+  });
+}

@@ -1,0 +1,19 @@
+import { shortMessage } from "../../environments/view.ts";
+import { finding, type Finding } from "../catalogue.ts";
+import type { MachineFacts } from "../facts.ts";
+
+export function checkEnvironments({ environments }: MachineFacts): readonly Finding[] {
+  const { report, all = [] } = environments ?? {};
+  const ofNode = (report?.images ?? [])
+    .filter(({ state }) => state === "Failed")
+    .map(({ id, message = "no reason was reported" }) => `the image ${id} is not mounted: ${message}`);
+  if (report?.message !== undefined) ofNode.unshift(report.message);
+  return [
+    ...ofNode.map((what) => finding("environment-not-mounted", what)),
+    ...all
+      .filter(({ stage }) => stage === "Failed" || stage === "Retrying")
+      .map(({ name, message }) =>
+        finding("environment-failed", `the environment ${name} failed: ${shortMessage(message)}`),
+      ),
+  ];
+}

@@ -1,0 +1,35 @@
+import {
+  ENVIRONMENT_AGENT_PATH,
+  ENVIRONMENTS_REPORT_PATH,
+  EnvironmentsNodeStatus,
+  SoftwareEnvironment,
+  type SoftwareEnvironmentObject,
+} from "@cluster-os/api";
+import { readObject } from "../api-objects.ts";
+import { readFrom } from "../doctor/read.ts";
+import { parseJson } from "../json.ts";
+import type { Machine } from "../machines.ts";
+import { viewOf, type EnvironmentView } from "./view.ts";
+
+export interface EnvironmentFacts {
+  /** The node's own report, which does not need the Kubernetes API. */
+  readonly report: EnvironmentsNodeStatus | undefined;
+  /** Undefined if the API cannot be read, as on a worker. */
+  readonly all: readonly EnvironmentView[] | undefined;
+}
+
+/** Whether the package cluster-os-environments is installed. */
+export async function hasEnvironments(machine: Machine): Promise<boolean> {
+  return (await readFrom(machine, ["ls", ENVIRONMENT_AGENT_PATH]))?.trim() === ENVIRONMENT_AGENT_PATH;
+}
+
+/** Undefined without the package. */
+export async function readEnvironments(machine: Machine): Promise<EnvironmentFacts | undefined> {
+  if (!(await hasEnvironments(machine))) return undefined;
+  const query = { resource: SoftwareEnvironment };
+  const [report, list] = await Promise.all([
+    readFrom(machine, ["cat", ENVIRONMENTS_REPORT_PATH]),
+    readObject<{ readonly items: SoftwareEnvironmentObject[] }>(machine, query).catch(() => undefined),
+  ]);
+  return { report: parseJson(EnvironmentsNodeStatus, report), all: list?.items.map(viewOf) };
+}

@@ -1,0 +1,56 @@
+import { hash } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { expect } from "chai";
+import { execa } from "execa";
+import { readBundle } from "../src/commands/env/bundle.ts";
+import { useDirectory } from "./env-fixtures.ts";
+import { type } from "./support.ts";
+
+describe("env build: with the real builder", function () {
+  this.timeout(400_000);
+  const file = useDirectory();
+
+  beforeEach("make a channel with one package", async () => {
+    for (const name of ["info", "linux-64", "noarch", "out"]) mkdirSync(file(name));
+    const record = {
+      name: "hello",
+      version: "1.2",
+      build: "0",
+      build_number: 0,
+      depends: [],
+      subdir: "linux-64",
+    };
+    file("info/index.json", JSON.stringify(record));
+    file("info/files", "greeting\n");
+    file("greeting", "hello");
+    const archive = "hello-1.2-0.tar.bz2";
+    await execa("tar", ["-cjf", `linux-64/${archive}`, "info", "greeting"], { cwd: file("") });
+    const bytes = readFileSync(file(`linux-64/${archive}`));
+    const packages = { [archive]: { ...record, size: bytes.length, sha256: hash("sha256", bytes) } };
+    file("linux-64/repodata.json", JSON.stringify({ packages }));
+    file("noarch/repodata.json", JSON.stringify({ packages: {} }));
+  });
+
+  function build(spec: string, flags = "") {
+    const path = file("environment.yml", `channels:\n- file://${file("")}\ndependencies:\n- ${spec}\n`);
+    return type(`env build tiny -f ${path} --to ${file("out")} ${flags}`);
+  }
+
+  it("writes a bundle with the package, and the same image again from its lock", async () => {
+    const { exitCode, stderr } = await build("hello 1.*");
+    expect(exitCode, stderr).to.equal(0);
+    const bundle = await readBundle(file("out/tiny.bundle"));
+    const image = file("image", await buffer(bundle.openImage()));
+    expect((await execa("unsquashfs", ["-cat", image, "greeting"])).stdout).to.equal("hello");
+    file("linux-64/repodata.json", "{}");
+    const again = await build("hello 1.*", `--lock ${file("lock.json", bundle.texts.lock)} -o json`);
+    expect(JSON.parse(again.stdout)).to.include({ name: "tiny", digest: bundle.manifest.digest });
+  });
+
+  it("reports the solver's error or a bad destination, and writes nothing", async () => {
+    expect((await build("hello 2.*")).stderr).to.match(/the build of tiny failed:.*hello 2/s);
+    expect((await build("hello", `--to ${file("none/x")}`)).stderr).to.include("cannot write");
+    expect(readdirSync(file("out"))).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,194 @@
+import { baseObjects, ENVIRONMENTS_REPORT_PATH, type SoftwareEnvironmentObject } from "@cluster-os/api";
+import { waitFor } from "@cluster-os/std/drivers";
+import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
+import { expect } from "chai";
+import type { RunOptions } from "../src/machines.ts";
+import { captureIn, ID, makeBundle, useDirectory } from "./env-fixtures.ts";
+import { expectGolden, FakeLab, FakeMachine, type } from "./support.ts";
+
+const FILE = "dependencies:\n  - numpy\n";
+const READY = {
+  stage: "Ready",
+  id: ID,
+  size: "116Mi",
+  nodes: "3/3",
+  kernel: true,
+  solution: { packages: ["python=3.12.8", "numpy=2.1.0"], packageCount: 69 },
+  versions: [
+    {
+      id: ID,
+      digest: `sha256:${"0".repeat(64)}`,
+      state: "Default",
+      sizeBytes: 116 * 2 ** 20,
+      hasKernel: true,
+    },
+  ],
+};
+
+describe("env: input", () => {
+  const file = useDirectory();
+
+  for (const [line, message] of Object.entries({
+    env: "a subcommand is missing",
+    "env create My_Env -f x": "lowercase",
+    "env create science": "-f FILE is missing",
+    "env create science -f x --cuda yes": "such as 12.4",
+    "env build science -f x -o science.bundle": "--to",
+  })) {
+    it(`refuses \`${line}\``, async () => {
+      const { exitCode, stderr } = await type(line);
+      expect(exitCode).to.equal(2);
+      expect(stderr.split("\n")[0]).to.include(message);
+    });
+  }
+
+  it("names the bad line of a file before it contacts the cluster", async () => {
+    const { stderr } = await type(`env create a -f ${file("a.yml", `${FILE}  - pip: [-e .]`)}`);
+    expect(stderr).to.include("a.yml cannot be used:\n  line 3: local files");
+    expect((await type("env create a -f /dev/zero")).stderr).to.include("64 KiB");
+  });
+});
+
+describe("env: progress and status", () => {
+  /** A lab whose API returns these statuses in turn, and then the last one. Undefined is an outage. */
+  function labWith(...statuses: (object | undefined)[]) {
+    const server = new FakeMachine(1);
+    const { capture } = server;
+    server.hasEnvironments = true;
+    server.capture = (argv) => {
+      const answer = (value: object) =>
+        Promise.resolve({ exitCode: 0, stdout: JSON.stringify(value), stderr: "" });
+      if (argv.includes(ENVIRONMENTS_REPORT_PATH)) return answer({ images: [], defaults: { science: ID } });
+      if (!argv.join().includes("softwareenvironments")) return capture(argv);
+      const status = statuses.length > 1 ? statuses.shift() : statuses[0];
+      if (status === undefined)
+        return Promise.resolve({ exitCode: 1, stdout: "", stderr: "connection refused" });
+      const metadata = { name: "science", generation: 2 };
+      return answer({ items: [{ metadata, status: { observedGeneration: 2, ...status } }] });
+    };
+    return { lab: new FakeLab(server), secondsPerLook: 10 };
+  }
+
+  it("follows a build through an API outage, and ignores the result of the previous spec", async () => {
+    const stale = { stage: "Failed", observedGeneration: 1 };
+    const steps = ["1 of 69", "2 of 69"].map((message) => ({ stage: "Downloading", message }));
+    const { exitCode, stdout, stderr } = await type(
+      "env show science --wait",
+      labWith(stale, stale, undefined, ...steps, READY),
+    );
+    expect(exitCode).to.equal(0);
+    expectGolden("env-show.txt", stderr + stdout);
+  });
+
+  it("reports a failure in the solver's words, and as JSON", async () => {
+    const failed = { stage: "Failed", id: ID, message: "Cannot solve:\nno nunpy" };
+    const { exitCode, stdout, stderr } = await type("env show science --wait -o json", labWith(failed));
+    expect(exitCode).to.equal(1);
+    expect(stderr).to.include(`version ${ID} stays in use:\n  Cannot solve:\n  no nunpy`);
+    expect(JSON.parse(stdout)).to.include(failed);
+  });
+
+  it("does not wait for ever", async () => {
+    expect((await type("env show science --wait", labWith({}))).stderr).to.include("no progress");
+    expect((await type("env show science --wait", labWith({}, undefined))).stderr).to.include(
+      "connection refused",
+    );
+  });
+
+  it("shows environments in status, also without the API", async () => {
+    expect((await type("status", labWith(READY))).stdout).to.match(/science +Ready +\w+ +116Mi +3\/3 +yes/);
+    expect((await type("status", labWith(undefined))).stdout).to.include(
+      "Environments on this node: science",
+    );
+  });
+});
+
+describe("env: with kubectl and a real API server", function () {
+  this.timeout(400_000);
+  const file = useDirectory();
+  let api: ApiServer;
+
+  before(async function () {
+    const found = await findHyperkube();
+    if ("missing" in found) {
+      console.log(`      skipped: ${found.missing}`);
+      return this.skip();
+    }
+    api = await startApiServer(found.path);
+    await api.kubectl(["create", "-f", "-"], {
+      input: { apiVersion: "v1", kind: "List", items: baseObjects() },
+    });
+    const isServed = async () => (await api.kubectl(["get", "softwareenvironments,clusternodes"])).isDone;
+    await waitFor(isServed, { what: "the custom resources", timeoutMs: 120_000 });
+  });
+
+  after(() => api?.[Symbol.asyncDispose]());
+
+  async function run(line: string, hasPackage = true): Promise<string> {
+    const server = new FakeMachine(1);
+    const { capture } = server;
+    server.hasEnvironments = hasPackage;
+    server.capture = async (argv: readonly string[], options: RunOptions = {}) => {
+      if (argv[0] === "ls") return capture(argv);
+      if (argv[0] !== "kubectl") return captureIn(file(""))(argv, options);
+      const input = typeof options.input === "string" ? { input: JSON.parse(options.input) as unknown } : {};
+      const { isDone, stdout, stderr } = await api.kubectl(argv.slice(2), input);
+      return { exitCode: isDone ? 0 : 1, stdout, stderr };
+    };
+    const { stdout, stderr } = await type(`env ${line}`, { lab: new FakeLab(server) });
+    return stderr + stdout;
+  }
+
+  async function get(name: string): Promise<SoftwareEnvironmentObject> {
+    return JSON.parse(
+      (await api.kubectl(["get", "softwareenvironment", name, "-o", "json"])).stdout,
+    ) as SoftwareEnvironmentObject;
+  }
+
+  /** Writes the status, as workspace-operator does. */
+  async function report(name: string, status: object): Promise<void> {
+    const live = await get(name);
+    const input = { ...live, status: { ...status, observedGeneration: live.metadata.generation } };
+    expect((await api.kubectl(["replace", "--subresource=status", "-f", "-"], { input })).stderr).to.equal(
+      "",
+    );
+  }
+
+  it("creates, retries, updates and removes an environment", async () => {
+    const windows = file("a.yml", Buffer.from(`\uFEFF${FILE.replaceAll("\n", "\r\n")}`, "utf16le"));
+    const other = file("b.yml", "dependencies: [scipy]");
+    expect(await run(`create first -f ${windows}`, false)).to.include("no node has the package");
+    await run(`create first -f ${windows} --cuda 12.4 --no-wait`);
+    await report("first", { stage: "Failed" });
+    await run("retry first --no-wait");
+    await report("first", READY);
+    expect(await run("retry first")).to.include("has not failed");
+    expect(await run(`create first -f ${windows}`)).to.include("module load first");
+    expect(await run(`create first -f ${other}`)).to.include("already exists");
+    expect((await get("first")).spec).to.deep.equal({ file: FILE, cuda: "12.4", kernel: true, revision: 1 });
+    await run(`update first -f ${other} --cuda none --no-kernel --no-wait`);
+    await run("update first --no-wait");
+    expect((await get("first")).spec).to.deep.equal({
+      file: "dependencies: [scipy]",
+      kernel: false,
+      revision: 2,
+    });
+    expect(await run("remove firs")).to.include("did you mean first?");
+    await run("remove first");
+    expect(await run("list -o json")).to.equal("[]\n");
+  });
+
+  it("imports a bundle, which replaces an environment only on request", async () => {
+    const bundle = await makeBundle(file, "image");
+    await run(`create science -f ${file("a.yml", FILE)} --no-wait`);
+    expect(await run(`import ${bundle}`)).to.include("--replace");
+    await run(`import ${bundle} --replace --no-wait`);
+    expect((await get("science")).spec)
+      .to.have.keys("image", "kernel")
+      .and.nested.include({ "image.id": ID });
+    await report("science", READY);
+    expect(await run("lock science")).to.equal("@EXPLICIT\n");
+    expect(await run(`lock science/${ID} -o json`)).to.equal("{}");
+    expect(await run("update science")).to.include("was imported");
+  });
+});
