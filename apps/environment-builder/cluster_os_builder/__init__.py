@@ -1,0 +1,1 @@
+"""Builds a software environment into a SquashFS image."""

@@ -1,0 +1,43 @@
+"""Lays out downloaded packages as conda channels and a pip index, for any static web server."""
+
+import asyncio
+import shutil
+from pathlib import Path
+from urllib.parse import quote, urlsplit
+
+from rattler.index import index_fs
+
+from .files import sha256_of, write_text
+from .lock import Lock, Package
+from .store import Store
+from .target import SUBDIRS
+
+
+def write_mirror(locks: list[Lock], store: Store, out: Path) -> None:
+    """Adds to what `out` has. A channel's directory is the path of its URL."""
+
+    def copy(package: Package, directory: Path) -> Path:
+        directory.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(store.path(package), directory / package.file_name)
+        return directory
+
+    conda = {package for lock in locks for package in lock.conda}
+    subdirs = {copy(package, (out / urlsplit(package.url).path.lstrip("/")).parent) for package in conda}
+    for channel in {subdir.parent for subdir in subdirs}:
+        _index_channel(channel)
+    for project in {copy(wheel, out / "simple" / wheel.name) for lock in locks for wheel in lock.pip}:
+        _index_project(project)
+
+
+def _index_channel(channel: Path) -> None:
+    for subdir in SUBDIRS:
+        (channel / subdir).mkdir(exist_ok=True)
+    asyncio.run(index_fs(channel, write_shards=False, force=True, max_parallel=2))
+
+
+def _index_project(project: Path) -> None:
+    links = "".join(
+        f'<a href="{quote(wheel.name)}#sha256={sha256_of(wheel)}">{wheel.name}</a>\n'
+        for wheel in sorted(project.glob("*.whl"))
+    )
+    write_text(project / "index.html", f"<!DOCTYPE html>\n{links}")

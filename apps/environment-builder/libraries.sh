@@ -1,0 +1,31 @@
+#!/bin/bash
+# libraries.sh: prints the directory with the libraries of requirements.txt, and installs them unless they are cached.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "$0")")"
+umask 022
+
+cache=${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/environments/libraries
+libraries=$cache/$(cat requirements.txt libraries.sh | sha256sum | cut -c1-16)
+
+install() {
+  if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+    echo "The environment builder needs Python 3.11 or newer with venv. Run: sudo apt-get install python3-venv"
+    exit 1
+  fi
+  local draft=$cache/draft
+  python3 -m venv --clear "$draft"
+  # Wheels for the stable ABI work with every later Python.
+  "$draft/bin/pip" install --quiet --disable-pip-version-check --require-hashes --only-binary :all: --no-deps --no-compile \
+    --python-version 3.11 --abi abi3 --platform manylinux2014_x86_64 --target "$draft/libraries" --requirement requirements.txt
+  # The scripts contain the draft's path, and RECORD has their hashes.
+  rm -r "${draft:?}"/libraries/{bin,*.dist-info/RECORD}
+  mv "$draft/libraries" "$libraries"
+  rm -r "$draft"
+}
+
+mkdir -p "$cache"
+(
+  flock 9
+  [ -d "$libraries" ] || install >&2
+) 9>"$cache/lock"
+echo "$libraries"
