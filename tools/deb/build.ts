@@ -10,6 +10,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CACHE, parse, REPOSITORY, USAGE, type Args } from "./args.ts";
+import { stageBuilder, stagedBuilderKey } from "../environments/package.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { prepareJupyter } from "../jupyter/package.ts";
 import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
@@ -87,6 +88,7 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
       else if (name === "cluster-os-kubernetes") await stageKubernetes(root, args.kubernetes);
       else if (name === "cluster-os-slurm") await stageSlurm(root);
       else if (name === "cluster-os-image") await stageImage(root, bundled.host);
+      else if (name === "cluster-os-environments") await stageBuilder(root);
       else if (k3s !== undefined) await stageK3s(root, k3s);
       else await jupyter?.stage(root);
       await requireCalledPrograms(root, units);
@@ -114,6 +116,8 @@ async function ownKey(name: PackageName): Promise<string> {
 async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): Promise<string> {
   if (name === "cluster-os-slurm") return keyOfFiles(await fencer());
   if (name === "cluster-os-kubernetes" || name === "cluster-os-k3s") return kubernetesKey(minor);
+  if (name === "cluster-os-environments")
+    return keyOf(await keyOfFiles(bundled.host), await stagedBuilderKey());
   if (name !== "cluster-os") return existsSync(bundled.host) ? keyOfFiles(bundled.host) : "";
   return keyOf(
     await keyOfFiles(bundled.host, await nodeWireguard()),

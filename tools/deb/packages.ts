@@ -57,6 +57,12 @@ export const PACKAGES = {
     kind: "feature",
     units: ["cluster-os-{jupyter,front-door,mdns}*", "{jupyter,front-door}-*"],
   },
+  // Its builder comes from tools/environments.
+  "cluster-os-environments": {
+    kind: "feature",
+    programs: ["environment-agent"],
+    units: ["cluster-os-environment*", "environment-*"],
+  },
   // It needs the k3s program: see tools/k3s.
   "cluster-os-k3s": { kind: "optional", units: ["k3s*"] },
   "cluster-os-image": {

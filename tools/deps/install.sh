@@ -8,7 +8,8 @@ packages=(
   ca-certificates git                                    # downloads; the repository tests
   make gcc libc6-dev                                     # the pause container
   g++ python3                                            # node-gyp: the native part of libs/node-wireguard
-  python3-venv                                           # the checks of JupyterHub's Python module
+  python3-venv                                           # the Python checks and the environment builder's libraries
+  bubblewrap bzip2                                       # the environment builder and its tests
   mmdebstrap zstd dpkg-dev                               # the machines' Debian tree, our packages
   systemd-container iproute2 nftables conntrack          # machines and their network
   procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks

@@ -15,6 +15,7 @@ export const PACKAGES = [
   "cluster-os-slurm",
   "cluster-os-storage",
   "cluster-os-jupyter",
+  "cluster-os-environments",
   "cluster-os-image",
 ];
 

@@ -52,7 +52,7 @@ export async function readPackage(
 async function componentsIn(scratch: string, path: string, locked: LockedPackages): Promise<Component[]> {
   const text = (file = path): Promise<string> => readFile(join(scratch, file), "utf8");
   // Python packages bring scripts that our bundler did not make.
-  if (path.includes("/usr/lib/cluster-os/jupyter/")) return pythonComponents(path);
+  if (/\/usr\/lib\/cluster-os\/(jupyter|environment-builder)\//.test(path)) return pythonComponents(path);
   const installed = /\/usr\/lib\/cluster-os\/(node_modules\/.+)\/[^/]+$/.exec(path)?.[1];
   if (installed !== undefined)
     return path.endsWith("/package.json") && installed in locked ? [npmComponent(installed, locked)] : [];

@@ -108,6 +108,7 @@ describe("deb: units", () => {
     "slurmd.service.d/cluster-os.conf": "cluster-os-slurm",
     "getty@tty1.service.d/cluster-os.conf": "cluster-os-image",
     "cluster-os-ceph-osd.service": "cluster-os-storage",
+    "cluster-os-environment-builder.service": "cluster-os-environments",
     "libexec/k3s-stop-pods": "cluster-os-k3s",
   })) {
     it(`${path} belongs to ${owner}`, () => expect(ownerOf(path)).to.equal(owner));
