@@ -148,6 +148,102 @@ spec:
                     x-kubernetes-validations:
                       - rule: self.matches(r"^[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?[/](tcp|udp)$") && int(self.findAll('[0-9]+')[0]) <= 65535 && (!self.contains('-') || (int(self.findAll('[0-9]+')[0]) <= int(self.findAll('[0-9]+')[1]) && int(self.findAll('[0-9]+')[1]) <= 65535))
                         message: must be a port from 1 to 65535 or an ascending range, with its protocol, for example 443/tcp or 60000-61000/udp
+                proxy:
+                  description: The proxy for downloads from outside the cluster. Builds of software environments use it.
+                  type: object
+                  properties:
+                    url:
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^https?:\/\/[\w.:[\]-]+(\/[\w.~%+=,:@/-]*)?$")
+                          message: must be an http or https URL without a user name, password or query
+                      description: The proxy for HTTP and HTTPS, for example http://proxy.example.org:3128.
+                    noProxy:
+                      description: Hosts, domains and IP addresses that are contacted directly.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^[A-Za-z0-9_.:/*-]+$")
+                            message: must be one host name, domain or IP address
+                  required:
+                    - url
+                environments:
+                  description: How software environments are built and kept.
+                  type: object
+                  properties:
+                    mirrors:
+                      description: Mirrors of conda channels.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - channel
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          channel:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                            x-kubernetes-validations:
+                              - rule: self.matches(r"^([A-Za-z0-9_][A-Za-z0-9_./-]*|(https?:\/\/[\w.:[\]-]+|file:\/\/)(\/[\w.~%+=,:@/-]*)?)$")
+                                message: must be a channel's name, or its URL without a user name, password or query
+                            description: The channel's name or URL, as environment files write it.
+                          url:
+                            type: string
+                            minLength: 1
+                            maxLength: 512
+                            x-kubernetes-validations:
+                              - rule: self.matches(r"^https?:\/\/[\w.:[\]-]+(\/[\w.~%+=,:@/-]*)?$")
+                                message: must be an http or https URL without a user name, password or query
+                            description: The URL that is used instead.
+                        required:
+                          - channel
+                          - url
+                    defaultChannels:
+                      description: The channels that `defaults` stands for. If absent, it stands for conda-forge.
+                      minItems: 1
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 512
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^([A-Za-z0-9_][A-Za-z0-9_./-]*|(https?:\/\/[\w.:[\]-]+|file:\/\/)(\/[\w.~%+=,:@/-]*)?)$")
+                            message: must be a channel's name, or its URL without a user name, password or query
+                    pipIndexUrl:
+                      description: The package index for `pip:` sections that name none.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^https?:\/\/[\w.:[\]-]+(\/[\w.~%+=,:@/-]*)?$")
+                          message: must be an http or https URL without a user name, password or query
+                    maxDownloadSize:
+                      default: 10Gi
+                      description: An environment whose packages are larger in total is refused before the download. Its image may be twice this size.
+                      type: string
+                      minLength: 1
+                      maxLength: 8
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^[1-9][0-9]{0,5}(Mi|Gi|Ti)$")
+                          message: a size is a whole number with Mi, Gi or Ti, for example 50Gi
+                    keepUnusedFor:
+                      default: 168h
+                      description: The minimum time that a replaced version is kept, for example for open shells that have loaded it. Jobs and pods keep it longer.
+                      type: string
+                      minLength: 2
+                      maxLength: 24
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("1s")
+                          message: must be a duration of at least 1s in hours, minutes and seconds, for example 30m or 168h
               default:
                 admission:
                   mode: Open

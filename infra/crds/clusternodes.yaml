@@ -506,6 +506,30 @@ spec:
                           required:
                             - running
                             - pending
+                        jobIds:
+                          description: Range of the IDs of unfinished jobs. Array tasks count with the ID of their array. Reported by the controller.
+                          type: object
+                          properties:
+                            lowest:
+                              type: integer
+                              minimum: 0
+                              description: Lowest ID, or 0 without jobs.
+                              format: int64
+                            highest:
+                              type: integer
+                              minimum: 0
+                              description: Highest ID, or 0 without jobs.
+                              format: int64
+                          required:
+                            - lowest
+                            - highest
+                        jobEnvironments:
+                          description: Versions of software environments that the variables or scripts of unfinished jobs name. Absent if unknown. Reported by the controller.
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 16
                         nodes:
                           description: Node counts. Reported by the controller.
                           type: object
@@ -963,8 +987,134 @@ spec:
                       maxLength: 1024
                   required:
                     - frontDoor
+                environments:
+                  description: State of software environments on the node. Absent without the package cluster-os-environments.
+                  type: object
+                  properties:
+                    images:
+                      maxItems: 512
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            type: string
+                            pattern: ^[0-9a-f]{16}$
+                            description: ID of the version.
+                          state:
+                            type: string
+                            enum:
+                              - Fetching
+                              - Mounted
+                              - Failed
+                            description: State of the node's copy.
+                          inUse:
+                            description: Whether a process on the node uses the version. Not needed for default versions.
+                            type: boolean
+                          message:
+                            description: Why the image is not mounted.
+                            type: string
+                            maxLength: 1024
+                        required:
+                          - id
+                          - state
+                      description: The images on this node.
+                    defaults:
+                      description: The version that `module load` gives on this node, by the environment's name.
+                      type: object
+                      additionalProperties:
+                        type: string
+                        pattern: ^[0-9a-f]{16}$
+                    build:
+                      description: The build that is assigned to this node.
+                      type: object
+                      properties:
+                        id:
+                          type: string
+                          pattern: ^[0-9a-f]{16}$
+                          description: ID of the build attempt.
+                        state:
+                          type: string
+                          enum:
+                            - Running
+                            - Succeeded
+                            - Failed
+                          description: State of the attempt.
+                        stage:
+                          description: The current step, for example Solving.
+                          type: string
+                          maxLength: 32
+                        message:
+                          description: Progress, or the error.
+                          type: string
+                          maxLength: 8192
+                        reason:
+                          description: Machine-readable cause of the failure.
+                          type: string
+                          maxLength: 64
+                        transient:
+                          description: Whether another attempt may succeed without any change.
+                          type: boolean
+                        solution:
+                          description: What the solver chose.
+                          type: object
+                          properties:
+                            packages:
+                              maxItems: 64
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 128
+                              description: The requested packages with their chosen versions, as NAME=VERSION.
+                            packageCount:
+                              type: integer
+                              minimum: 0
+                              description: Number of packages, including dependencies.
+                              format: int64
+                            downloadBytes:
+                              description: Total size of the package files.
+                              type: integer
+                              minimum: 0
+                              format: int64
+                          required:
+                            - packages
+                            - packageCount
+                        image:
+                          description: The image, once it is in the shared file system.
+                          type: object
+                          properties:
+                            id:
+                              type: string
+                              pattern: ^[0-9a-f]{16}$
+                              description: "ID of the version: the hash of its lock."
+                            digest:
+                              type: string
+                              pattern: ^sha256:[0-9a-f]{64}$
+                              description: Digest of the image.
+                            sizeBytes:
+                              type: integer
+                              minimum: 0
+                              description: Size of the image.
+                              format: int64
+                            hasKernel:
+                              type: boolean
+                              description: Whether the image has ipykernel.
+                          required:
+                            - id
+                            - digest
+                            - sizeBytes
+                            - hasKernel
+                      required:
+                        - id
+                        - state
+                    message:
+                      description: A problem that affects all environments.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - images
                 conditions:
-                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered and StorageMounted."
+                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

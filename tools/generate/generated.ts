@@ -7,7 +7,12 @@ import {
   slurmClusterPage,
   slurmTokenPage,
 } from "./resource-pages.ts";
-import { clusterUserPage, jupyterHubPage, sharedFilesystemPage } from "./workspace-pages.ts";
+import {
+  clusterUserPage,
+  jupyterHubPage,
+  sharedFilesystemPage,
+  softwareEnvironmentPage,
+} from "./workspace-pages.ts";
 
 /** How to write the generated files again. */
 export const GENERATE_COMMAND = "npx nx run @cluster-os/tools:generate";
@@ -37,6 +42,7 @@ export function generatedFiles(): ReadonlyMap<string, string> {
     ["docs/reference/sharedfilesystem.md", sharedFilesystemPage()],
     ["docs/reference/slurmcluster.md", slurmClusterPage()],
     ["docs/reference/slurmtoken.md", slurmTokenPage()],
+    ["docs/reference/softwareenvironment.md", softwareEnvironmentPage()],
     ["docs/reference/config-file.md", configFilePage()],
     ["docs/reference/local-api.md", localApiPage()],
     ["docs/reference/command-line-json.md", commandLinePage()],

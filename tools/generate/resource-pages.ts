@@ -6,6 +6,8 @@ import {
   ClusterNode,
   kubernetesSchema,
   NODE_ROLES,
+  ENVIRONMENTS_LABEL,
+  ENVIRONMENTS_LABEL_VALUE,
   STORAGE_LABEL,
   STORAGE_LABEL_VALUE,
   ROTATE_KEYS_ANNOTATION,
@@ -133,6 +135,12 @@ export function clusterNodePage(): string {
           "the node uses the shared /home. Otherwise the reason is Starting (local homes are still in use), MountFailed (a fault of " +
             `this node) or Unavailable (the file system is down). The Node has the label \`${STORAGE_LABEL}=${STORAGE_LABEL_VALUE}\` ` +
             "while this is True, and keeps it during Unavailable and while the status is Unknown",
+        ],
+        [
+          "EnvironmentsReady",
+          "node-agent",
+          "the node has mounted the default version of every software environment. The Node has the label " +
+            `\`${ENVIRONMENTS_LABEL}=${ENVIRONMENTS_LABEL_VALUE}\` while this is True`,
         ],
       ],
     ),

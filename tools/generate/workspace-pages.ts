@@ -2,7 +2,10 @@ import {
   ClusterUser,
   JupyterHub,
   kubernetesSchema,
+  MAX_ENVIRONMENT_VERSIONS,
+  MAX_ENVIRONMENTS,
   SharedFilesystem,
+  SoftwareEnvironment,
   type ResourceDefinition,
 } from "@cluster-os/api";
 import { fieldsOf, fieldTable, table } from "./fields.ts";
@@ -41,6 +44,20 @@ export function jupyterHubPage(): string {
       ["CertificateReady", "the requested certificate is in use"],
     ],
     "jupyterhub-operator",
+  );
+}
+
+export function softwareEnvironmentPage(): string {
+  return workspacePage(
+    SoftwareEnvironment,
+    `A cluster has at most ${MAX_ENVIRONMENTS}, with ${MAX_ENVIRONMENT_VERSIONS} versions in total. Mirrors and the proxy are set in the ` +
+      "[ClusterConfiguration](clusterconfiguration.md). See the [guide](../guides/environments.md).",
+    [
+      ["Resolved", "the solver has chosen the packages for the current spec"],
+      ["Built", "their image is in the shared file system"],
+      ["Distributed", "every ready node has mounted it, apart from nodes with `spec.unschedulable`"],
+      ["Ready", "it is the default version. While this is False, the version in `status.id` keeps working"],
+    ],
   );
 }
 

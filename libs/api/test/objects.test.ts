@@ -4,6 +4,7 @@ import {
   baseObjects,
   clusterNodeObject,
   DIRECTORIES_CONFIG_MAP,
+  ENVIRONMENTS_CONFIG_MAP,
   FRONT_DOOR_SECRET,
   nodeIndexObject,
   SETUP_CODE_SECRET,
@@ -59,6 +60,7 @@ describe("objects", () => {
     const shared = [
       USER_ACCOUNTS_SECRET,
       DIRECTORIES_CONFIG_MAP,
+      ENVIRONMENTS_CONFIG_MAP,
       FRONT_DOOR_SECRET,
       SETUP_CODE_SECRET,
       SLURM_CLUSTER_NAME,

@@ -381,10 +381,10 @@ spec:
       message: workspace-operator writes only the Secrets of users and storage
     - expression: request.resource.resource != "secrets" || (object == null || object.type == "Opaque")
       message: workspace-operator writes only Secrets of type Opaque
-    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories"])
-      message: workspace-operator writes only the ConfigMaps of users and storage
-    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").startsWith("/srv/cluster-os/volumes/"))'
-      message: workspace-operator creates and deletes only volumes in the shared file system
+    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories","software-environments"])
+      message: workspace-operator writes only the ConfigMaps of users, storage and environments
+    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").matches("^(/srv/cluster-os/volumes/|/run/cluster-os-environments/volumes/[0-9a-f]{16}/root$)"))'
+      message: workspace-operator creates and deletes only volumes in the shared file system or of environments
     - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
       message: workspace-operator does not set the labels of the servers' objects
 ---
@@ -473,8 +473,8 @@ spec:
       message: a notebook pod must not have probes or lifecycle hooks
     - expression: "!object.spec.?automountServiceAccountToken.orValue(true) && object.spec.containers.all(c, !c.?envFrom.hasValue() && c.?env.orValue([]).all(variable, !variable.?valueFrom.?secretKeyRef.hasValue() && !variable.?valueFrom.?configMapKeyRef.hasValue()))"
       message: a notebook pod must not get a service account token, Secrets or ConfigMaps
-    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/usr/lib/cluster-os/jupyter"])
-      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /usr/lib/cluster-os/jupyter
+    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/opt/cluster-os","/usr/lib/cluster-os/jupyter"])
+      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /opt/cluster-os, /usr/lib/cluster-os/jupyter
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

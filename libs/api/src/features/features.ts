@@ -1,10 +1,16 @@
+import { environmentsFeature } from "../environments/feature.ts";
 import { jupyterFeature } from "../jupyter/feature.ts";
 import { storageFeature } from "../storage/index.ts";
 import { usersFeature } from "../users/index.ts";
 import type { AgentRules, Feature } from "./feature.ts";
 
 /** Every feature with a descriptor. The CRDs, the RBAC rules, the policies and the merge's check follow from this list. */
-export const FEATURES: readonly Feature[] = [usersFeature, storageFeature, jupyterFeature];
+export const FEATURES: readonly Feature[] = [
+  usersFeature,
+  storageFeature,
+  jupyterFeature,
+  environmentsFeature,
+];
 
 /** What all features allow the agent of a node. */
 export function featureAgentRules(nodeName: string): AgentRules {

@@ -1,3 +1,4 @@
+import { ENVIRONMENTS_CONFIG_MAP, environmentVolumePath } from "../environments/names.ts";
 import { DIRECTORIES_CONFIG_MAP, VOLUMES_DIRECTORY } from "../storage/directories.ts";
 import { STORAGE_STATE_SECRET, storageNodeSecretName, storageRecoverySecretName } from "../storage/names.ts";
 import { USER_ACCOUNTS_SECRET, USER_PASSWORDS_SECRET, USER_SEED_SECRET } from "../users/secrets.ts";
@@ -14,7 +15,8 @@ import {
 
 const SECRETS = [USER_ACCOUNTS_SECRET, USER_PASSWORDS_SECRET, USER_SEED_SECRET, STORAGE_STATE_SECRET];
 const SECRET_PREFIXES = [storageNodeSecretName(""), storageRecoverySecretName("")];
-const CONFIG_MAPS = ["user-ids", DIRECTORIES_CONFIG_MAP];
+const CONFIG_MAPS = ["user-ids", DIRECTORIES_CONFIG_MAP, ENVIRONMENTS_CONFIG_MAP];
+const VOLUME_PATH = `^(${VOLUMES_DIRECTORY}/|${environmentVolumePath("[0-9a-f]{16}")}$)`;
 /** The servers find objects by these labels, whatever their names. */
 const SERVER_LABELS = [JOIN_KEY_LABEL, REVOKED_LABEL, AUDIT_LABEL, MERGER_FROZEN_LABEL];
 
@@ -52,15 +54,16 @@ export function workspaceOperatorPolicyObjects(): readonly PlainObject[] {
       },
       {
         expression: forResource("configmaps", isOneOf(CONFIG_MAPS)),
-        message: "workspace-operator writes only the ConfigMaps of users and storage",
+        message: "workspace-operator writes only the ConfigMaps of users, storage and environments",
       },
       {
         // The API server itself refuses a path with "..".
         expression: forResource(
           "persistentvolumes",
-          `(object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").startsWith("${VOLUMES_DIRECTORY}/")`,
+          `(object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").matches("${VOLUME_PATH}")`,
         ),
-        message: "workspace-operator creates and deletes only volumes in the shared file system",
+        message:
+          "workspace-operator creates and deletes only volumes in the shared file system or of environments",
       },
       {
         expression: `object == null || !object.metadata.?labels.orValue({}).exists(label, label in ${JSON.stringify(SERVER_LABELS)})`,

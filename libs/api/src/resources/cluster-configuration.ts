@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
 import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
 import { Condition } from "./condition.ts";
 import { boundedDuration } from "./duration.ts";
@@ -110,6 +111,10 @@ export const ClusterConfigurationSpecSchema = z.object({
     .describe(
       "Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.",
     ),
+  proxy: ProxySettings.optional().describe(
+    "The proxy for downloads from outside the cluster. Builds of software environments use it.",
+  ),
+  environments: EnvironmentSettings.optional().describe("How software environments are built and kept."),
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;
 

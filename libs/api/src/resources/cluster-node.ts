@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { EnvironmentsNodeStatus } from "../environments/node.ts";
 import { JupyterNodeStatus } from "../jupyter/front-door.ts";
 import { StorageNodeStatus } from "../storage/node.ts";
 import { AccountsNodeStatus } from "../users/node-status.ts";
@@ -170,11 +171,14 @@ const Status = z
     jupyter: JupyterNodeStatus.optional().describe(
       "State of JupyterHub's front door on the node. Absent without the package cluster-os-jupyter.",
     ),
+    environments: EnvironmentsNodeStatus.optional().describe(
+      "State of software environments on the node. Absent without the package cluster-os-environments.",
+    ),
     conditions: listMap(
       Condition,
       ["type"],
       32,
-      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered and StorageMounted.",
+      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady.",
     ),
     observedGeneration: z
       .int()
@@ -209,6 +213,7 @@ export const CLUSTER_NODE_CONDITIONS = [
   "ClockSynchronized",
   "SlurmRegistered",
   "StorageMounted",
+  "EnvironmentsReady",
 ] as const;
 export type ClusterNodeCondition = (typeof CLUSTER_NODE_CONDITIONS)[number];
 

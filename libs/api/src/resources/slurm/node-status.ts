@@ -69,6 +69,22 @@ const ControllerReport = z.object({
     .object({ running: count("Running jobs."), pending: count("Pending jobs.") })
     .optional()
     .describe("Job counts. Reported by the controller."),
+  jobIds: z
+    .object({
+      lowest: count("Lowest ID, or 0 without jobs."),
+      highest: count("Highest ID, or 0 without jobs."),
+    })
+    .optional()
+    .describe(
+      "Range of the IDs of unfinished jobs. Array tasks count with the ID of their array. Reported by the controller.",
+    ),
+  jobEnvironments: z
+    .array(z.string().max(16))
+    .max(256)
+    .optional()
+    .describe(
+      "Versions of software environments that the variables or scripts of unfinished jobs name. Absent if unknown. Reported by the controller.",
+    ),
   nodes: z
     .object({
       total: count("Nodes registered with SLURM."),
