@@ -1,4 +1,4 @@
-import { clusterNodeObject, STORAGE_LABEL, type Condition } from "@cluster-os/api";
+import { clusterNodeObject, ENVIRONMENTS_LABEL, STORAGE_LABEL, type Condition } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 import { expect } from "chai";
 import { planNode } from "../src/plan/plan-node.ts";
@@ -44,6 +44,24 @@ describe("the storage label", () => {
     it(`is ${label ?? "absent"} after ${reasons.map((reason) => reason ?? "no condition").join(", ")}`, () => {
       const node = [...reasons].reduce<Node>(after, BARE);
       expect(node.metadata.labels?.[STORAGE_LABEL]).to.equal(label);
+    });
+  }
+});
+
+describe("the environments label", () => {
+  for (const [status, label] of [
+    ["True", "ready"],
+    ["False", undefined],
+  ] as const) {
+    it(`is ${label ?? "absent"} while EnvironmentsReady is ${status}`, () => {
+      const conditions = [
+        { type: "EnvironmentsReady", status, reason: "Test", message: "", lastTransitionTime: NOW },
+      ];
+      const clusterNode = { ...CLUSTER_NODE, status: { conditions } };
+      const action = planNode({ clusterNode, node: BARE, heartbeat: "unjudged" }, NOW).find(
+        (one) => one.kind === "patch-node",
+      );
+      expect(action?.patch.metadata.labels?.[ENVIRONMENTS_LABEL]).to.equal(label);
     });
   }
 });

@@ -1,4 +1,4 @@
-import type { ClusterNodeObject } from "@cluster-os/api";
+import type { ClusterNodeObject, SoftwareEnvironmentObject } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 
 const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
@@ -6,7 +6,7 @@ const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
 /** What of a ClusterNode is looked at here: not its mesh, disks and links, which are most of it. */
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
-  const { capabilities, addresses, slurm, storage, conditions } = status;
+  const { capabilities, addresses, slurm, storage, environments, conditions } = status;
   const { cpu, memory, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
@@ -22,9 +22,17 @@ export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): Clu
           ...(storage.home && { home: { state: storage.home.state } }),
         },
       }),
+      ...(environments && {
+        environments: { images: environments.images.map(({ id, state }) => ({ id, state })) },
+      }),
       ...(conditions && { conditions: conditions.filter(({ type }) => CONDITIONS.includes(type)) }),
     },
   };
+}
+
+/** Of a SoftwareEnvironment, only the default version matters here. */
+export function keepOfEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvironmentObject {
+  return { ...object, spec: {}, status: { id: object.status?.id } };
 }
 
 /** What of a Kubernetes Node is looked at here: whether it is cordoned. */

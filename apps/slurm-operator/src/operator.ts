@@ -10,10 +10,12 @@ import {
   SLURM_OPERATOR_NAME,
   readSlurmLease,
   slurmLeaseName,
+  SoftwareEnvironment,
   type ClusterNodeObject,
   type ClusterUserObject,
   type SlurmClusterObject,
   type SlurmTokenObject,
+  type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import {
   EventRecorder,
@@ -32,8 +34,9 @@ import {
 } from "@cluster-os/kube";
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
-import { keepOfClusterNode, keepOfNode } from "./keep.ts";
+import { keepOfClusterNode, keepOfEnvironment, keepOfNode } from "./keep.ts";
 import { slurmMetrics } from "./metrics.ts";
+import { requiredVersionOf } from "./plan/environments.ts";
 import { withRestForJupyter } from "./plan/rest.ts";
 import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.ts";
 import { Silence } from "./silence.ts";
@@ -88,6 +91,11 @@ export function createOperator(context: OperatorContext): Manager {
     pageSize: PAGE_SIZE,
   });
   const jupyterHubs = new Informer({ ...watching, resource: resourceOfDefinition(JupyterHub) });
+  const environments = new Informer({
+    ...watching,
+    resource: resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment),
+    keep: keepOfEnvironment,
+  });
   const effectiveClusters = {
     get: (key: string) =>
       withRestForJupyter(slurmClusters.store.get(key), jupyterHubs.store.list().length > 0),
@@ -103,6 +111,7 @@ export function createOperator(context: OperatorContext): Manager {
     slurmClusters: effectiveClusters,
     clusterNodes: clusterNodes.store,
     nodes: nodes.store,
+    environments: environments.store,
     leases: leases.store,
     revocations: revocations.store,
     silence,
@@ -122,6 +131,7 @@ export function createOperator(context: OperatorContext): Manager {
   const look = (): void => controller.enqueue(SLURM_CLUSTER_NAME);
   for (const { store } of [slurmClusters, clusterNodes, nodes, revocations])
     store.onChange(onDifference(look));
+  environments.store.onChange(onDifference(look, requiredVersionOf));
   leases.store.onChange((change) => {
     const { kind, object } = change;
     if (object.metadata.name !== slurmLeaseName(SLURM_CLUSTER_NAME)) return;
@@ -186,6 +196,7 @@ export function createOperator(context: OperatorContext): Manager {
     tokens,
     clusterUsers,
     jupyterHubs,
+    environments,
   );
   manager.addController(
     whileLeading(controller, look, () => events.flush()),

@@ -21,6 +21,7 @@ import {
   type SlurmClusterSpec,
   type SlurmConfig,
   type SlurmKeys,
+  type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import {
   microTime,
@@ -41,6 +42,7 @@ import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm
 import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { keepKeys } from "./keep-keys.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
+import { environmentProblemOf } from "./plan/environments.ts";
 import { leftBehind } from "./plan/keys.ts";
 import { machineOf, takingPart, type Machine } from "./plan/machine.ts";
 import { planStatus } from "./plan/status.ts";
@@ -69,6 +71,7 @@ export interface SlurmReconcilerOptions {
   readonly slurmClusters: Pick<Store<SlurmClusterObject>, "get">;
   readonly clusterNodes: Pick<Store<ClusterNodeObject>, "list">;
   readonly nodes: Pick<Store<Node>, "get">;
+  readonly environments: Pick<Store<SoftwareEnvironmentObject>, "list">;
   readonly leases: Pick<Store<Lease>, "get">;
   /** What says that nodes are revoked. */
   readonly revocations: Pick<Store<ConfigMap>, "list">;
@@ -147,9 +150,13 @@ export class SlurmReconciler {
 
   #machines({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
     const { clusterNodes, nodes } = this.#options;
+    const environments = this.#options.environments.list();
     return clusterNodes
       .list()
-      .map((node) => machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels))
+      .map((node) => ({
+        ...machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels),
+        environmentProblem: environmentProblemOf(node, environments),
+      }))
       .toSorted((one, other) => compareText(one.name, other.name));
   }
 

@@ -4,6 +4,8 @@ import {
   ClusterUser,
   hasRestApi,
   JupyterHub,
+  SoftwareEnvironment,
+  type SoftwareEnvironmentObject,
   NAMESPACE,
   readSlurmConfig,
   readSlurmKeys,
@@ -31,6 +33,7 @@ import { SLURM_CLUSTER } from "../src/reconciler.ts";
 import { SLURM_TOKEN } from "../src/token-reconciler.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
+const ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
 const JUPYTERHUBS = resourceOfDefinition(JupyterHub);
 const ready = {
   type: "Ready",
@@ -58,7 +61,14 @@ describe("slurm-operator on an API server in memory", function () {
   let renewals: NodeJS.Timeout;
 
   before(async () => {
-    const own = [CLUSTER_NODES, SLURM_CLUSTER, SLURM_TOKEN, resourceOfDefinition(ClusterUser), JUPYTERHUBS];
+    const own = [
+      CLUSTER_NODES,
+      SLURM_CLUSTER,
+      SLURM_TOKEN,
+      resourceOfDefinition(ClusterUser),
+      JUPYTERHUBS,
+      ENVIRONMENTS,
+    ];
     fake = await FakeApiServer.start([...own, ...Object.values(RESOURCES)] as never);
     for (const name of ["n-a", "n-b", "n-c"]) report(name, {});
     client = new KubeClient(fake.connection, { userAgent: "test", timeoutMs });
@@ -131,6 +141,43 @@ describe("slurm-operator on an API server in memory", function () {
       timeoutMs,
     });
     expect(Object.keys(config.nodes)).to.deep.equal(["n-a", "n-b", "n-c"]);
+  });
+
+  it("drains nodes that lack a software environment, until they mount it or it is deleted", async () => {
+    const { world } = fake;
+    const id = "1".repeat(16);
+    const reportImage = (name: string, state: string) =>
+      world.mergePatch(
+        "clusternodes",
+        name,
+        { status: { environments: { images: [{ id, state }] } } },
+        { subresource: "status" },
+      );
+    const drains = (count: number) =>
+      waitFor(
+        async () => {
+          const found = (await cluster())?.status?.drains ?? [];
+          return found.length === count ? found.map(({ node, reason }) => `${node} ${reason}`) : undefined;
+        },
+        { what: `${count} drains`, timeoutMs },
+      );
+    reportImage("n-a", "Mounted");
+    reportImage("n-b", "Failed");
+    const metadata = { name: "science", finalizers: ["example.org/keep"] };
+    const science = {
+      apiVersion: "cluster-os.dev/v1alpha1",
+      kind: "SoftwareEnvironment",
+      metadata,
+      status: { id },
+    };
+    world.create("softwareenvironments", science);
+    expect((await drains(2)).join()).to.match(
+      /^n-b .*not mounted the environment science,n-c .*needs the package/,
+    );
+    reportImage("n-b", "Mounted");
+    expect((await drains(1)).join()).to.match(/^n-c /);
+    await client.delete(ENVIRONMENTS, metadata);
+    await drains(0);
   });
 
   it("is Ready once machines say so", async () => {

@@ -11,6 +11,7 @@ import type {
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import type { Controller, ControllerOptions } from "@cluster-os/reconcile/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
+import type { Claim, StorageClass, Volume } from "./volumes/objects.ts";
 
 export type WatchOptions<T extends KubeObject> = Pick<
   InformerOptions<T>,
@@ -25,6 +26,9 @@ export interface WorkspaceContext {
   readonly clusterNodes: Informer<ClusterNodeObject>;
   readonly clusterUsers: Informer<ClusterUserObject>;
   readonly sharedFilesystems: Informer<SharedFilesystemObject>;
+  readonly claims: Informer<Claim>;
+  readonly volumes: Informer<Volume>;
+  readonly storageClasses: Informer<StorageClass>;
   readonly events: EventRecorder;
   readonly metrics: Pick<OperatorContext["metrics"], "show">;
   /** Creates another informer and adds it to the manager. The operator needs `list` and `watch` on the resource. */

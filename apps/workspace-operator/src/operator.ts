@@ -19,10 +19,12 @@ import {
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
 import type { WorkspaceContext } from "./context.ts";
+import { addEnvironmentController } from "./environments/index.ts";
 import { addJupyterHubOperator } from "./jupyter/index.ts";
 import { addStorageControllers } from "./storage/index.ts";
 import { addUserControllers } from "./users/index.ts";
 import { addVolumeControllers } from "./volumes/index.ts";
+import { CLAIMS, STORAGE_CLASSES, VOLUMES } from "./volumes/objects.ts";
 
 /** A page is in memory as text first, and a ClusterNode can be tens of kilobytes. */
 const PAGE_SIZE = 100;
@@ -34,6 +36,7 @@ export function createOperator(options: OperatorContext): Manager {
   addUserControllers(context);
   addStorageControllers(context);
   addVolumeControllers(context);
+  addEnvironmentController(context);
   addJupyterHubOperator(context);
   return context.manager;
 }
@@ -101,6 +104,9 @@ export function createContext(options: OperatorContext): WorkspaceContext {
     clusterNodes: watch(resourceOfDefinition<ClusterNodeObject>(ClusterNode), { keep: withoutMesh }),
     clusterUsers: watch(resourceOfDefinition<ClusterUserObject>(ClusterUser)),
     sharedFilesystems: watch(resourceOfDefinition<SharedFilesystemObject>(SharedFilesystem)),
+    claims: watch(CLAIMS),
+    volumes: watch(VOLUMES),
+    storageClasses: watch(STORAGE_CLASSES),
   };
 }
 

@@ -131,6 +131,11 @@ describe("workspace-operator with the chart's permissions, on a real API server"
       "labels of the servers",
     ],
     ["a ConfigMap of another name", object("ConfigMap", "other"), "only the ConfigMaps"],
+    [
+      "a volume of the environments' writable directory",
+      volume("/run/cluster-os-environments/volumes/"),
+      "only volumes in",
+    ],
     ["a volume elsewhere on the host", volume("/etc"), "only volumes in the shared file system"],
   ] as const) {
     it(`may not create ${what}`, async () => {

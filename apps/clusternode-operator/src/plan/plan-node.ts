@@ -9,6 +9,7 @@ import type { Heartbeat } from "@cluster-os/reconcile";
 import { isDeepStrictEqual } from "node:util";
 import type { Node } from "@cluster-os/kube";
 import type { EventText, NodeAction } from "./actions.ts";
+import { environmentsLabel } from "./environments-label.ts";
 import { jupyterLabels } from "./jupyter-labels.ts";
 import { nodeWish, planNodePatch, type NodePatch } from "./node-patch.ts";
 import { planReadiness } from "./readiness.ts";
@@ -47,6 +48,7 @@ function planPresent(observed: NodeObserved, nowIso: string): readonly NodeActio
   const labels = {
     ...wish.labels,
     ...storageLabel(clusterNode.status?.conditions ?? [], node),
+    ...environmentsLabel(clusterNode.status?.conditions),
     ...jupyterLabels(clusterNode.status?.jupyter),
   };
   const patch = node && planNodePatch({ ...wish, labels }, node);

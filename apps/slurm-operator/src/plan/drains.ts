@@ -13,7 +13,8 @@ export function desiredDrains(
 ): WishedDrain[] {
   const isOutage = isStorageOutage(all);
   return members.flatMap((machine) => {
-    const why = whyDrained(machine, behind) ?? whyWithoutHomes(machine, isOutage);
+    const why =
+      whyDrained(machine, behind) ?? whyWithoutHomes(machine, isOutage) ?? machine.environmentProblem;
     return why === undefined ? [] : [{ node: machine.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
   });
 }

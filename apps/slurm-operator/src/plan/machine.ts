@@ -29,6 +29,8 @@ export interface Machine {
   readonly storageProblem?: "MountFailed" | "Unavailable" | "Copying" | undefined;
   /** Whether it has shared storage installed and enabled. */
   readonly hasStorage?: boolean;
+  /** Which software environment it lacks, as a drain reason. */
+  readonly environmentProblem?: string | undefined;
   /** What it reports of SLURM. */
   readonly slurm: SlurmNodeStatus | undefined;
 }

@@ -2,6 +2,9 @@
 import type { KubeObject, Resource } from "@cluster-os/kube";
 
 export const PROVISIONER = "cluster-os.dev/shared";
+export const PROVISIONED_BY = "pv.kubernetes.io/provisioned-by";
+/** Kubernetes sets this on a claim once it has found no existing volume for it. */
+export const ASSIGNED_PROVISIONER = "volume.kubernetes.io/storage-provisioner";
 
 export interface StorageClass extends KubeObject {
   readonly provisioner: string;

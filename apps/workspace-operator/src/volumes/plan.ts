@@ -10,14 +10,18 @@ import {
   VOLUMES_DIRECTORY,
 } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
-import { type Claim, PROVISIONER, type StorageClass, type Volume } from "./objects.ts";
+import {
+  ASSIGNED_PROVISIONER,
+  type Claim,
+  PROVISIONED_BY,
+  PROVISIONER,
+  type StorageClass,
+  type Volume,
+} from "./objects.ts";
 import { bytesOf } from "./quantity.ts";
 
 /** Keeps a PersistentVolume until its directory is deleted, in whichever order it and its claim are deleted. */
 export const VOLUME_FINALIZER = "cluster-os.dev/volume-directory";
-const PROVISIONED_BY = "pv.kubernetes.io/provisioned-by";
-/** Kubernetes sets this on a claim once it has found no existing volume for it. */
-const ASSIGNED_PROVISIONER = "volume.kubernetes.io/storage-provisioner";
 
 export interface VolumesObserved {
   readonly classes: readonly StorageClass[];

@@ -10,24 +10,20 @@ import {
   type SharedFilesystemObject,
   WORKSPACE_OPERATOR_NAME,
 } from "@cluster-os/api";
-import { feed, type Informer, KubeError, keyOf, removeFinalizer, RESOURCES } from "@cluster-os/kube";
+import { feed, KubeError, keyOf, removeFinalizer, RESOURCES } from "@cluster-os/kube";
 import { again, DONE } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
 import { planHomes } from "./homes.ts";
-import { type Claim, CLAIMS, STORAGE_CLASSES, type Volume, VOLUMES } from "./objects.ts";
+import { CLAIMS, STORAGE_CLASSES, VOLUMES } from "./objects.ts";
 import { type Notice, planVolumes, VOLUME_FINALIZER, type VolumeAction } from "./plan.ts";
 import { missingStorageClass } from "./storage-class.ts";
 
 /** The API deletes an event after an hour, so a claim that still waits gets it again. */
 const REPEAT_NOTICE_MS = 10 * 60_000;
 
-export function addProvisioner(
-  context: WorkspaceContext,
-  claims: Informer<Claim>,
-  volumes: Informer<Volume>,
-): void {
-  const { client, clusterNodes, clusterUsers, sharedFilesystems } = context;
-  const classes = context.watch(STORAGE_CLASSES);
+export function addProvisioner(context: WorkspaceContext): void {
+  const { client, clusterNodes, clusterUsers, sharedFilesystems, claims, volumes } = context;
+  const classes = context.storageClasses;
   const configMaps = context.watch(RESOURCES.configMap, {
     selection: { namespace: NAMESPACE, fieldSelector: `metadata.name=${DIRECTORIES_CONFIG_MAP}` },
   });
@@ -96,7 +92,7 @@ function outageOf(filesystem: SharedFilesystemObject | undefined): string | unde
   return "The shared file system is not ready. See `kubectl describe sharedfilesystem`.";
 }
 
-function createNotifier({ events, clock }: WorkspaceContext): (notices: readonly Notice[]) => void {
+export function createNotifier({ events, clock }: WorkspaceContext): (notices: readonly Notice[]) => void {
   let sent = new Map<string, number>();
   return (notices) => {
     const now = clock.now();
@@ -112,7 +108,7 @@ function createNotifier({ events, clock }: WorkspaceContext): (notices: readonly
   };
 }
 
-async function applyAction(
+export async function applyAction(
   { client, events }: WorkspaceContext,
   action: VolumeAction,
   signal: AbortSignal,

@@ -1,9 +1,9 @@
 /** Deletes the pods that hold a mount which their node has replaced. Their files would never work again. */
 import { posix } from "node:path";
 import { type ClusterNodeObject, directoriesOf, STORAGE_MOUNT_POINT } from "@cluster-os/api";
-import { feed, type Informer, keyOf, when } from "@cluster-os/kube";
+import { feed, keyOf, when } from "@cluster-os/kube";
 import type { WorkspaceContext } from "../context.ts";
-import { type Claim, type Pod, PODS, type Volume } from "./objects.ts";
+import { type Pod, PODS } from "./objects.ts";
 
 export interface Remount {
   /** By the node's clock, like the start times of its containers. */
@@ -37,12 +37,8 @@ export function isStale({ metadata, spec, status }: Pod, { at, homes, pathOfClai
   });
 }
 
-export function addStalePodRemover(
-  context: WorkspaceContext,
-  claims: Informer<Claim>,
-  volumes: Informer<Volume>,
-): void {
-  const { client, clusterNodes, events } = context;
+export function addStalePodRemover(context: WorkspaceContext): void {
+  const { client, clusterNodes, claims, volumes, events } = context;
   const remountOf = (node: ClusterNodeObject | undefined): string | undefined =>
     node?.status?.storage?.home?.remountedAt;
   const pathOfClaim = (key: string): string | undefined =>

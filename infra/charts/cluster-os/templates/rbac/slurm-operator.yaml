@@ -29,7 +29,7 @@ rules:
     resources: [secrets]
     verbs: [create, patch]
   - apiGroups: [cluster-os.dev]
-    resources: [clusternodes, clusterusers, jupyterhubs]
+    resources: [clusternodes, clusterusers, jupyterhubs, softwareenvironments]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [nodes]

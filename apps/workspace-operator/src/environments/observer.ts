@@ -1,0 +1,88 @@
+import {
+  CLUSTER_CONFIGURATION_NAME,
+  type ClusterConfigurationObject,
+  type SlurmClusterObject,
+  type SoftwareEnvironmentObject,
+} from "@cluster-os/api";
+import type { Informer } from "@cluster-os/kube";
+import { compareText } from "@cluster-os/std";
+import type { WorkspaceContext } from "../context.ts";
+import { PODS } from "../volumes/objects.ts";
+import { bindingsOf } from "./claims.ts";
+import { environmentNodeOf } from "./nodes.ts";
+import type { Environment, Observed } from "./observed.ts";
+import type { Records } from "./records.ts";
+import { settingsOf, sourceOf, type Settings, type Source } from "./source.ts";
+import { hostPodOf, jobsOf, type HostPod } from "./usage.ts";
+import { SETTLE_MS } from "./versions.ts";
+
+export interface ObserverInformers {
+  readonly environments: Informer<SoftwareEnvironmentObject>;
+  readonly configurations: Informer<ClusterConfigurationObject>;
+  readonly slurmClusters: Informer<SlurmClusterObject>;
+}
+
+const UNFINISHED_PODS = { fieldSelector: "status.phase!=Succeeded,status.phase!=Failed", limit: 100 };
+
+/** Collects the input of the decisions. */
+export class Observer {
+  readonly #context: WorkspaceContext;
+  readonly #informers: ObserverInformers;
+  #sources = new Map<string, Source>();
+  #pods: { readonly at: number; readonly list: readonly HostPod[] } | undefined;
+
+  constructor(context: WorkspaceContext, informers: ObserverInformers) {
+    this.#context = context;
+    this.#informers = informers;
+  }
+
+  async observe(records: Records, signal: AbortSignal): Promise<Observed> {
+    const { clusterNodes, volumes, clock, patience } = this.#context;
+    const { configurations, slurmClusters } = this.#informers;
+    // Pods matter only while a version is due to go, so they are listed then and not watched.
+    const isDue = records.environments.some(({ versions }) =>
+      versions.some((one) => one.retirement?.lastJobId !== undefined),
+    );
+    const pods = isDue ? await this.#listPods(signal) : undefined;
+    const settings = settingsOf(configurations.store.get(CLUSTER_CONFIGURATION_NAME)?.spec);
+    const nodes = clusterNodes.store.list();
+    const hasController = slurmClusters.store.list().some(({ status }) => status?.activeController);
+    return {
+      environments: this.#readEnvironments(settings),
+      settings,
+      nodes: nodes.map(environmentNodeOf).toSorted((a, b) => compareText(a.name, b.name)),
+      jobs: jobsOf(nodes, hasController),
+      pods,
+      bindings: bindingsOf(volumes.store.list()),
+      now: Math.floor(clock.wallTime()),
+      patience,
+    };
+  }
+
+  /** Parses each file once for each generation. */
+  #readEnvironments(settings: Settings): Environment[] {
+    const known = this.#sources;
+    this.#sources = new Map();
+    return this.#informers.environments.store.list().map((object) => {
+      const key = JSON.stringify([object.metadata.uid, object.metadata.generation, settings.defaultChannels]);
+      const source = known.get(key) ?? sourceOf(object, settings);
+      this.#sources.set(key, source);
+      return { object, source };
+    });
+  }
+
+  async #listPods(signal: AbortSignal): Promise<readonly HostPod[]> {
+    const { client, clock } = this.#context;
+    const at = clock.now();
+    if (this.#pods && at - this.#pods.at < SETTLE_MS / 2) return this.#pods.list;
+    const list: HostPod[] = [];
+    let next: string | undefined;
+    do {
+      const page = await client.list(PODS, { ...UNFINISHED_PODS, continue: next, signal });
+      list.push(...page.items.flatMap((pod) => hostPodOf(pod) ?? []));
+      next = page.metadata.continue;
+    } while (next);
+    this.#pods = { at, list };
+    return list;
+  }
+}

@@ -1,0 +1,68 @@
+/** Turns a spec and the cluster's settings into the input of a build. */
+import { createHash } from "node:crypto";
+import {
+  ClusterConfigurationSpecSchema,
+  durationSeconds,
+  EnvironmentSettings,
+  storageBytes,
+  type EnvironmentBuild,
+  type EnvironmentBuildSettings,
+  type SoftwareEnvironmentObject,
+} from "@cluster-os/api";
+import { readEnvironmentFile } from "@cluster-os/environments";
+
+export interface Settings {
+  readonly build: EnvironmentBuildSettings;
+  readonly defaultChannels: readonly string[] | undefined;
+  readonly keepUnusedMs: number;
+}
+
+/** Either `problem`, or `key` and `input`. */
+export interface Source {
+  /** Changes exactly when a new build is needed. */
+  readonly key?: string;
+  readonly input?: Pick<EnvironmentBuild, "lockKey" | "request" | "image">;
+  readonly problem?: string;
+  readonly notes: readonly string[];
+}
+
+const OwnSettings = ClusterConfigurationSpecSchema.pick({ proxy: true, environments: true });
+
+export function hashOf(...parts: readonly unknown[]): string {
+  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
+}
+
+export function settingsOf(configurationSpec: unknown): Settings {
+  const { proxy, environments = EnvironmentSettings.parse({}) } = OwnSettings.parse(configurationSpec ?? {});
+  const { mirrors = [], defaultChannels, pipIndexUrl, maxDownloadSize, keepUnusedFor } = environments;
+  const downloadBytes = storageBytes(maxDownloadSize) ?? 0;
+  return {
+    build: {
+      version: 1,
+      mirrors: Object.fromEntries(mirrors.map(({ channel, url }) => [channel, url])),
+      ...(pipIndexUrl !== undefined && { pipIndexUrl }),
+      ...(proxy && { proxy: { http: proxy.url, https: proxy.url, noProxy: proxy.noProxy ?? [] } }),
+      limits: { downloadBytes, imageBytes: Math.min(2 * downloadBytes, Number.MAX_SAFE_INTEGER) },
+    },
+    defaultChannels,
+    keepUnusedMs: (durationSeconds(keepUnusedFor) ?? 0) * 1000,
+  };
+}
+
+export function sourceOf(
+  { metadata, spec }: SoftwareEnvironmentObject,
+  { defaultChannels }: Settings,
+): Source {
+  const { file = "", image, cuda, imports = [], revision = 0 } = spec;
+  if (image) {
+    const key = hashOf(metadata.uid, revision, image.id, image.digest);
+    const isIgnoring = cuda !== undefined || imports.length > 0;
+    const notes = isIgnoring ? ["spec.cuda and spec.imports have no effect on an imported image."] : [];
+    return { key, input: { lockKey: key, image }, notes };
+  }
+  const read = readEnvironmentFile(file, { defaultChannels });
+  if (!read.ok) return { problem: read.message, notes: [] };
+  const lockKey = hashOf(metadata.uid, revision, read.request, cuda);
+  const request = { version: 1 as const, ...read.request, ...(cuda !== undefined && { cuda }), imports };
+  return { key: hashOf(lockKey, imports), input: { lockKey, request }, notes: read.notes };
+}
