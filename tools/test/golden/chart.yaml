@@ -254,7 +254,7 @@ rules:
     resources: [secrets]
     verbs: [create, patch]
   - apiGroups: [cluster-os.dev]
-    resources: [clusternodes, clusterusers, jupyterhubs]
+    resources: [clusternodes, clusterusers, jupyterhubs, softwareenvironments]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [nodes]
@@ -284,6 +284,16 @@ rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusterusers/status, sharedfilesystems/status]
     verbs: [update, patch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterconfigurations]
+    verbs: [list, watch]
+  # It patches only its finalizer.
+  - apiGroups: [cluster-os.dev]
+    resources: [softwareenvironments]
+    verbs: [list, watch, patch]
+  - apiGroups: [cluster-os.dev]
+    resources: [softwareenvironments/status]
+    verbs: [update]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch]
@@ -541,7 +551,7 @@ rules:
     verbs: [get, list, watch, create]
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [user-ids, storage-directories]
+    resourceNames: [user-ids, storage-directories, software-environments]
     verbs: [update, patch]
   - apiGroups: [apps]
     resources: [deployments]
@@ -1438,10 +1448,10 @@ spec:
       message: workspace-operator writes only the Secrets of users and storage
     - expression: request.resource.resource != "secrets" || (object == null || object.type == "Opaque")
       message: workspace-operator writes only Secrets of type Opaque
-    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories"])
-      message: workspace-operator writes only the ConfigMaps of users and storage
-    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").startsWith("/srv/cluster-os/volumes/"))'
-      message: workspace-operator creates and deletes only volumes in the shared file system
+    - expression: request.resource.resource != "configmaps" || (request.name in ["user-ids","storage-directories","software-environments"])
+      message: workspace-operator writes only the ConfigMaps of users, storage and environments
+    - expression: 'request.resource.resource != "persistentvolumes" || ((object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").matches("^(/srv/cluster-os/volumes/|/run/cluster-os-environments/volumes/[0-9a-f]{16}/root$)"))'
+      message: workspace-operator creates and deletes only volumes in the shared file system or of environments
     - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
       message: workspace-operator does not set the labels of the servers' objects
 ---
@@ -1510,8 +1520,8 @@ spec:
       message: a notebook pod must not have probes or lifecycle hooks
     - expression: "!object.spec.?automountServiceAccountToken.orValue(true) && object.spec.containers.all(c, !c.?envFrom.hasValue() && c.?env.orValue([]).all(variable, !variable.?valueFrom.?secretKeyRef.hasValue() && !variable.?valueFrom.?configMapKeyRef.hasValue()))"
       message: a notebook pod must not get a service account token, Secrets or ConfigMaps
-    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/usr/lib/cluster-os/jupyter"])
-      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /usr/lib/cluster-os/jupyter
+    - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/opt/cluster-os","/usr/lib/cluster-os/jupyter"])
+      message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /opt/cluster-os, /usr/lib/cluster-os/jupyter
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
