@@ -69,6 +69,14 @@ describe("images", () => {
     expect(await versionOf("science")).to.equal(OLD);
   });
 
+  it("wait for the shared file system without failing", async () => {
+    await unmount(STORAGE_MOUNT_POINT);
+    expect((await settle()).images[0]?.state).to.equal("Fetching");
+    await emptyDisk(STORAGE_MOUNT_POINT);
+    await desire([await makeVersion(OLD)]);
+    expect(await settle()).to.deep.equal(MOUNTED);
+  });
+
   it("have a volume that stays read-only when a pod mounts it writable", async () => {
     await settle();
     const pod = `mount --rbind ${environmentVolumePath(OLD)} /opt/cluster-os && mount -o remount,bind,rw /opt/cluster-os

@@ -92,7 +92,8 @@ async function syncImage(id: string, { desired, store, used, logger }: Round): P
   if (!wanted) return {};
   const failure = store.failures[wanted.digest];
   if (failure) return { report: failed(id, failure.message), needsFetch: failure.retryAt <= uptime() };
-  const message = "the node's copy is missing or damaged; copying it from the shared file system";
+  const message =
+    "the node's copy is missing or damaged; copying it as soon as the shared file system is mounted";
   return { report: { id, state: "Fetching", message }, needsFetch: true };
 }
 

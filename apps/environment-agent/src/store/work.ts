@@ -13,6 +13,8 @@ import { cleanStore, isStoreMounted } from "./store.ts";
 const RETRY = { minS: 15, maxS: 600, factor: 5 };
 
 export async function runStoreWork(logger: Logger): Promise<void> {
+  // A failure would count as an attempt, and let slurmd start on a booting node that lacks an old version.
+  if (!(await isStoreMounted())) return;
   const record = await readStoreRecord();
   const tried = new Set<string>();
   const isDue = ({ id, digest }: EnvironmentImage): boolean =>
