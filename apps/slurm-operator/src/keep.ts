@@ -30,9 +30,9 @@ export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): Clu
   };
 }
 
-/** Of a SoftwareEnvironment, only the default version matters here. */
+/** Of a SoftwareEnvironment, only the versions matter here. */
 export function keepOfEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvironmentObject {
-  return { ...object, spec: {}, status: { id: object.status?.id } };
+  return { ...object, spec: {}, status: { id: object.status?.id, versions: object.status?.versions } };
 }
 
 /** What of a Kubernetes Node is looked at here: whether it is cordoned. */

@@ -42,7 +42,7 @@ import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm
 import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { keepKeys } from "./keep-keys.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
-import { environmentProblemOf } from "./plan/environments.ts";
+import { environmentProblemOf, oldVersionsInUse } from "./plan/environments.ts";
 import { leftBehind } from "./plan/keys.ts";
 import { machineOf, takingPart, type Machine } from "./plan/machine.ts";
 import { planStatus } from "./plan/status.ts";
@@ -151,11 +151,15 @@ export class SlurmReconciler {
   #machines({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
     const { clusterNodes, nodes } = this.#options;
     const environments = this.#options.environments.list();
+    const oldVersions = oldVersionsInUse(
+      clusterNodes.list().map((node) => machineOf(node, false)),
+      environments,
+    );
     return clusterNodes
       .list()
       .map((node) => ({
         ...machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels),
-        environmentProblem: environmentProblemOf(node, environments),
+        environmentProblem: environmentProblemOf(node, environments, oldVersions),
       }))
       .toSorted((one, other) => compareText(one.name, other.name));
   }
