@@ -86,6 +86,16 @@ describe("the environments role", () => {
     });
   }
 
+  it("starts slurmd once an environment that cannot be mounted is being deleted", async () => {
+    await round(DESIRED);
+    await write(ENVIRONMENTS_REPORT_PATH, { images: [CURRENT, OLD].map((id) => ({ id, state: "Failed" })) });
+    await round({
+      ...DESIRED,
+      environments: DESIRED.environments.map((one) => ({ ...one, deleting: true })),
+    });
+    expect([role.conditions()?.[0]?.status, role.isReadyForJobs()]).to.deep.equal(["True", true]);
+  });
+
   it("keeps its copy when the ConfigMap is missing or from a newer version", async () => {
     await round(DESIRED);
     await round();

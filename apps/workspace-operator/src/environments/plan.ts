@@ -91,6 +91,7 @@ export function desiredOf({ environments, removed }: Records, observed: Observed
         ...(record.default !== undefined && { default: record.default }),
         versions: record.versions.filter(isOffered).map(({ id }) => id),
         kernel: offersKernel(record, observed),
+        ...(!liveEnvironment(observed, record.name) && { deleting: true }),
       }))
       .filter((one) => one.versions.length > 0),
     images: [

@@ -80,6 +80,21 @@ describe("versions of a software environment", () => {
     }
   }
 
+  it("are marked for the nodes during deletion, which finishes although the queue is never empty", () => {
+    expect(model.desired.environments[0]).not.to.have.property("deleting");
+    model.usage = queue(10, 10);
+    model.delete();
+    model.waitHours(1);
+    model.usage = { jobs: { lowest: 11, highest: 11, versions: [V1] } };
+    model.waitHours(1);
+    expect(model.desired.environments[0]).to.include({ default: V1, deleting: true });
+    for (const job of [12, 13, 14]) {
+      model.usage = queue(job, job);
+      model.waitHours(1);
+    }
+    expect(model.images).to.deep.equal([]);
+  });
+
   it("stay while a process uses them", () => {
     model.release(V2);
     model.change("b", { report: { images: [{ id: V1, state: "Mounted", inUse: true }] } });

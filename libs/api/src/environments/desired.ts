@@ -25,6 +25,8 @@ export const DesiredEnvironment = z.object({
   versions: z.array(EnvironmentId),
   /** Whether the default version is offered as a notebook kernel. */
   kernel: z.boolean(),
+  /** The environment stays only for what still uses it. A node does not need it to take jobs. */
+  deleting: z.boolean().optional(),
 });
 export type DesiredEnvironment = z.infer<typeof DesiredEnvironment>;
 

@@ -6,14 +6,14 @@ import {
   type EnvironmentsNodeStatus,
 } from "@cluster-os/api";
 
-/** True if the default version of every environment is mounted. */
+/** True if the default version of every environment is mounted, except for those that are being deleted. */
 export function readyCondition(
   desired: EnvironmentsDesired | undefined,
   report: EnvironmentsNodeStatus,
 ): Pick<Condition, "type" | "status" | "reason" | "message"> {
   const type = ENVIRONMENTS_READY_CONDITION;
-  const missing = (desired?.environments ?? []).flatMap(({ name, default: id }) =>
-    id === undefined || hasMountedEnvironment(report, id)
+  const missing = (desired?.environments ?? []).flatMap(({ name, default: id, deleting }) =>
+    deleting === true || id === undefined || hasMountedEnvironment(report, id)
       ? []
       : [`${name}: ${report.images.find((image) => image.id === id)?.message ?? "not mounted yet"}`],
   );
