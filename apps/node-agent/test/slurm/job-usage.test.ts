@@ -43,6 +43,24 @@ describe("the environments that jobs use", () => {
     });
   });
 
+  for (const [script, expected] of [
+    ["module purge; module load gcc \\\n science; python", [A]],
+    ["ml science", [A]],
+    ['conda activate "science"', [A]],
+    ["conda run --name=science python", [A]],
+    ["srun /opt/cluster-os/run science python", [A]],
+    ["#SBATCH -J science\nmodule load science-2; cd science", []],
+  ] as const) {
+    it(`include a deleted environment only if the script loads it: ${JSON.stringify(script)}`, async () => {
+      await writeFileAtomic(join(state, "hash.0/job.900/script"), script, { mode: 0o600 });
+      const reader = new JobUsageReader(state);
+      const science = { name: "science", default: A, versions: [A], kernel: true };
+      expect((await reader.read([900], [A], [science])).jobEnvironments).to.deep.equal([]);
+      const usage = await reader.read([900], [A], [{ ...science, deleting: true }]);
+      expect(usage.jobEnvironments).to.deep.equal(expected);
+    });
+  }
+
   it("are unknown until a long queue has been read", async () => {
     const reader = new JobUsageReader(state);
     const jobs = Array.from({ length: 501 }, (_, index) => index + 1);

@@ -148,8 +148,10 @@ const jobUsage = new JobUsageReader(SLURM_PATHS.state);
 
 /** Empty until the cluster has had an environment: an older CRD would refuse SLURM's whole status because of these fields. */
 async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsage> {
-  const versions = (await new EnvironmentFiles().readDesired())?.images.map(({ id }) => id);
-  return versions ? jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions) : {};
+  const desired = await new EnvironmentFiles().readDesired();
+  if (!desired) return {};
+  const versions = desired.images.map(({ id }) => id);
+  return jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions, desired.environments);
 }
 
 /** Each node once: what somebody wants counts before what a node needs. */
