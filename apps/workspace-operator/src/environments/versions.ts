@@ -34,6 +34,8 @@ export function retireVersions(
   const wanted = liveEnvironment(observed, name) ? [record.default, targetOf(record, observed)] : [];
   const versions = record.versions.flatMap((version) => {
     if (wanted.includes(version.id)) return { ...version, retirement: undefined };
+    // It never had a modulefile, so no job or pod has picked it up.
+    if (!version.isPublished) return [];
     // Environments with the same packages share an image, which the other one now keeps.
     if (!isOffered(version) && defaults.has(version.id)) return [];
     const retirement = nextRetirement(name, version, observed);
@@ -51,7 +53,7 @@ export function retireVersions(
 function nextRetirement(name: string, version: Version, observed: Observed): Retirement | undefined {
   const { now, jobs } = observed;
   let { retirement } = version;
-  if (!retirement) return { phase: version.isPublished ? "replaced" : "withdrawn", since: now };
+  if (!retirement) return { phase: "replaced", since: now };
   if (now >= earliestEnd(name, retirement, observed))
     retirement = { ...retirement, lastJobId: retirement.lastJobId ?? jobs?.highest };
   if (whyKept(name, version.id, retirement, observed) !== undefined) return retirement;

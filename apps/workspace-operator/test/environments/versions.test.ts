@@ -95,6 +95,13 @@ describe("versions of a software environment", () => {
     expect(model.images).to.deep.equal([]);
   });
 
+  it("go at once if they were never offered", () => {
+    model.usage = { ...queue(1, 1), pods: [{ name: "lab/old", createdAt: 0, versions: [] }] };
+    buildSecond();
+    model.delete();
+    expect([model.images, model.desired.remove.map(({ id }) => id)]).to.deep.equal([[V1], [V2]]);
+  });
+
   it("stay while a process uses them", () => {
     model.release(V2);
     model.change("b", { report: { images: [{ id: V1, state: "Mounted", inUse: true }] } });
