@@ -120,6 +120,23 @@ describe("images", () => {
     expect(await versionOf("science")).to.equal(OLD);
   });
 
+  it("stay mounted when a rebuild changes the digest, which applies to the next copy", async () => {
+    await settle();
+    const rebuilt = await makeVersion(OLD, { content: "rebuilt" });
+    await desire([rebuilt]);
+    expect(await syncOnly()).to.deep.equal(MOUNTED);
+    expect(await digestOf(LOCAL_IMAGE)).to.equal(old.digest);
+    await damage(LOCAL_IMAGE);
+    expect(await settle()).to.deep.equal(MOUNTED);
+    expect(await digestOf(LOCAL_IMAGE)).to.equal(rebuilt.digest);
+  });
+
+  it("are refused if they match the stored manifest but not the desired state", async () => {
+    await makeVersion(OLD, { content: "other" });
+    expect((await settle()).images[0]?.message).to.contain("does not match its digest");
+    expect(await readdir(IMAGES_DIRECTORY)).to.deep.equal([]);
+  });
+
   it("wait for room on a full disk", async () => {
     await emptyDisk(ENVIRONMENTS_STATE_DIRECTORY, "1m");
     await desire([old]);

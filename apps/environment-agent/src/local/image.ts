@@ -39,17 +39,17 @@ export async function localIds(): Promise<readonly string[]> {
   return (await listDirectory(IMAGES_DIRECTORY)).filter((name) => EnvironmentId.safeParse(name).success);
 }
 
-/** The manifest of an intact copy, otherwise undefined. Without `digest`, the manifest's own applies. */
-export async function verifyLocal(
-  id: string,
-  digest: string | undefined,
-): Promise<EnvironmentManifest | undefined> {
+/**
+ * The manifest of an intact copy, otherwise undefined. Only fetchImage writes that manifest, and only with the digest of the
+ * desired state. The copy stays valid if a rebuild later gives the version another digest.
+ */
+export async function verifyLocal(id: string): Promise<EnvironmentManifest | undefined> {
   try {
     const manifest = await readJson(
       `${localDirectory(id)}/${ENVIRONMENT_FILES.manifest}`,
       EnvironmentManifest,
     );
-    if (manifest?.id !== id || (digest !== undefined && manifest.digest !== digest)) return undefined;
+    if (manifest?.id !== id) return undefined;
     const fingerprint = await fingerprintOf(imagePath(id));
     const last = await readJson(verifiedPath(id), Verified);
     if (

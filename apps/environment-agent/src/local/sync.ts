@@ -72,7 +72,7 @@ async function syncImage(id: string, { desired, store, used, logger }: Round): P
   }
   const wanted = desired.images.find((image) => image.id === id);
   if (existsSync(localDirectory(id))) {
-    const mounted = await verifyLocal(id, wanted?.digest);
+    const mounted = await verifyLocal(id);
     if (mounted) {
       if (await mountLocal(id)) logger.info("mounted an image", { id });
       await provideVolume(mounted);
