@@ -23,6 +23,7 @@ RETRYABLE: set[Reason] = {
     "DiskFull",
     "DownloadFailed",
     "InternalError",
+    "SandboxUnavailable",  # Another node may have one.
 }
 MAX_MESSAGE = 4000
 

@@ -146,3 +146,4 @@ def test_disk_fills_up(site: Site, package: str, directory: str, stage: str) -> 
 def test_missing_program(site: Site) -> None:
     result = site.run("build", "app", program=["env", f"PATH={site.root}", *BUILDER])
     assert "Install the package bubblewrap" in result.failure("SandboxUnavailable")
+    assert result.events[-1]["retryable"]
