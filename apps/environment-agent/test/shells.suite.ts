@@ -34,6 +34,11 @@ describe("shells", () => {
     await mkdir("/opt/own");
     await writeFile("/opt/own/conda", '#!/bin/sh\necho "own $*"\n', { mode: 0o755 });
     await writeFile("/opt/own/activate", "echo own activate\n");
+    for (const path of ["etc/profile.d", "envs/py3.12"])
+      await mkdir(`/opt/own/miniconda3/${path}`, { recursive: true });
+    await writeFile("/opt/own/miniconda3/etc/profile.d/conda.sh", 'conda() { echo "sourced $*"; }\n');
+    await mkdir("/opt/listed/.conda", { recursive: true });
+    await writeFile("/opt/listed/.conda/environments.txt", "/opt/own/miniconda3/envs/py3.12\n");
   });
 
   const works: Record<string, string> = {
@@ -50,6 +55,10 @@ describe("shells", () => {
     "conda run --no-capture-output -n science which-version": NEW,
     "conda env list | cut -d ' ' -f 1": "behind\npy3.12\nscience",
     "PATH=$PATH:/opt/own; conda activate science; source activate": "own activate science\nown activate",
+    "HOME=/opt/own; command -v conda >/dev/null || source ~/miniconda3/etc/profile.d/conda.sh; conda activate mine":
+      "sourced activate mine",
+    "HOME=/opt/listed sh -lc 'conda activate py3.12'": "sourced activate py3.12",
+    "HOME=/opt/own; conda activate science; which-version; conda deactivate; echo $PATH": `${NEW}\n/usr/bin:/bin`,
     "cd /opt/own; source activate": "own activate",
     "conda() { echo own function; }; bash -c conda": "own function",
     "export CONDA_EXE=x; conda() { __conda_activate; }; bash -c 'conda activate science; which-version'": NEW,
@@ -62,6 +71,7 @@ describe("shells", () => {
 
   const explains = {
     "conda activate other": "no environment named 'other'",
+    "conda activate mine": "For your own conda",
     "conda install numpy": "cluster-os env create",
     "module load first": "is not ready on all nodes",
     "module load behind": "is not on this node",

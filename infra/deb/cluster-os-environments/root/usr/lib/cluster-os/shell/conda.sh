@@ -12,6 +12,22 @@ case $cluster_os_path in
     ;;
 esac
 
+# This function makes `command -v conda || source .../conda.sh` skip the user's own conda, so look for that here.
+case "${1-} ${2-}" in
+  activate\ *) cluster_os_name=${2:-base} ;;
+  "run -n" | "run --name") cluster_os_name=${3-} ;;
+  run\ --name=*) cluster_os_name=${2#*=} ;;
+  *) cluster_os_name=${LMOD_FAMILY_SOFTWARE_ENVIRONMENT-} ;;
+esac
+cluster_os_path=$(/bin/sh /usr/lib/cluster-os/shell/find-conda.sh "$cluster_os_name") || true
+if [ -n "$cluster_os_path" ]; then
+  unset -f conda
+  # shellcheck disable=SC1091
+  . "$cluster_os_path/etc/profile.d/conda.sh"
+  conda "$@"
+  return
+fi
+
 case "$#:${1-} ${2-}" in
   *:deactivate\ *)
     if [ -n "${LMOD_FAMILY_SOFTWARE_ENVIRONMENT-}" ]; then module unload "$LMOD_FAMILY_SOFTWARE_ENVIRONMENT"; fi
@@ -25,7 +41,8 @@ case "$#:${1-} ${2-}" in
       conda deactivate
     else
       printf '%s\n' "conda activate: this cluster has no environment named '$cluster_os_name'." \
-        "Write 'module load NAME' with a name from 'module avail', or create one: cluster-os env create NAME -f environment.yml" >&2
+        "Write 'module load NAME' with a name from 'module avail', or create one: cluster-os env create NAME -f environment.yml" \
+        "For your own conda, first run: source DIRECTORY/etc/profile.d/conda.sh" >&2
       return 1
     fi
     ;;
@@ -61,7 +78,8 @@ case "$#:${1-} ${2-}" in
     printf '%s\n' "conda $*: not available, because this cluster has read-only environments instead of a conda installation." \
       "Use one:              module load NAME (or: conda activate NAME)" \
       "Create or change one: cluster-os env create NAME -f environment.yml" \
-      "Add pip packages:     python -m venv --system-site-packages DIRECTORY" >&2
+      "Add pip packages:     python -m venv --system-site-packages DIRECTORY" \
+      "Use your own conda:   source DIRECTORY/etc/profile.d/conda.sh" >&2
     return 1
     ;;
 esac
