@@ -19,6 +19,9 @@ mkdir -p /run/systemd
 mount -t tmpfs -o mode=755 tmpfs /run/systemd
 cgroups=$6
 shift 6
+# Go daemons sleep for microseconds thousands of times a second, and each timer interrupt is expensive on a virtual host.
+# Every process of the machine inherits this slack of 2 ms, which lets the kernel combine them.
+echo 2000000 >/proc/self/timerslack_ns
 boot=0
 status=133
 while [ "$status" = 133 ]; do
