@@ -30,6 +30,7 @@ describe("PyTorch and mpi4py from a software environment", function () {
     const sbatch = "sbatch --wait --time=10 --output=train.out train.sbatch";
     const output = await cluster.shell(`${sbatch} || { cat train.out >&2; exit 1; }; cat train.out`);
     console.log(output);
+    expect(output).not.to.include("component was not found");
     const ranks = [...output.matchAll(/^rank \d on (\S+): weights (.+)$/gm)];
     expect(new Set(ranks.map(([, node]) => node)), "nodes").to.have.length(3);
     expect(new Set(ranks.map(([, , weights]) => weights)), "different models").to.have.length(1);

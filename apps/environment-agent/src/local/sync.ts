@@ -10,7 +10,7 @@ import {
   type EnvironmentsDesired,
   type EnvironmentsNodeStatus,
 } from "@cluster-os/api";
-import { renderCatalog } from "@cluster-os/environments/node";
+import { renderCatalog, variablesOf } from "@cluster-os/environments/node";
 import { describeError, type Logger } from "@cluster-os/std";
 import { writeJson } from "../drivers/files.ts";
 import { versionsInUse } from "../drivers/processes.ts";
@@ -103,7 +103,7 @@ async function offerToUsers(
   { desired, logger }: Round,
 ): Promise<EnvironmentsNodeStatus> {
   const variables = new Map(
-    outcomes.flatMap(({ mounted }) => (mounted ? [[mounted.id, mounted.variables] as const] : [])),
+    outcomes.flatMap(({ mounted }) => (mounted ? [[mounted.id, variablesOf(mounted)] as const] : [])),
   );
   let message: string | undefined;
   try {
