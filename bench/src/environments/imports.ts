@@ -6,6 +6,9 @@ import type { ImportRun } from "./rows.ts";
 /** The local copy is on the same file system as the image, and not on the machine's overlay. */
 const COPIES = { directory: "/var/lib/cluster-os/bench-environment", home: "/home/.bench-environment" };
 
+/** No import reads these. They are most of the files, and slow to copy to /home. */
+const UNUSED = ["/include", "/man", "/share", "tests/", "typeshed/"];
+
 /** Imports a module from the image at `prefix` and from two copies of it, in turn. */
 export async function measureImports(
   machine: Machine,
@@ -16,7 +19,14 @@ export async function measureImports(
   try {
     for (const copy of Object.values(COPIES)) {
       console.error(`copying the environment to ${copy}`);
-      await machine.run(["cp", "--recursive", "--no-target-directory", prefix, copy]);
+      await machine.run([
+        "rsync",
+        "-rl",
+        "--inplace",
+        ...UNUSED.map((one) => `--exclude=${one}`),
+        `${prefix}/`,
+        copy,
+      ]);
       await machine.run(["sync", "--file-system", copy]);
     }
     const stdin = await readFile(join(import.meta.dirname, "import-time.py"));
