@@ -14,6 +14,7 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { parse } from "yaml";
 import { REPOSITORY } from "../deb/args.ts";
+import { ALL_PACKAGES } from "../deb/packages.ts";
 
 describe("Packer", function () {
   this.timeout(300_000);
@@ -63,8 +64,7 @@ describe("Packer", function () {
   describe("is started by build.sh", () => {
     // Records what a build is given, in place of running a VM.
     beforeEach(() => {
-      for (const name of ["", "-kubernetes", "-k3s", "-slurm", "-storage", "-jupyter", "-image"])
-        write(`dist/cluster-os${name}_1.2.3_amd64.deb`, "");
+      for (const name of ALL_PACKAGES) write(`dist/${name}_1.2.3_amd64.deb`, "");
       write("tools/deb/packages.ts", readFileSync(join(REPOSITORY, "tools/deb/packages.ts"), "utf8"));
       write("bin/node", `#!/bin/sh\nexec "${process.execPath}" --no-warnings "$@"`);
       write("base.img", "");
@@ -93,7 +93,7 @@ describe("Packer", function () {
           .and.include("PKR_VAR_base_checksum=sha256:e3b0c442");
         const jupyter = template === "debian" ? ["-jupyter"] : [];
         expect(readdirSync(join(checkout, "upload/debs"))).to.have.members(
-          ["", `-${kubernetes}`, "-slurm", "-storage", ...jupyter, "-image"].map(
+          ["", `-${kubernetes}`, "-slurm", "-storage", ...jupyter, "-environments", "-image"].map(
             (name) => `cluster-os${name}_1.2.3_amd64.deb`,
           ),
         );

@@ -19,6 +19,7 @@ import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { createContext } from "../../src/operator.ts";
 import { addStorageControllers } from "../../src/storage/index.ts";
+import { CLAIMS, STORAGE_CLASSES, VOLUMES } from "../../src/volumes/objects.ts";
 
 const NAMES = ["n-a", "n-b", "n-c"];
 const STARTING: StorageNodeStatus = { mount: { state: "Starting" } };
@@ -71,7 +72,13 @@ describe("the storage controller on an API server in memory", function () {
     const own = [ClusterNode, ClusterUser, SharedFilesystem].map((definition) =>
       resourceOfDefinition(definition),
     );
-    fake = await FakeApiServer.start([...own, ...Object.values(RESOURCES)] as never);
+    fake = await FakeApiServer.start([
+      ...own,
+      CLAIMS,
+      VOLUMES,
+      STORAGE_CLASSES,
+      ...Object.values(RESOURCES),
+    ] as never);
     for (const [at, name] of NAMES.entries()) {
       const status = {
         addresses: [{ type: "Mesh", address: `10.86.0.${at + 1}` }],
