@@ -17,7 +17,7 @@ export async function environmentStatus(name: string): Promise<SoftwareEnvironme
   return status;
 }
 
-/** Waits for one of `stages`. Stops at once if the build has failed for good. */
+/** Waits for one of `stages`. Stops at once if the build has failed permanently. */
 export async function waitForStage(
   name: string,
   stages: readonly string[],

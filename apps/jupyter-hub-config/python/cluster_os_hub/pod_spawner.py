@@ -26,7 +26,7 @@ IMAGE_ERRORS = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImag
 
 class PodSpawner(KubeSpawner):
     """KubeSpawner builds the pod. Its state is read from the API server instead of KubeSpawner's cache,
-    which stops updating for good after an outage of a minute."""
+    which stops updating permanently after an outage of a minute."""
 
     def __init__(self, cluster: Cluster, owner: Any, state: dict[str, Any]) -> None:
         super().__init__(

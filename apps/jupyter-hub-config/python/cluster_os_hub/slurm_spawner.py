@@ -20,7 +20,7 @@ NO_PACKAGE = 97
 #: A failover can lose a job that was just submitted.
 MOST_SUBMISSIONS = 3
 
-#: Reasons for which a pending job will not start until somebody acts.
+#: Reasons for which a pending job will not start without intervention.
 HOPELESS = {
     "PartitionDown": "its partition is down",
     "PartitionInactive": "its partition is inactive",

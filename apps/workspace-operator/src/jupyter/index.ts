@@ -11,7 +11,7 @@ import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
 import { operatorDeployment, placeOperator } from "./deployment.ts";
 
-/** The Deployment is not watched. This restores it if somebody deletes it. */
+/** The Deployment is not watched. This restores it if it is deleted. */
 const REAPPLY_MS = 300_000;
 
 /** Runs jupyterhub-operator while a node has the package cluster-os-jupyter, which holds its image. */

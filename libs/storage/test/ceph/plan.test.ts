@@ -110,7 +110,7 @@ describe("the leader's plan", () => {
       expect(plan(withOsd(out, 3, { up: 0 }))).to.deep.equal([]);
     });
 
-    it("without a key are removed, whoever they belong to", () => {
+    it("without a key are removed, regardless of their owner", () => {
       const ceph = healthy();
       ceph.auth.auth_dump = ceph.auth.auth_dump.filter(({ entity }) => entity !== "osd.2");
       for (const spec of [desired(), desired([member(1), member(2)])])
