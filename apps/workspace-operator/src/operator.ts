@@ -18,6 +18,7 @@ import {
 } from "@cluster-os/kube";
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
+import { addAccessController } from "./access/index.ts";
 import type { WorkspaceContext } from "./context.ts";
 import { addEnvironmentController } from "./environments/index.ts";
 import { addJupyterHubOperator } from "./jupyter/index.ts";
@@ -34,6 +35,7 @@ const RECONCILE_TIMEOUT_MS = 30_000;
 export function createOperator(options: OperatorContext): Manager {
   const context = createContext(options);
   addUserControllers(context);
+  addAccessController(context);
   addStorageControllers(context);
   addVolumeControllers(context);
   addEnvironmentController(context);

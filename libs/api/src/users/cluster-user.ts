@@ -25,11 +25,16 @@ export const ClusterUserSpecSchema = ruled(
     admin: z
       .boolean()
       .optional()
-      .describe("Whether the user may run sudo with their password, and log in as root with their SSH keys."),
+      .describe(
+        "Whether the user may run sudo with their password, log in as root with their SSH keys, and administer Kubernetes with their kubeconfig.",
+      ),
     homeQuota: StorageSize.optional().describe(
       "Size limit of the shared home. Default: `spec.defaultHomeQuota` of the SharedFilesystem.",
     ),
-    disabled: z.boolean().optional().describe("Whether new logins are refused. The UID and the files stay."),
+    disabled: z
+      .boolean()
+      .optional()
+      .describe("Whether new logins are refused and kubeconfigs are revoked. The UID and the files stay."),
   }),
   [
     {

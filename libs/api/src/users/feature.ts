@@ -8,6 +8,7 @@ import {
   userNameOf,
   type ClusterUserObject,
 } from "./cluster-user.ts";
+import { USER_POLICIES } from "./policies.ts";
 import { USER_ACCOUNTS_SECRET, type UserSeed } from "./secrets.ts";
 
 /** Annotation of a seeded user: a digest of the seeded password hash. Without the hash's salt it reveals nothing. */
@@ -27,7 +28,7 @@ export const usersFeature: Feature = {
       },
     ],
   }),
-  policies: [],
+  policies: USER_POLICIES,
   // The files of a seeded user count through the SharedFilesystem and the ClusterNodes. See also findChangedPassword.
   useOf({ metadata: { name, labels, generation = 1 } }) {
     const isAsSeeded = labels?.[USER_SOURCE_LABEL] === USER_SOURCES.configFile && generation === 1;

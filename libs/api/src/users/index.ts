@@ -1,6 +1,8 @@
+export * from "./api-access.ts";
 export * from "./cluster-user.ts";
 export * from "./feature.ts";
 export { AccountName, FIRST_UID, LAST_UID, normalizeSshKeys, UserName } from "./fields.ts";
+export * from "./kubeconfig.ts";
 export * from "./node-status.ts";
 export * from "./secrets.ts";
 export { foreignKeyProblem } from "../config/ssh-keys.ts";

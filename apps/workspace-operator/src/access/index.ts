@@ -1,0 +1,56 @@
+import { USER_ACCESS_LABEL, USER_IDENTITIES_NAMESPACE } from "@cluster-os/api";
+import { feed, resourceOf, RESOURCES, when, type KubeClient } from "@cluster-os/kube";
+import { again } from "@cluster-os/reconcile";
+import type { WorkspaceContext } from "../context.ts";
+import { planAccess, type AccessPlan } from "./plan.ts";
+
+const RESYNC_MS = 30_000;
+
+export function addAccessController({ client, clusterUsers, watch, addController }: WorkspaceContext): void {
+  const selection = { labelSelector: USER_ACCESS_LABEL };
+  const accounts = watch(RESOURCES.serviceAccount, {
+    selection: { ...selection, namespace: USER_IDENTITIES_NAMESPACE },
+  });
+  const namespaces = watch(RESOURCES.namespace, { selection });
+  const bindings = [RESOURCES.roleBinding, RESOURCES.clusterRoleBinding].map((resource) =>
+    watch(resource, { selection }),
+  );
+  const controller = addController("user-access", async (_, signal) => {
+    const plan = planAccess({
+      users: clusterUsers.store.list(),
+      serviceAccounts: accounts.store.list(),
+      namespaces: namespaces.store.list(),
+      bindings: bindings.flatMap(({ store }) => store.list()),
+    });
+    await execute(client, plan, signal);
+    return again(RESYNC_MS);
+  });
+  const map = (): readonly string[] => ["access"];
+  feed(clusterUsers, controller, { map });
+  for (const informer of [accounts, namespaces, ...bindings]) feed(informer, controller, { map });
+}
+
+/** One user's failure does not hold up another's revocation. */
+async function execute(
+  client: KubeClient,
+  { remove, create }: AccessPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  const calls = [
+    ...remove.map((object) =>
+      client
+        .delete(resourceOf(object), object.metadata, {
+          signal,
+          preconditions: { uid: object.metadata.uid ?? "" },
+        })
+        .catch(when((error) => error.isNotFound || error.isConflict, undefined)),
+    ),
+    ...create.map((object) =>
+      client
+        .create(resourceOf(object), object, { signal })
+        .catch(when((error) => error.isAlreadyExists, undefined)),
+    ),
+  ];
+  await Promise.allSettled(calls);
+  await Promise.all(calls);
+}

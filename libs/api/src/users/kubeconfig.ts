@@ -1,0 +1,35 @@
+/** A user's identity in Kubernetes is a ServiceAccount, because deleting it revokes its tokens. */
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY } from "../objects/names.ts";
+import { clusterUserObject, userNameOf, type ClusterUserObject } from "./cluster-user.ts";
+
+/** Holds the ServiceAccounts. In their own namespaces, users could issue themselves tokens. */
+export const USER_IDENTITIES_NAMESPACE = "cluster-os-users";
+/** Marks a user's ServiceAccount, namespace and role binding. Its value is the ServiceAccount's name. */
+export const USER_ACCESS_LABEL = "cluster-os.dev/user";
+export const USER_NAMESPACE_PREFIX = "user-";
+export const POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce";
+
+export function userServiceAccountName(loginName: string): string {
+  return clusterUserObject(loginName, {}).metadata.name;
+}
+
+export function userNamespace(loginName: string): string {
+  return `${USER_NAMESPACE_PREFIX}${userServiceAccountName(loginName).replace(".", "-")}`;
+}
+
+/** It names the ClusterUser's UID, so a later user of the same name does not inherit it. */
+export function userServiceAccount(user: ClusterUserObject): PlainObject {
+  const { apiVersion, kind, metadata } = user;
+  const name = userServiceAccountName(userNameOf(user));
+  return {
+    apiVersion: "v1",
+    kind: "ServiceAccount",
+    metadata: {
+      name,
+      namespace: USER_IDENTITIES_NAMESPACE,
+      labels: { ...MANAGED_BY, [USER_ACCESS_LABEL]: name },
+      ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid ?? "" }],
+    },
+  };
+}
