@@ -7,12 +7,20 @@ const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
   const { capabilities, addresses, slurm, storage, environments, conditions } = status;
-  const { cpu, memory, gpus, gpuDevices } = capabilities ?? {};
+  const { cpu, cpuTopology, memory, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
     status: {
       ...(cpu !== undefined && memory !== undefined && gpus !== undefined
-        ? { capabilities: { cpu, memory, gpus, ...(gpuDevices && { gpuDevices }) } }
+        ? {
+            capabilities: {
+              cpu,
+              memory,
+              gpus,
+              ...(cpuTopology && { cpuTopology }),
+              ...(gpuDevices && { gpuDevices }),
+            },
+          }
         : {}),
       ...(addresses && { addresses: addresses.filter(({ type }) => type === "Mesh") }),
       ...(slurm && { slurm }),

@@ -19,7 +19,6 @@ import {
   type ClusterNodeObject,
   type SlurmClusterObject,
   type SlurmClusterSpec,
-  type SlurmConfig,
   type SlurmKeys,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
@@ -41,6 +40,8 @@ import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm";
 import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { keepKeys } from "./keep-keys.ts";
+import { withServices, type PlannedConfig } from "./plan/config.ts";
+import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
 import { environmentProblemOf, oldVersionsInUse } from "./plan/environments.ts";
 import { leftBehind } from "./plan/keys.ts";
@@ -97,6 +98,7 @@ export class SlurmReconciler {
   readonly #vacancy = new Vacancy();
   /** Machines that did not have the newest key when the keys were looked at last. */
   #behind: readonly string[] = [];
+  #confinement: ConfinementPlan | undefined;
 
   constructor(options: SlurmReconcilerOptions) {
     this.#options = options;
@@ -165,27 +167,35 @@ export class SlurmReconciler {
   }
 
   /** The rendered configuration, written where it differs; or why there is none, and then the one before stays. */
-  async #configure(
-    { cluster }: Seen,
-    signal: AbortSignal,
-  ): Promise<SlurmConfig | { readonly error: string }> {
+  async #configure(seen: Seen, signal: AbortSignal): Promise<PlannedConfig | { readonly error: string }> {
+    const { cluster, spec, machines } = seen;
     const { client, clusterNodes, logger } = this.#options;
     const known = clusterNodes.list().flatMap((node) => slurmNodeOf(node) ?? []);
-    let config: SlurmConfig;
+    const ref = { name: slurmConfigName(NAME), namespace: NAMESPACE };
+    const present = readSlurmConfig(await client.find(RESOURCES.configMap, ref, { signal }));
+    this.#confinement = planConfinement({
+      desired: spec.jobConfinement,
+      published: present,
+      status: cluster.status,
+      machines,
+      nodes: known,
+      holder: this.#holder,
+    });
+    const written = Object.assign({}, cluster.spec, { jobConfinement: this.#confinement.render });
+    let planned: PlannedConfig;
     try {
-      config = renderConfig(NAME, cluster.spec, known, this.#holder);
+      planned = withServices(renderConfig(NAME, written, known, this.#holder), seen, present);
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       return { error: error.message };
     }
-    const ref = { name: slurmConfigName(NAME), namespace: NAMESPACE };
-    const present = await client.find(RESOURCES.configMap, ref, { signal });
-    if (isDeepStrictEqual(readSlurmConfig(present), config)) return config;
+    const { config } = planned;
+    if (isDeepStrictEqual(present, config)) return planned;
     const options = { fieldManager: FIELD_MANAGER, force: true, signal };
     await client.apply(RESOURCES.configMap, slurmConfigObject(NAME, config), options);
     logger.info("rendered the configuration", { hash: config.hash });
     this.#record(cluster, "ConfigRendered", `configuration ${config.hash} is ready for the controller`);
-    return config;
+    return planned;
   }
 
   async #keepKeys({ cluster, spec, machines, nowMs }: Seen, signal: AbortSignal) {
@@ -283,24 +293,27 @@ export class SlurmReconciler {
   }
 
   async #tell(
-    { cluster, machines, nowMs }: Seen,
-    config: SlurmConfig | { readonly error: string },
+    { cluster, spec, machines, nowMs }: Seen,
+    planned: PlannedConfig | { readonly error: string },
     keys: SlurmKeys | undefined,
     signal: AbortSignal,
   ): Promise<void> {
     const { client, leases, silence, clock } = this.#options;
     const { apiVersion, kind, metadata, status: before } = cluster;
     const status = planStatus({
+      isMpiDirect: spec.mpiNetwork === "Direct",
       before,
       generation: metadata.generation ?? 0,
       machines,
       lease: readSlurmLease(leases.get(CONTROLLER_LEASE)),
       isSilent: silence.isSilent(clock.now()),
       isSilentLong: silence.isSilentLong(clock.now()),
-      config: "hash" in config ? config : undefined,
-      configError: "error" in config ? config.error : undefined,
+      ...("error" in planned
+        ? { config: undefined, configError: planned.error }
+        : { ...planned, configError: undefined }),
       keys,
       behind: this.#behind,
+      confinement: this.#confinement,
       nowIso: new Date(Math.floor(nowMs / 1000) * 1000).toISOString().replace(".000Z", "Z"),
     });
     if (isDeepStrictEqual(before, status)) return;

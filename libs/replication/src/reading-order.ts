@@ -58,7 +58,7 @@ export const slurmReadingOrder: ReadingOrder = {
   stages: [/^job_state$/, /^node_state$/, /^[^/]+$/],
   excluded: /\.new$|^heartbeat$/,
   standIns: [".old"],
-  lasting: /^(job_state|node_state|clustername)$/,
+  lasting: /^(job_state|node_state|clustername|assoc_mgr_state|last_tres)$/,
   watched: /^$/,
   writtenOnce: /^hash\.\d+\/job\.\d+(\/|$)/,
 };

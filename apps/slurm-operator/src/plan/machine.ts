@@ -17,6 +17,8 @@ export interface Machine {
   readonly since: number;
   /** A person, or Kubernetes, wants no new work on it. */
   readonly isCordoned: boolean;
+  /** Its node-agent has stopped renewing its Lease. */
+  readonly isSilent?: boolean;
   /** It said goodbye, or is being removed: nobody waits for its return. */
   readonly isGone: boolean;
   /** It lacks the SlurmCluster's `nodeLabels`. A copy of the state that it has answers all the same. */
@@ -52,6 +54,7 @@ export function machineOf(
     isReady: (ready?.status === "True" || lacksOnlyPods) && !isLeaving,
     since: ready ? Date.parse(ready.lastTransitionTime) : 0,
     isCordoned: isCordoned || spec?.unschedulable === true,
+    isSilent: ready?.reason === "HeartbeatExpired",
     isGone: isLeaving || ready?.reason === "Left",
     isExcluded: !hasLabels({ labels }, nodeLabels),
     refusesJobs: !wantsRole(node, "slurm-worker"),

@@ -9,9 +9,12 @@ import {
   type SlurmKeys,
   type SlurmLease,
 } from "@cluster-os/api";
+import { judgeAccounting, type AccountingMode } from "./accounting.ts";
+import { withSwitchDrains, type ConfinementPlan } from "./confinement.ts";
 import { desiredDrains } from "./drains.ts";
 import { lacking } from "./keys.ts";
 import { hasSlurm, takingPart, type Machine } from "./machine.ts";
+import { planMpiNetwork } from "./mpi-network.ts";
 import { agreedReplicas, hasCopyOf, hasMajority } from "./replicas.ts";
 
 export interface StatusObserved {
@@ -27,8 +30,14 @@ export interface StatusObserved {
   readonly keys: SlurmKeys | undefined;
   /** Machines that do not have the newest key, and are waited for no longer. */
   readonly behind: readonly string[];
+  readonly accounting?: AccountingMode;
+  readonly confinement?: ConfinementPlan | undefined;
+  readonly isMpiDirect?: boolean;
   readonly nowIso: string;
 }
+
+/** Present only while the managed database is expected. */
+const ACCOUNTING = "AccountingReady";
 
 interface Verdict {
   readonly status: Condition["status"];
@@ -72,10 +81,13 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
         ...(holder?.slurm?.configHash !== undefined && { appliedHash: holder.slurm.configHash }),
       },
     }),
-    drains,
+    ...(observed.isMpiDirect === true && { mpiNetwork: planMpiNetwork(parts) }),
+    ...withSwitchDrains(observed.confinement, drains, parts),
     conditions: conditionsOf(observed, holder, isCurrent).reduce<Condition[]>(
       (conditions, [type, found]) =>
-        setCondition(conditions, { type, ...found, observedGeneration: generation }, nowIso),
+        found
+          ? setCondition(conditions, { type, ...found, observedGeneration: generation }, nowIso)
+          : conditions.filter((condition) => condition.type !== type),
       [...(before?.conditions ?? [])],
     ),
     observedGeneration: generation,
@@ -109,7 +121,7 @@ function conditionsOf(
   observed: StatusObserved,
   holder: Machine | undefined,
   isCurrent: boolean,
-): readonly (readonly [SlurmClusterCondition, Verdict])[] {
+): readonly (readonly [SlurmClusterCondition | typeof ACCOUNTING, Verdict | undefined])[] {
   const available = judgeController(observed, isCurrent);
   const applied = judgeConfig(observed, holder);
   const nodes = isCurrent ? (holder?.slurm?.controller?.nodes?.available ?? 0) : 0;
@@ -128,6 +140,7 @@ function conditionsOf(
     ["FailoverReady", judgeFailover(observed)],
     ["ConfigApplied", applied],
     ["KeysSynced", judgeKeys(observed)],
+    [ACCOUNTING, judgeAccounting(observed.accounting, isCurrent ? holder : undefined)],
   ];
 }
 

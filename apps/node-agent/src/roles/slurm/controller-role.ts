@@ -35,6 +35,7 @@ export type MachineAction = Extract<
     kind:
       | ConfigAction["kind"]
       | DatabaseAction["kind"]
+      | "write-mail"
       | "use-token-key"
       | "start-controller"
       | "stop-controller"

@@ -5,6 +5,7 @@ import { signerOf } from "@cluster-os/slurm";
 import { planConfig, type ConfigAction, type ConfigObserved } from "./configuration.ts";
 import { planDatabase, type DatabaseAction, type DatabaseObserved } from "./database.ts";
 import { secretDigest } from "./keys.ts";
+import { planMail, type MailAction } from "./mail.ts";
 import { isUp as isUnitUp, type UnitState } from "./unit-state.ts";
 import { nominationOf, standingIn, type Standing, type StateObserved } from "./state.ts";
 import type { ControllerWish } from "./wish.ts";
@@ -22,6 +23,8 @@ export interface ControllerObserved extends ConfigObserved {
   readonly rest?: { readonly unit: UnitState; readonly address?: string | undefined };
   /** slurmdbd. */
   readonly database?: DatabaseObserved;
+  /** The settings of the mail relay, which may contain a password. */
+  readonly mail?: string | undefined;
   /** The copy here of what slurmctld saves. */
   readonly state: StateObserved;
 }
@@ -29,6 +32,7 @@ export interface ControllerObserved extends ConfigObserved {
 export type ControllerAction =
   | ConfigAction
   | DatabaseAction
+  | MailAction
   /** Begin to bring the newest saved state here. */
   | { readonly kind: "take-over"; readonly nomination: Nomination }
   /** Put the key of the REST API's tokens in place, and tell slurmctld if it runs. */
@@ -78,6 +82,7 @@ export function planController(
       ? []
       : [{ kind: "use-token-key", key: wish.tokenKey } as const]),
     ...planDatabase(observed.database, wish.database),
+    ...planMail(observed.mail, wish.mail),
     ...configuration,
     ...(isDown && canStart && standing === "leads" ? [{ kind: "start-controller" } as const] : []),
     ...planRest(observed, wish),

@@ -4,8 +4,14 @@ import {
   SLURM_CLUSTER_NAME,
   slurmDatabaseLoginName,
   type SlurmClusterSpec,
+  type SlurmConfig,
 } from "@cluster-os/api";
-import { ConfigurationError, renderDatabaseConfig } from "@cluster-os/slurm";
+import {
+  ConfigurationError,
+  managedClusterOf,
+  renderDatabaseConfig,
+  renderManagedDatabaseConfig,
+} from "@cluster-os/slurm";
 import { utf8 } from "@cluster-os/std";
 import type { Signer } from "./files.ts";
 import { secretDigest } from "./keys.ts";
@@ -18,12 +24,16 @@ export interface DatabaseSetting {
   /** slurmdbd.conf. It has a password in it. */
   readonly conf: string;
   readonly signer: Signer;
+  /** The name of the cluster, if the database is the managed one. */
+  readonly managedCluster?: string;
 }
 
 export interface DatabaseObserved {
   readonly unit: UnitState;
   /** {@link databaseDigest} of what it was begun with. */
   readonly digest?: string | undefined;
+  /** Whether slurmdbd serves the managed database. */
+  readonly isServing?: boolean;
 }
 
 export type DatabaseAction =
@@ -33,8 +43,13 @@ export type DatabaseAction =
 export function databaseWishOf(
   { auth, database }: Pick<SlurmClusterSpec, "auth" | "database">,
   secret: unknown,
+  files: SlurmConfig["files"] = {},
 ): DatabaseWish | undefined {
-  if (database === undefined) return undefined;
+  if (database === undefined) {
+    const managedCluster = managedClusterOf(files);
+    if (managedCluster === undefined) return undefined;
+    return { conf: renderManagedDatabaseConfig(auth, managedCluster), signer: auth, managedCluster };
+  }
   const login = readDatabaseLogin(secret);
   if (!login)
     return {
@@ -48,7 +63,7 @@ export function databaseWishOf(
   }
 }
 
-/** It may run before slurmctld does, which at its very first start waits for it. */
+/** It may run before slurmctld does, which waits for an external database at its very first start. */
 export function planDatabase(
   observed: DatabaseObserved | undefined,
   wish: DatabaseWish | undefined,

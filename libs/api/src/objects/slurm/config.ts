@@ -9,6 +9,18 @@ export const SlurmNodeSettings = z.object({
   memoryMib: z.int().min(1).describe("Memory that jobs may use, in MiB."),
   features: z.array(z.string()).describe("SLURM features that assign the node to partitions, sorted."),
   gres: z.string().optional().describe("Generic resources, for example gpu:2."),
+  cores: z
+    .object({
+      sockets: z.int().min(1),
+      perSocket: z.int().min(1),
+      threads: z.int().min(1),
+      withheld: z.int().min(0),
+    })
+    .optional()
+    .describe(
+      "The node's CPU topology, and how many of its cores jobs may not use. Only with job confinement.",
+    ),
+  renderDevices: z.array(z.string()).optional().describe("Files of the AMD or Intel GPUs that jobs may use."),
   reserved: z
     .object({ milliCpus: z.int().min(0), memoryMib: z.int().min(0) })
     .optional()

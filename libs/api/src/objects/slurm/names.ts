@@ -21,6 +21,11 @@ export function slurmDatabaseLoginName(cluster: string): string {
   return `slurm-${cluster}-database`;
 }
 
+/** Name of the optional Secret, of type kubernetes.io/basic-auth, with the login for the mail relay. */
+export function slurmMailLoginName(cluster: string): string {
+  return `slurm-${cluster}-mail`;
+}
+
 /** Name of the Lease that the controller of a SlurmCluster renews. */
 export function slurmLeaseName(cluster: string): string {
   return `slurm-${cluster}-controller`;

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { LAN_ADDRESSES_MAX, LanAddress } from "./node-checks.ts";
 import { ReplicaPosition } from "./status.ts";
 
 const count = (description: string) => z.int().min(0).describe(description);
@@ -106,6 +107,20 @@ export const SlurmNodeStatus = z.object({
   keyGenerations: KeyGenerations.optional().describe("Key generations on this node."),
   slurmd: Slurmd.optional().describe("State of slurmd, which runs jobs."),
   view: SlurmView.optional().describe("State of this node in SLURM."),
+  accounting: z
+    .enum(["Stopped", "Running"])
+    .optional()
+    .describe("Whether slurmdbd serves the managed accounting database on this node."),
+  healthProblem: z
+    .string()
+    .max(200)
+    .optional()
+    .describe("Why the node fails its health check and is drained."),
+  lanAddresses: z
+    .array(LanAddress)
+    .max(LAN_ADDRESSES_MAX)
+    .optional()
+    .describe("Addresses for `mpiNetwork: Direct`, fastest link first."),
   configHash: z
     .string()
     .max(64)

@@ -3,6 +3,8 @@ import { boundedDuration } from "../duration.ts";
 import { ruled, shaped } from "../rules.ts";
 import { ExtraConfiguration } from "./configuration.ts";
 import { ControllerPolicy } from "./controller.ts";
+import { MailRelay } from "./mail.ts";
+import { MpiNetwork } from "./node-checks.ts";
 import { NodeLabelSelector, Partitions } from "./partition.ts";
 import { Users } from "./user.ts";
 
@@ -103,8 +105,21 @@ export const SlurmClusterSpecSchema = ruled(
     resources: Resources.prefault(Resources.parse({})).describe(
       "Share of each node that jobs may use. Pods get the rest.",
     ),
+    jobConfinement: z
+      .enum(["Enabled", "Disabled"])
+      .optional()
+      .describe(
+        "Whether each job is confined to the memory, cores and GPUs that it was given. Nodes then also register their CPU topology and GPU types. A change drains all nodes and applies once no job runs. If absent, the current mode stays: Enabled in a new cluster, Disabled in one upgraded from 0.1.0.",
+      ),
+    integratedGpus: z
+      .boolean()
+      .optional()
+      .describe("Whether a node without a usable graphics card offers its integrated graphics to jobs."),
     topology: Topology.optional().describe(
       "Network topology of the nodes. If absent, the network is treated as flat.",
+    ),
+    mpiNetwork: MpiNetwork.optional().describe(
+      "Network for MPI's data. Mesh, the default: encrypted by WireGuard. Direct: the LAN, which is faster but unencrypted; TCP ports 61000-61999 open to the members' addresses. Change it while no MPI job runs.",
     ),
     gpuDetection: z
       .enum(["Reported", "NVML"])
@@ -123,8 +138,17 @@ export const SlurmClusterSpecSchema = ruled(
       })
       .prefault({})
       .describe("The SLURM REST API, reachable on the mesh only."),
+    accounting: z
+      .enum(["Managed", "None"])
+      .default("Managed")
+      .describe(
+        "Managed: if the cluster has shared storage, it runs the database for sacct and sreport there. None: it stops that database and keeps its files. Ignored if `database` is set.",
+      ),
+    mail: MailRelay.optional().describe(
+      "SMTP relay for `--mail-type`. If it needs a login, put `username` and `password` in Secret `slurm-default-mail` in namespace `cluster-os`. If absent, sbatch warns that no mail will be sent.",
+    ),
     database: Database.optional().describe(
-      "Accounting database for sacct, sreport and fair-share scheduling. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`. If absent, only a log of recently completed jobs is kept.",
+      "An external accounting database, used instead of the managed one. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`.",
     ),
     extraConfiguration: ExtraConfiguration.describe("Additional slurm.conf parameters."),
   }),

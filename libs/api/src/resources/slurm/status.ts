@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { MpiNetworkStatus } from "./node-checks.ts";
 import { Condition } from "../condition.ts";
 import { listMap } from "../lists.ts";
 
@@ -110,6 +111,14 @@ export const SlurmClusterStatusSchema = z
       })
       .optional()
       .describe("State of the SLURM configuration."),
+    jobConfinement: z
+      .object({
+        mode: z.enum(["Enabled", "Disabled"]).describe("The mode in effect."),
+        waitingFor: z.string().max(1024).optional().describe("What a requested change is waiting for."),
+      })
+      .optional()
+      .describe("Whether each job is confined to its memory, cores and GPUs."),
+    mpiNetwork: MpiNetworkStatus.optional().describe("Present while `spec.mpiNetwork` is Direct."),
     drains: listMap(
       Drain,
       ["node"],
@@ -120,7 +129,7 @@ export const SlurmClusterStatusSchema = z
       Condition,
       ["type"],
       16,
-      "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied and KeysSynced.",
+      "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied, KeysSynced and, with the managed database, AccountingReady.",
     ),
     observedGeneration: z
       .int()

@@ -2,12 +2,11 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import {
+  DrainRecovery,
   JOB_IDS_ARGUMENTS,
   parseJobs,
   parseNodes,
   parseUnfinishedJobIds,
-  planDrains,
-  planRepeats,
   QUEUE_QUESTION,
   summarise,
   unsavedNode,
@@ -26,9 +25,10 @@ import type { NodeSight } from "../node-sight.ts";
 import type { ControllerWish } from "../wish.ts";
 import { keepCompletions } from "./completions.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
-import { DATABASE_UNIT, observeDatabaseDigest } from "./database.ts";
+import { DATABASE_UNIT, observeDatabase, reloadDatabaseKeys } from "./database.ts";
 import { readSecret, readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
 import { JobUsageReader } from "./job-usage.ts";
+import { readMailSettings } from "./mail.ts";
 import {
   CONTROLLER_ENVIRONMENT,
   CONTROLLER_UNIT,
@@ -51,7 +51,8 @@ export async function observeController(signal: AbortSignal): Promise<Omit<Contr
     ...(await observeConfiguration()),
     tokenKeyDigest: await observeTokenKey(),
     rest: { unit: rest, address: await restAddress() },
-    database: { unit: database, digest: await observeDatabaseDigest() },
+    database: { unit: database, ...(await observeDatabase()) },
+    mail: await readMailSettings(),
   };
 }
 
@@ -74,6 +75,7 @@ export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise
 
 /** slurmctld, where it runs here, reads its secrets anew: the same process, with its jobs. Throws in its own words if it does not. */
 export async function haveSecretsRead(what: string, signal: AbortSignal): Promise<void> {
+  await reloadDatabaseKeys(signal);
   if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
   const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
   if (failed) throw new Error(`slurmctld did not load ${what}: ${stderr}`);
@@ -112,11 +114,17 @@ export async function manage(
   const showNodes = async () => parseNodes(await ask("scontrol", ["show", "nodes", "--json"]));
   let nodes = await showNodes();
   const queue = parseJobs(await ask("squeue", QUEUE_QUESTION.args));
-  const kept = await registered.keep(wish.config.nodes, nodes, signal);
+  const kept = await registered.keep(wish.config, nodes, signal);
   if (kept.isChanged) nodes = await showNodes();
   const drains = drainsOf(wish.drains, kept.drains);
-  const actions = [...planRepeats(nodes, queue, drains), ...planDrains(drains, nodes)];
-  for (const action of actions) await ask("scontrol", argumentsOf(action));
+  const slurmConf = wish.config.files["slurm.conf"] ?? "";
+  const actions = recovery.plan({ desired: drains, nodes, queue, slurmConf, now: systemClock.now() });
+  for (const action of actions) {
+    // SLURM refuses some, such as resuming a node with an invalid registration. That must not hold up the others.
+    const { failed, stderr } = await scontrol(argumentsOf(action), signal);
+    if (failed) logger.warn("cannot update a SLURM node or job", { ...action, error: stderr });
+    else logger.info("updated a SLURM node or job", { ...action });
+  }
   if (actions.length > 0) nodes = await showNodes();
   const { counts, running } = queue;
   await haveNodesSaved(nodes, signal);
@@ -144,6 +152,7 @@ export async function manage(
   };
 }
 
+const recovery = new DrainRecovery();
 const jobUsage = new JobUsageReader(SLURM_PATHS.state);
 
 /** Empty until the cluster has had an environment: an older CRD would refuse SLURM's whole status because of these fields. */

@@ -1,40 +1,81 @@
+import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { hasDatabase, signerOf } from "@cluster-os/slurm";
+import {
+  emptyAccountingCache,
+  hasDatabase,
+  managedClusterId,
+  managedClusterOf,
+  signerOf,
+} from "@cluster-os/slurm";
 import { utf8 } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import type { ConfigFiles } from "../configuration.ts";
-import { databaseDigest, type DatabaseSetting } from "../database.ts";
+import { databaseDigest, type DatabaseObserved, type DatabaseSetting } from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
-import { readSecret, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
+import { readSecret, readTexts, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
 import { actUnit } from "./units.ts";
 
 export const DATABASE_UNIT = "cluster-os-slurmdbd.service";
+const MARIADB_UNIT = "cluster-os-slurm-database.service";
+/** The environment of libexec/slurm-accounting. MariaDB's unit starts only if it exists. */
+const MANAGED_ENVIRONMENT = "/var/lib/slurm/database/managed.env";
+const READY_FILE = "/run/slurmdbd/ready";
 
 /** sacctmgr asks slurmdbd, and that its database. */
 const ANSWER_MS = 10_000;
 
-/** Of what slurmdbd was begun with. */
-export async function observeDatabaseDigest(): Promise<string | undefined> {
+export async function observeDatabase(): Promise<Omit<DatabaseObserved, "unit">> {
   const conf = await readSecret(SLURM_PATHS.database, "slurm", 0o600);
-  return conf && databaseDigest(conf.toString("utf8"));
+  return { digest: conf && databaseDigest(conf.toString("utf8")), isServing: existsSync(READY_FILE) };
 }
 
-export async function startDatabase({ conf, signer }: DatabaseSetting, signal: AbortSignal): Promise<void> {
+export async function startDatabase(
+  { conf, signer, managedCluster }: DatabaseSetting,
+  signal: AbortSignal,
+): Promise<void> {
   await writeFileIfChanged(SLURM_PATHS.databaseEnvironment, daemonEnvironment(signer), { mode: 0o644 });
   await mkdir(dirname(SLURM_PATHS.database), { recursive: true, mode: 0o755 });
+  if (managedCluster === undefined) {
+    await rm(MANAGED_ENVIRONMENT, { force: true });
+    await actUnit("stop", MARIADB_UNIT, signal);
+  } else {
+    const text = `MANAGED_CLUSTER=${managedCluster}\nMANAGED_CLUSTER_ID=${managedClusterId(managedCluster)}\n`;
+    await writeFileIfChanged(MANAGED_ENVIRONMENT, text, { mode: 0o644 });
+  }
   // slurmdbd.conf(5): no other mode than this one.
   await writeSecret(SLURM_PATHS.database, utf8(conf), "slurm", 0o600);
   await actUnit("restart", DATABASE_UNIT, signal);
 }
 
+/** slurmdbd reads the keys of auth/slurm only when it starts. */
+export async function reloadDatabaseKeys(signal: AbortSignal): Promise<void> {
+  const environment = (await readFileIfExists(SLURM_PATHS.databaseEnvironment))?.toString("utf8");
+  if (environment === daemonEnvironment("slurm")) await actUnit("try-restart", DATABASE_UNIT, signal, true);
+}
+
+/** Completes slurmctld's state, so that it can load these files (by default, the installed ones) while the managed database is down. */
+export async function seedAccountingState(files?: ConfigFiles["files"]): Promise<void> {
+  const cluster = managedClusterOf(files ?? (await readTexts(SLURM_PATHS.controller)));
+  if (cluster === undefined) return;
+  const identity = `${cluster}|${managedClusterId(cluster)}`;
+  if ((await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8") !== identity)
+    await writeSecret(SLURM_PATHS.clusterName, utf8(identity), "slurm", 0o600);
+  for (const [name, content] of Object.entries(emptyAccountingCache())) {
+    const path = join(SLURM_PATHS.state, name);
+    if (existsSync(path)) continue;
+    // slurmctld leaves only the previous version if it is killed while it saves, and does not read that.
+    await writeSecret(path, (await readFileIfExists(`${path}.old`)) ?? content, "slurm", 0o600);
+  }
+}
+
 /**
- * Makes way for a configuration with a database, where it has one. Throws where that does not answer: slurmctld would wait for it without end,
+ * Makes way for a configuration with an external database, where it has one. Throws where that does not answer: slurmctld would wait for it without end,
  * and take no job, unless it has heard of it before. The files are left in the folder of candidates.
  */
 export async function prepareForDatabase(files: ConfigFiles["files"], signal: AbortSignal): Promise<void> {
-  if (!hasDatabase(files)) return;
+  if (!hasExternalDatabase(files)) return;
   await writeTexts(SLURM_PATHS.candidate, files);
   const { failed, stderr } = await execa("sacctmgr", ["--noheader", "--parsable2", "show", "cluster"], {
     reject: false,
@@ -49,5 +90,9 @@ export async function prepareForDatabase(files: ConfigFiles["files"], signal: Ab
     );
   // It has a number of its own for the cluster. slurmctld takes it over where it has none, and else ends (seen with 24.11.5).
   const ran = (await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf")))?.toString("utf8") ?? "";
-  if (!hasDatabase({ "slurm.conf": ran })) await rm(SLURM_PATHS.clusterName, { force: true });
+  if (!hasExternalDatabase({ "slurm.conf": ran })) await rm(SLURM_PATHS.clusterName, { force: true });
+}
+
+function hasExternalDatabase(files: ConfigFiles["files"]): boolean {
+  return hasDatabase(files) && managedClusterOf(files) === undefined;
 }

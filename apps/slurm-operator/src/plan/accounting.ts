@@ -1,0 +1,53 @@
+import type { Condition, SlurmClusterSpec } from "@cluster-os/api";
+import { hasSlurm, type Machine } from "./machine.ts";
+
+/** Where jobs are recorded, or why they are not. */
+export type AccountingMode = "Managed" | "External" | "Disabled" | "NoStorage" | "Upgrading";
+
+type Verdict = Pick<Condition, "status" | "reason" | "message">;
+
+/**
+ * A controller of release 0.1.0 would wait for a database that it cannot start, so the managed one is introduced only when all ready
+ * nodes report accounting. `wasManaged` keeps it on when an older node joins later.
+ */
+export function accountingMode(
+  { database, accounting }: Pick<SlurmClusterSpec, "database" | "accounting">,
+  machines: readonly Machine[],
+  wasManaged: boolean,
+): AccountingMode {
+  if (database !== undefined) return "External";
+  if (accounting === "None") return "Disabled";
+  if (!machines.some(({ hasStorage }) => hasStorage === true)) return "NoStorage";
+  const ready = machines.filter((machine) => machine.isReady && !machine.isExcluded && hasSlurm(machine));
+  const areUpgraded = ready.length > 0 && ready.every(({ slurm }) => slurm?.accounting !== undefined);
+  return wasManaged || areUpgraded ? "Managed" : "Upgrading";
+}
+
+const QUEUED = "jobs run, and slurmctld queues their records";
+
+/** The condition AccountingReady; undefined if no managed database is expected. `controller` is the node on which slurmctld runs. */
+export function judgeAccounting(
+  mode: AccountingMode | undefined,
+  controller: Machine | undefined,
+): Verdict | undefined {
+  const failed = (reason: string, message: string): Verdict => ({ status: "False", reason, message });
+  if (mode === "Upgrading")
+    return failed(
+      "WaitingForNodes",
+      "accounting starts when all ready nodes run this release of cluster-os-slurm",
+    );
+  if (mode !== "Managed") return undefined;
+  if (!controller) return failed("NoController", "the database starts after the controller");
+  const { name, hasStorage, slurm } = controller;
+  if (slurm?.accounting === "Running")
+    return { status: "True", reason: "Running", message: `MariaDB and slurmdbd are running on ${name}` };
+  if (hasStorage !== true || slurm?.accounting === undefined)
+    return failed(
+      "NotInstalled",
+      `the controller ${name} cannot run the database: install this release of cluster-os-slurm and cluster-os-storage there; ${QUEUED}`,
+    );
+  return failed(
+    "DatabaseDown",
+    `the database is not responding; ${QUEUED}; on ${name}, see journalctl --unit=cluster-os-slurm-database --unit=cluster-os-slurmdbd`,
+  );
+}

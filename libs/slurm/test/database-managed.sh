@@ -1,0 +1,73 @@
+#!/bin/bash
+# database-managed.sh TREE FOLDER: runs SLURM with the managed database through its failures, see sandbox.sh. FOLDER/first has the
+# configuration, FOLDER/state slurmctld's initial state, and FOLDER/database what node-agent writes. The results are in FOLDER/seen.
+set -euo pipefail
+. "$(dirname "$0")/sandbox.sh"
+infra=$(dirname "$0")/../../../infra
+data=/srv/cluster-os/system/slurm-accounting
+ln -s /proc/self/fd "$root/dev/fd"
+mkdir -p "$root/"{etc/slurm,run/slurmdbd,srv/cluster-os,var/lib/slurm/slurmctld}
+install "$infra/systemd/libexec/slurm-"{accounting,database} "$infra/deb/cluster-os-slurm/root/usr/bin/seff" "$root/usr/bin/"
+cp "$folder/first/"* "$root/etc/slurm/"
+cp "$folder/state/"* "$root/var/lib/slurm/slurmctld/"
+cp -r "$folder/database" "$root/var/lib/slurm/"
+inside chown slurm: /run/slurmdbd
+inside groupadd --force cluster-os-users
+inside useradd --groups cluster-os-users ada
+
+as() { inside setpriv --reuid="$1" --regid="$1" --clear-groups "${@:2}"; }
+slowly() { for _ in 1 2 3 4 5; do (patiently "$@") 2>/dev/null && return; done; patiently "$@"; }
+has_failed() { inside scontrol show job "$1" | grep -q JobState=FAILED; }
+run_job() { slowly has_failed "$(as "$1" sbatch --parsable --mem=100M --chdir=/tmp --wrap "exit $2" "${@:3}")"; }
+records() { as ada sacct --allusers --noheader --parsable2 --allocations --format=User,Account,State,ExitCode; }
+has_record() { records | grep "FAILED|$1:0"; }
+signal_mariadb() { kill "-$1" "$(cat "$root/run/cluster-os-slurm-database/pid")"; }
+restarting() { while true; do "$@" || sleep 1; done; }
+mapfile -t managed <"$folder/database/managed.env"
+
+# The database has never run, and there is no storage.
+begin_slurmctld
+restarting inside slurm-database >"$seen/database.log" 2>&1 &
+restarting as slurm env "${managed[@]}" slurm-accounting >"$seen/accounting.log" 2>&1 &
+inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
+patiently idle
+run_job ada 3 --mail-type=END 2>"$seen/with-mail"
+
+# Storage arrives, with the lock and the unfinished data directory of another node.
+mkdir -p "$root/shared-root/system/slurm-accounting/data.new/mysql"
+echo torn >"$root/shared-root/system/slurm-accounting/data.new/ibdata1"
+exec 8>"$root/shared-root/system/slurm-accounting/lock"
+flock 8
+inside chown -R slurm: /shared-root/system/slurm-accounting
+mount --bind "$root/shared-root" "$root/srv/cluster-os"
+patiently grep -q "another node" "$seen/database.log"
+ls "$root$data" >"$seen/locked"
+exec 8>&-
+
+# MariaDB is killed while slurmdbd creates its tables.
+slowly test -e "$root$data/data/slurm_acct_db/cluster_table.frm"
+signal_mariadb KILL
+slowly has_record 3
+flock --nonblock "$root$data/lock" echo free >"$seen/lock" || echo held >"$seen/lock"
+
+inside useradd --groups cluster-os-users bob
+knows_bob() { inside sshare --all | grep bob; }
+slowly knows_bob
+run_job bob 4 2>"$seen/without-mail"
+slowly has_record 4
+
+# MariaDB hangs. A reconfiguration restarts slurmctld, which then needs an answer from slurmdbd or a refused connection.
+signal_mariadb STOP
+run_job ada 5
+inside scontrol reconfigure || true
+slowly answers
+run_job ada 6
+signal_mariadb CONT
+slowly has_record 6
+
+# slurmctld compares its cluster ID with the database's.
+inside scontrol reconfigure
+patiently answers
+records >"$seen/records"
+as bob seff 2 >"$seen/seff"
+exit 0

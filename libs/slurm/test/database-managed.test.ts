@@ -1,0 +1,72 @@
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { SLURM_CLUSTER_DEFAULTS } from "@cluster-os/api";
+import { expect } from "chai";
+import { execa } from "execa";
+import { renderManagedDatabaseConfig, withManagedDatabase } from "../src/database-managed.ts";
+import { emptyAccountingCache, managedClusterId } from "../src/database-state.ts";
+import { withMail } from "../src/mail.ts";
+import { renderConfig } from "../src/render.ts";
+import { findTree } from "./tree.ts";
+
+const SCRIPT = join(import.meta.dirname, "database-managed.sh");
+const ID = managedClusterId("cluster");
+const INPUTS: Record<string, Readonly<Record<string, string | Uint8Array>>> = {
+  first: withManagedDatabase(withMail(renderConfig("default", {}, []), SLURM_CLUSTER_DEFAULTS)).files,
+  state: { ...emptyAccountingCache(), clustername: `cluster|${ID}` },
+  database: {
+    "slurmdbd.conf": renderManagedDatabaseConfig("munge", "cluster"),
+    "managed.env": `MANAGED_CLUSTER=cluster\nMANAGED_CLUSTER_ID=${ID}\n`,
+  },
+};
+
+describe("the managed database, with the real SLURM and MariaDB", function () {
+  this.timeout(400_000);
+  let folder: string;
+  const seen = (name: string): Promise<string> => readFile(join(folder, "seen", name), "utf8");
+
+  before(async function () {
+    folder = await mkdtemp(join(tmpdir(), "managed-database-"));
+    const found = await findTree();
+    if ("missing" in found) {
+      console.log(`      skipped: ${found.missing}`);
+      return this.skip();
+    }
+    for (const [name, files] of Object.entries(INPUTS)) {
+      await mkdir(join(folder, name));
+      for (const [file, content] of Object.entries(files)) await writeFile(join(folder, name, file), content);
+    }
+    await execa(SCRIPT, [found.tree, folder], { timeout: 390_000, killSignal: "SIGKILL" });
+  });
+
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  it("records a job that ran before the database existed, despite two interrupted setups", async () => {
+    expect(await seen("records")).to.match(/^ada\|\w*\|FAILED\|3:0\n/);
+  });
+
+  it("changes nothing without the lock, and holds it while MariaDB runs", async () => {
+    expect(await seen("locked")).to.equal("data.new\nlock\n");
+    expect(await seen("lock")).to.equal("held\n");
+  });
+
+  it("gives a new user an account", async () => {
+    expect(await seen("records")).to.include("bob|users|FAILED|4:0\n");
+  });
+
+  it("runs jobs and restarts slurmctld while MariaDB hangs, and records the jobs afterwards", async () => {
+    expect(await seen("records")).to.include("ada|users|FAILED|5:0\nada|users|FAILED|6:0\n");
+  });
+
+  it("answers seff", async () => {
+    expect(await seen("seff"))
+      .to.include("User/Group: bob/bob\nState: FAILED (exit code 4)\n")
+      .and.match(/Memory Efficiency: [\d.]+% of 100\.00 MB/);
+  });
+
+  it("warns about the missing relay only if a job asks for mail", async () => {
+    expect(await seen("with-mail")).to.include("sbatch: no mail will be sent");
+    expect(await seen("without-mail")).to.equal("");
+  });
+});
