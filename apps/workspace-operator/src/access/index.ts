@@ -48,7 +48,7 @@ async function execute(
     ...create.map((object) =>
       client
         .create(resourceOf(object), object, { signal })
-        .catch(when((error) => error.isAlreadyExists, undefined)),
+        .catch(when((error) => error.isConflict, undefined)),
     ),
   ];
   await Promise.allSettled(calls);

@@ -168,7 +168,11 @@ export const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ["setup-code", setupCode],
 ]);
 
-async function requireUser(api: UserApi, name: string, { program }: Context): Promise<ClusterUserObject> {
+export async function requireUser(
+  api: UserApi,
+  name: string,
+  { program }: Context,
+): Promise<ClusterUserObject> {
   const user = await api.find(name);
   if (user) return user;
   const meant = nearest(name, (await api.list()).map(userNameOf));

@@ -1,0 +1,44 @@
+import { delay } from "@cluster-os/std/drivers";
+import type { CommandError, Context } from "../../command.ts";
+import { captureKubectl, findServer, outputOf } from "../../kubectl.ts";
+import type { Machine } from "../../machines.ts";
+import { findSite } from "../../site.ts";
+
+const WAIT_MS = 90_000;
+
+/** The server on which the command acts as the cluster's administrator. */
+export class Server {
+  readonly machine: Machine;
+  readonly context: Context;
+
+  constructor(machine: Machine, context: Context) {
+    this.machine = machine;
+    this.context = context;
+  }
+
+  static async find(context: Context): Promise<Server> {
+    return new Server(await findServer((await findSite(context)).machines, context), context);
+  }
+
+  async kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
+    return outputOf(what, await captureKubectl(this.machine, args, input), this.context.program);
+  }
+
+  /** Undefined if kubectl prints nothing, as with --ignore-not-found. */
+  async json<T>(what: string, args: readonly string[]): Promise<T | undefined> {
+    const text = await this.kubectl(what, [...args, "--output=json"]);
+    return text.trim() === "" ? undefined : (JSON.parse(text) as T);
+  }
+
+  /** Repeats `attempt` until it has a result, and throws `timeout` if that takes too long. */
+  async until<T>(attempt: () => Promise<T | false | undefined>, timeout: CommandError): Promise<T> {
+    const { clock, pollMs } = this.context;
+    const end = clock.now() + WAIT_MS;
+    for (;;) {
+      const result = await attempt();
+      if (result !== false && result !== undefined) return result;
+      if (clock.now() >= end) throw timeout;
+      await delay(pollMs);
+    }
+  }
+}
