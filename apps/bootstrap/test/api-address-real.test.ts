@@ -1,0 +1,95 @@
+import { once } from "node:events";
+import { join } from "node:path";
+import { isUnderlayInterface } from "@cluster-os/mesh/drivers";
+import { waitFor } from "@cluster-os/std/drivers";
+import { expect } from "chai";
+import { execa } from "execa";
+
+const PROGRAM = join(import.meta.dirname, "../../../infra/systemd/libexec/api-address");
+const CLIENT_ID = "00aabbccdd";
+const DNSMASQ =
+  "dnsmasq -d -C /dev/null --port=0 --leasefile-ro --no-ping --dhcp-authoritative --dhcp-range=192.0.2.100,192.0.2.150";
+
+describe("the API's floating address, with real DHCP and ARP in private namespaces", function () {
+  this.timeout(240_000);
+  const stopping = new AbortController();
+  const background = { reject: false, cancelSignal: stopping.signal, env: { API_ADDRESS_PAUSE: "1" } };
+  const children: Promise<unknown>[] = [];
+  /** Each is the PID that keeps a network namespace. */
+  let [router, first, second] = [0, 0, 0];
+
+  const enter = (pid: number, script: string) => [`--target=${pid}`, "--net", "sh", "-ec", script, PROGRAM];
+  const run = async (pid: number, script: string) => (await execa("nsenter", enter(pid, script))).stdout;
+  const start = (pid: number, command: string) =>
+    void children.push(execa("nsenter", enter(pid, `exec ${command}`), background));
+  const failure = async (args: string) =>
+    (await execa("nsenter", enter(first, `"$0" ${args}`), { reject: false })).stderr;
+  const until = (what: string, check: () => Promise<unknown>) =>
+    waitFor(check, { what, timeoutMs: 90_000, everyMs: 500 });
+
+  async function createNamespace(): Promise<number> {
+    const child = execa("unshare", ["--net", "sh", "-c", "echo; read _"], background);
+    children.push(child);
+    await once(child.stdout, "data");
+    return child.pid ?? expect.fail("unshare did not start");
+  }
+
+  before(async function () {
+    if ((await execa("unshare", ["--net", "which", "busybox", "dnsmasq"], { reject: false })).failed) {
+      console.log("      skipped: needs root, busybox and dnsmasq");
+      return this.skip();
+    }
+    [router, first, second] = await Promise.all([createNamespace(), createNamespace(), createNamespace()]);
+    await run(
+      router,
+      "ip link add lan up address 02:00:00:00:00:01 type bridge; ip address add 192.0.2.1/24 dev lan",
+    );
+    for (const [index, pid] of [first, second].entries()) {
+      await run(router, `ip link add p${pid} up master lan type veth peer name eth0 netns ${pid}`);
+      await run(
+        pid,
+        `ip link set lo up; ip link set eth0 up; ip address add 192.0.2.${index + 2}/24 dev eth0`,
+      );
+      await until("a carrier", async () => (await run(pid, "ip link show eth0")).includes("state UP"));
+    }
+    start(router, DNSMASQ);
+  });
+
+  after(async () => {
+    stopping.abort();
+    await Promise.all(children);
+  });
+
+  it("accepts only an unused host address of the LAN", async () => {
+    await run(first, '"$0" check 192.0.2.250');
+    for (const address of ["192.0.2.1", "192.0.2.2"])
+      expect(await failure(`check ${address}`)).to.contain("is in use");
+    for (const address of ["198.51.100.1", "192.0.2.255"])
+      expect(await failure(`check ${address}`)).to.contain("not a host address");
+  });
+
+  it("does not take an address that the DHCP server no longer grants", async () => {
+    expect(await failure("hold 192.0.2.200 0011")).to.contain("the DHCP server replaced 192.0.2.200");
+    expect(await run(first, "ip address")).not.to.contain("192.0.2.200");
+  });
+
+  it("one node has the leased address, and the other takes over when that one is cut off", async () => {
+    const address = await run(first, `"$0" lease ${CLIENT_ID}`);
+    const shown = (pid: number) => run(pid, `ip -oneline -4 address show to ${address}`);
+    const hasOneHolder = async () => ((await shown(first)) === "") !== ((await shown(second)) === "");
+    const answers = () => run(router, `busybox ping -c1 -W1 ${address}`).catch(() => false);
+    start(first, `"$0" hold ${address} ${CLIENT_ID}`);
+    await until("an answer", answers);
+    const [, label = "eth0"] = /(\S+)\\/.exec(await shown(first)) ?? [];
+    expect(isUnderlayInterface(label), label).to.equal(false);
+
+    start(second, `"$0" hold ${address} ${CLIENT_ID}`);
+    await run(router, `ip link set p${first} nomaster`);
+    await until("the takeover", answers);
+    expect(await shown(second)).to.contain(address);
+
+    await run(router, `ip link set p${first} master lan`);
+    await until("one holder after the partition", hasOneHolder);
+    await until("an answer", answers);
+  });
+});
