@@ -2,25 +2,26 @@
  * How long nobody can submit a job after the machine of SLURM's controller lost its power:
  *
  *     make bench-slurm-failover     or: node --conditions=@cluster-os/source bench/src/slurm-failover.ts
- *       [--runs 10] of each row   [--default-runs 3] of native failover as it comes, which takes minutes   [--keep]
+ *       [--runs 10] of each row   [--default-runs 3] of native failover as it comes, which takes minutes   [--keep]   [--running]
  *
  * Four machines in a lab of its own: three control-plane servers and a worker. The controller is wished onto the worker, then onto a
  * server; each run cuts that machine's power and tries `sbatch` on another one: anew each second, as many users would, and one after the
  * other, as one user would. Then the same with SLURM's own second controller, on four machines without Cluster-OS. Prints Markdown on
  * standard output and progress on standard error; as root.
+ *
+ * --running measures only the lab that is up (CLUSTER_OS_LAB), wherever its controller is. With storage, accounting is on.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
 import { findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import { Lab, labOptionsFrom, type Machine } from "@cluster-os/lab";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 import { markdownTable } from "./markdown.ts";
 import { failoverRow, type Failover } from "./slurm/failover.ts";
 import { SlurmLab } from "./slurm/lab.ts";
 import { DEFAULT_TIMEOUT_S, measureNative } from "./slurm/native.ts";
 import { cutPower } from "./slurm/power-cut.ts";
 import { cancelAll, submitHeld } from "./slurm/submit.ts";
+import { reportOf, waitUntilHealthy } from "./storage/cluster.ts";
 
 const NAME = "bench";
 const NODES = 4;
@@ -33,18 +34,21 @@ const { values } = readArguments({
   options: {
     runs: { type: "string", default: "10" },
     "default-runs": { type: "string", default: "3" },
+    running: { type: "boolean", default: false },
     keep: { type: "boolean", default: false },
   },
 });
 const runs = timesOf("runs", 1);
 const defaultRuns = timesOf("default-runs", 0);
 
-const lab = new Lab({ name: NAME });
-const rows = await measureOurs();
-rows.push(await measureNative("native", SHORT_TIMEOUT_S, runs));
-if (defaultRuns > 0) rows.push(await measureNative("native", DEFAULT_TIMEOUT_S, defaultRuns));
+const lab = new Lab(values.running ? labOptionsFrom(process.env) : { name: NAME });
+const nodes = values.running ? (await lab.machines()).length : NODES;
+const rows = values.running ? [await measureRunning()] : await measureOurs();
+if (!values.running) rows.push(await measureNative("native", SHORT_TIMEOUT_S, runs));
+if (!values.running && defaultRuns > 0)
+  rows.push(await measureNative("native", DEFAULT_TIMEOUT_S, defaultRuns));
 const load = loadavg()[0]?.toFixed(1) ?? "?";
-console.log(`${NODES} machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
+console.log(`${nodes} machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
 console.log(
   markdownTable(
     [
@@ -62,10 +66,9 @@ console.log(
 
 async function measureOurs(): Promise<(readonly string[])[]> {
   const rows: (readonly string[])[] = [];
-  await lab.down();
   try {
-    await up();
     const slurm = new SlurmLab(lab);
+    await slurm.boot(NODES);
     for (const role of ["worker", "server"] as const) {
       const home = await slurm.machineOfRole(role);
       await slurm.prefer(home.node);
@@ -83,6 +86,29 @@ async function measureOurs(): Promise<(readonly string[])[]> {
   return rows;
 }
 
+async function measureRunning(): Promise<readonly string[]> {
+  const slurm = new SlurmLab(lab);
+  const first = await lab.machine(1);
+  const hasStorage = await reportOf(first).then(Boolean, () => false);
+  const hasAccounting = (await first.run(["scontrol", "show", "config"])).includes(
+    "accounting_storage/slurmdbd",
+  );
+  const canQuery = async () => (await first.exec(["sacct", "--allocations"])).exitCode === 0;
+  const failovers: Failover[] = [];
+  while (failovers.length < runs) {
+    if (hasStorage) await waitUntilHealthy(lab);
+    if (hasAccounting) await waitFor(canQuery, { what: "sacct", timeoutMs: WELL_MS, everyMs: 2000 });
+    const home = await waitFor(() => slurm.controller(), {
+      what: "a controller",
+      timeoutMs: WELL_MS,
+      everyMs: 1000,
+    });
+    failovers.push(await loseController(slurm, home));
+    console.error(`${failovers.length} of ${runs}: ${JSON.stringify(failovers.at(-1))}`);
+  }
+  return failoverRow(`the controller's, with accounting ${hasAccounting ? "on" : "off"}`, failovers);
+}
+
 async function loseController(
   slurm: SlurmLab,
   home: { readonly node: string; readonly machine: Machine },
@@ -92,7 +118,7 @@ async function loseController(
     return (
       status?.activeController?.node === home.node &&
       findCondition(status.conditions, "FailoverReady")?.status === "True" &&
-      status.nodes?.available === NODES &&
+      status.nodes?.available === nodes &&
       // The name has to be the new controller's everywhere before it is taken away again.
       (await submitHeld(await slurm.machineBeside(home.machine)))
     );
@@ -109,19 +135,6 @@ async function loseController(
   await cancelAll(user);
   await home.machine.start();
   return { startedMs, ...acknowledged };
-}
-
-async function up(): Promise<void> {
-  const root = join(import.meta.dirname, "../..");
-  await execa("cluster-os", ["up", "--features", "none", "--nodes", String(NODES)], {
-    cwd: root,
-    env: { CLUSTER_OS_LAB: NAME },
-    preferLocal: true,
-    localDir: root,
-    stdin: "ignore",
-    stdout: process.stderr,
-    stderr: "inherit",
-  });
 }
 
 function timesOf(option: "runs" | "default-runs", least: number): number {

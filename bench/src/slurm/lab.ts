@@ -1,5 +1,7 @@
+import { join } from "node:path";
 import type { ClusterNodeObject, SlurmClusterObject } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
+import { execa } from "execa";
 
 /** SLURM on machines of a lab, as a user and as an administrator see it. */
 export class SlurmLab {
@@ -7,6 +9,26 @@ export class SlurmLab {
 
   constructor(lab: Lab) {
     this.#lab = lab;
+  }
+
+  /** Replaces the lab with new machines that have no optional features. */
+  async boot(nodes: number): Promise<void> {
+    await this.#lab.down();
+    const root = join(import.meta.dirname, "../../..");
+    await execa("cluster-os", ["up", "--features", "none", "--nodes", String(nodes)], {
+      cwd: root,
+      env: { CLUSTER_OS_LAB: this.#lab.name },
+      preferLocal: true,
+      localDir: root,
+      stdin: "ignore",
+      stdout: process.stderr,
+      stderr: "inherit",
+    });
+  }
+
+  /** The node that runs slurmctld. */
+  async controller(): Promise<{ readonly node: string; readonly machine: Machine }> {
+    return this.#find((await this.cluster()).status?.activeController?.node, "the controller");
   }
 
   /** A machine with this role, and the node that it is. */
@@ -18,9 +40,13 @@ export class SlurmLab {
       "clusternodes",
     );
     const node = items.find(({ status }) => status?.roles?.[0] === role)?.metadata.name;
+    return this.#find(node, `a ${role}`);
+  }
+
+  async #find(node: string | undefined, what: string) {
     for (const machine of await this.#lab.machines())
       if ((await machine.run(["hostname"])).trim() === node) return { node, machine };
-    throw new Error(`no machine of the lab is a ${role}`);
+    throw new Error(`no machine of the lab is ${what}`);
   }
 
   async machineBeside(other: Machine): Promise<Machine> {
@@ -34,7 +60,11 @@ export class SlurmLab {
   }
 
   async prefer(node: string): Promise<void> {
-    const patch = JSON.stringify({ spec: { controller: { preference: [node] } } });
+    await this.patch({ controller: { preference: [node] } });
+  }
+
+  async patch(spec: object): Promise<void> {
+    const patch = JSON.stringify({ spec });
     await this.#kubectl("patch", "slurmcluster", "default", "--type=merge", `--patch=${patch}`);
   }
 

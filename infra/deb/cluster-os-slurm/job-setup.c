@@ -90,6 +90,8 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   run((char *const[]){argv[1], "step", uid, NULL});
   bool exists = make_directory(spank, &job);
   if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
+  /* SLURM numbers GPUs by PCI address, and CUDA by speed unless told otherwise. */
+  spank_setenv(spank, "CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
   return 0;
 }
 

@@ -13,6 +13,8 @@ export interface FirewallWish {
   readonly openPorts: readonly PortRange[];
   /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
   readonly frontDoorPorts?: readonly PortRange[];
+  /** Ports for MPI on the LAN, and the IPv4 addresses that may connect to them. */
+  readonly mpi?: { readonly ports: PortRange; readonly peers: readonly string[] };
   /** Interfaces of the cluster's own, from which everything may come: the mesh and the bridge of this machine's pods. */
   readonly clusterInterfaces: readonly string[];
   /**
@@ -83,6 +85,7 @@ function planInput(wish: FirewallWish): Chain {
     refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
     // After that refusal, because haproxy also listens on the mesh address.
     ...frontDoor(wish),
+    ...directMpi(wish),
     ...(innerInterfaces.length === 0
       ? []
       : [accept("other networks inside this machine", incoming(innerInterfaces))]),
@@ -140,6 +143,12 @@ function frontDoor({ frontDoorPorts = [] }: FirewallWish): readonly Rule[] {
     const ranges = frontDoorPorts.filter((range) => range.protocol === protocol);
     return ranges.length === 0 ? [] : [accept("JupyterHub's front door", ports(protocol, ranges))];
   });
+}
+
+function directMpi({ mpi }: FirewallWish): readonly Rule[] {
+  if (!mpi || mpi.peers.length === 0) return [];
+  const fromPeers = is(payload("ip", "saddr"), anyOf(mpi.peers));
+  return [accept("MPI between members", fromPeers, ports(mpi.ports.protocol, [mpi.ports]))];
 }
 
 function accept(comment: string, ...conditions: readonly Statement[]): Rule {

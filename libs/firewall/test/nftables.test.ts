@@ -82,6 +82,24 @@ else {
       expect(listing).to.match(/ip daddr .* counter packets [1-9]\d* .* drop/);
     });
 
+    it("opens the MPI ports to the listed addresses only, and not on the mesh address", async () => {
+      const [target, ssh] = ["tcp/192.0.2.1/5000", "tcp/192.0.2.1/22"];
+      const admit = async (...peers: readonly string[]) => {
+        const direct = planFirewall({
+          ...wish,
+          mpi: { ports: { protocol: "tcp", first: OTHER, last: OTHER + 9 }, peers },
+        });
+        await nftables.replace(direct);
+        expect(differences(await nftables.observe(), direct)).to.deep.equal([]);
+      };
+      await admit("192.0.2.8", "192.0.2.9");
+      const closed = ["tcp/192.0.2.1/6443", "udp/192.0.2.1/5000", "tcp/10.86.0.1/5000"];
+      expect(await around.probe("neighbour", closed, [target])).to.deep.equal([target]);
+      await admit("192.0.2.8");
+      expect(await around.probe("neighbour", [target], [ssh])).to.deep.equal([ssh]);
+      await nftables.replace(plan);
+    });
+
     it("lets members and pods reach all, and pods the world", async () => {
       for (const place of ["member", "pod"]) {
         const targets = ["tcp/10.86.0.1/6443", "tcp/10.86.0.1/10250", "udp/10.86.0.1/5000"];

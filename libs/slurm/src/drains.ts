@@ -1,6 +1,5 @@
-import { SLURM_REASON_OWNER } from "@cluster-os/api";
 import type { NodeView } from "./answers.ts";
-import { isRefusal } from "./repeats.ts";
+import { drainOwner } from "./drain-owner.ts";
 import type { WishedDrain } from "./desired-drain.ts";
 
 export type DrainAction =
@@ -8,19 +7,22 @@ export type DrainAction =
   | { readonly kind: "resume"; readonly node: string };
 
 /**
- * What to tell SLURM so that it drains the wished nodes. A drain of somebody else is left alone, when it is wished and when
- * it is not; a node that SLURM does not know yet is drained when it does.
+ * Drains the desired nodes, and resumes those that Cluster-OS drained earlier. A drain that SLURM set after a failure is taken over.
+ * A node that an administrator took out of service is left alone.
  */
 export function planDrains(
   wished: readonly WishedDrain[],
   nodes: readonly NodeView[],
+  hasSiteScripts = true,
 ): readonly DrainAction[] {
   return nodes.flatMap((node): readonly DrainAction[] => {
     const wish = wished.find((drain) => drain.node === node.name);
-    const isDrained = node.states.includes("DRAIN");
-    const isOwn = isDrained && node.reason.startsWith(SLURM_REASON_OWNER);
-    if (wish === undefined) return isOwn ? [{ kind: "resume", node: node.name }] : [];
-    if (isDrained && !isRefusal(node) && (!isOwn || node.reason === wish.reason)) return [];
+    const owner = drainOwner(node, hasSiteScripts);
+    const isOwn = owner === "cluster-os";
+    // slurmctld refuses to resume a node with an invalid registration.
+    const canResume = isOwn && !node.states.includes("INVALID_REG");
+    if (wish === undefined) return canResume ? [{ kind: "resume", node: node.name }] : [];
+    if (owner === "site" || (isOwn && node.reason === wish.reason)) return [];
     return [{ kind: "drain", node: node.name, reason: wish.reason }];
   });
 }

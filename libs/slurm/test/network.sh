@@ -100,6 +100,26 @@ on_b chroot "$root" /usr/sbin/sshd -o UsePAM=no
 patiently inside ssh n-b true
 # PRRTE can lose a harmless race with ssh, and then warns about setpgid.
 check ssh "set -o pipefail; ssh n-b printenv GLOO_SOCKET_IFNAME; bash -lc 'mpirun --host slurmctl,n-b --bind-to none $sum' 2>&1 | grep -v setpgid"
+
+# direct NODE INTERFACE: what node-agent and the firewall do for mpiNetwork: Direct.
+direct() {
+  "$1" mount --mkdir -t tmpfs tmpfs "$root/run/cluster-os-slurm-node"
+  echo "$2 10.99.0.0/24 61000 61999" | "$1" tee "$root/run/cluster-os-slurm-node/mpi-network" >/dev/null
+  for end in sport dport; do "$1" ip rule add ipproto tcp "$end" 61000-61999 lookup main; done
+}
+direct on_a eth0
+direct on_b eth1
+cat "$root/root/sum.py" - >"$root/root/path.py" <<'END'
+    import subprocess
+    print("LAN" if subprocess.check_output("ss -Htn state established dst 10.99.0.2".split()) else "mesh")
+MPI.COMM_WORLD.barrier()
+END
+path="python3 /root/path.py"
+check direct "bash -lc 'srun -N2 $path && salloc --quiet -N2 mpirun --bind-to none $path'"
+check direct-ucx "OMPI_MCA_pml=ucx OMPI_MCA_pml_ucx_tls=any OMPI_MCA_pml_ucx_devices=any srun -N2 $path"
+check direct-declined "bash -lc 'CLUSTER_OS_JOB_INTERFACE=cos0 srun -N2 $path'"
+for on in on_a on_b; do "$on" truncate --size=0 "$root/run/cluster-os-slurm-node/mpi-network"; done
+
 mkdir "$root/root/.openmpi" && echo "btl_tcp_if_exclude = lo,eth0,eth1" >"$root/root/.openmpi/mca-params.conf"
 check own-file "srun -N2 $sum"
 printf '#!/bin/sh\necho "export IDS=$(id -ru):$(id -u)"\n' >"$root/usr/lib/cluster-os/libexec/network-defaults"

@@ -49,6 +49,9 @@ describe("real SLURM and Open MPI on two nodes whose LAN rejects TCP", function 
     ["the user's exclude list replaces an inherited default", "own-exclude", "sum 4\n"],
     ["so does one in the user's parameter file", "own-file", "sum 4\n"],
     ["an SSH command has the defaults, and mpirun works over SSH", "ssh", "cos0\nsum 4\n"],
+    ["Direct uses the LAN, whose interfaces have different names", "direct", "sum 4\nLAN\nsum 4\nLAN\n"],
+    ["Direct works over UCX", "direct-ucx", "sum 4\nLAN\n"],
+    ["a job can choose the mesh despite Direct", "direct-declined", "sum 4\nmesh\n"],
     ["the plugin runs its program as the job's user", "user", "65534:65534\n"],
   ] as const;
   for (const [title, name, output] of table)

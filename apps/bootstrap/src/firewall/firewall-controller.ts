@@ -1,4 +1,4 @@
-import type { ClusterConfigFile, FirewallReport } from "@cluster-os/api";
+import { MPI_PORTS, type ClusterConfigFile, type FirewallReport } from "@cluster-os/api";
 import {
   countOf,
   describeRule,
@@ -28,6 +28,8 @@ export interface FirewallControllerOptions {
   readonly clusterPorts: () => readonly string[];
   /** The ports of JupyterHub's front door; none while it is closed. */
   readonly frontDoorPorts?: () => readonly string[];
+  /** The addresses that may connect to the MPI ports; none while MPI uses the mesh. */
+  readonly mpiPeers?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -105,7 +107,8 @@ export class FirewallController {
     const { clusterPorts, frontDoorPorts, addressPlan } = this.#options;
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
     const wish = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
-    return wish && planFirewall(wish);
+    const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
+    return wish && planFirewall({ ...wish, mpi: { ports: MPI_PORTS, peers } });
   }
 
   #openPorts(): NonNullable<FirewallReport["openPorts"]> {

@@ -23,13 +23,16 @@ export class FirewallPart {
   readonly #ports: ClusterPorts;
   readonly #sync: PortSync;
   readonly #readFrontDoorPorts: DaemonOptions["firewall"]["readFrontDoorPorts"];
+  readonly #readMpiPeers: DaemonOptions["firewall"]["readMpiPeers"];
   readonly #onChange: () => void;
   #frontDoorPorts: readonly string[] = [];
+  #mpiPeers: readonly string[] = [];
 
   constructor({ machine, protocol, view, feed, onChange }: FirewallPartOptions) {
     const { settings, config, clusterSettings, keys, clock, rng } = machine;
     const logger = machine.logger.child({ part: "firewall" });
     this.#readFrontDoorPorts = machine.firewall.readFrontDoorPorts;
+    this.#readMpiPeers = machine.firewall.readMpiPeers;
     this.#onChange = onChange;
     this.#ports = new ClusterPorts({
       path: join(dirname(settings.clusterConfigurationPath), "open-ports.json"),
@@ -52,6 +55,7 @@ export class FirewallPart {
       ...machine.firewall,
       addressPlan: () => view.addressPlan,
       clusterPorts: () => this.#ports.current,
+      mpiPeers: () => this.#mpiPeers,
       frontDoorPorts: () => this.#frontDoorPorts,
       logger,
     });
@@ -62,6 +66,15 @@ export class FirewallPart {
     await this.#ports.load();
     // A failure is logged by the next round.
     await this.syncFrontDoor().catch(() => undefined);
+    await this.syncMpiPeers().catch(() => undefined);
+  }
+
+  /** One round of checking which addresses may use the MPI ports. */
+  async syncMpiPeers(): Promise<void> {
+    const peers = (await this.#readMpiPeers?.()) ?? [];
+    if (isDeepStrictEqual(peers, this.#mpiPeers)) return;
+    this.#mpiPeers = peers;
+    this.#onChange();
   }
 
   /** One round of checking whether JupyterHub's front door has opened or closed. */

@@ -12,9 +12,13 @@ export function desiredDrains(
   behind: readonly string[],
 ): WishedDrain[] {
   const isOutage = isStorageOutage(all);
+  const isAnyReporting = members.some(({ isSilent }) => isSilent !== true);
   return members.flatMap((machine) => {
     const why =
-      whyDrained(machine, behind) ?? whyWithoutHomes(machine, isOutage) ?? machine.environmentProblem;
+      whyDrained(machine, behind) ??
+      whyUnhealthy(machine, isAnyReporting) ??
+      whyWithoutHomes(machine, isOutage) ??
+      machine.environmentProblem;
     return why === undefined ? [] : [{ node: machine.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
   });
 }
@@ -24,6 +28,11 @@ function whyDrained(machine: Machine, behind: readonly string[]): string | undef
   if (machine.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
   if (machine.refusesJobs === true) return "spec.roles does not include slurm-worker";
   return behind.includes(machine.name) ? "does not have the newest key" : undefined;
+}
+
+/** SLURM would send jobs to a dead node for minutes. If all nodes are silent, the fault is the API's. */
+function whyUnhealthy({ isSilent, slurm }: Machine, isAnyReporting: boolean): string | undefined {
+  return isSilent === true && isAnyReporting ? "the node has stopped reporting" : slurm?.healthProblem;
 }
 
 function whyWithoutHomes({ storageProblem }: Machine, isOutage: boolean): string | undefined {

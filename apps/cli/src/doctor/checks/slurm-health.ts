@@ -1,0 +1,11 @@
+import { finding, type Finding } from "../catalogue.ts";
+import type { MachineFacts } from "../facts.ts";
+
+export function checkSlurmHealth({ slurmHealth }: MachineFacts): readonly Finding[] {
+  const { problems = [], drainReason, mpiProblem } = slurmHealth ?? {};
+  const findings = problems.map((problem) => finding("slurm-node-unhealthy", problem));
+  if (drainReason !== undefined && problems.length === 0)
+    findings.push(finding("slurm-node-drained", `SLURM has drained this node: ${drainReason}`));
+  if (mpiProblem !== undefined) findings.push(finding("mpi-not-direct", mpiProblem));
+  return findings;
+}

@@ -1,0 +1,12 @@
+import { SLURM_HEALTH_PATH, SlurmHealthReport } from "@cluster-os/api";
+import type { Machine } from "../machines.ts";
+import { readFrom } from "./read.ts";
+
+/** The result of node-agent's last health check; undefined on a node without SLURM. */
+export async function readSlurmHealth(machine: Machine): Promise<SlurmHealthReport | undefined> {
+  try {
+    return SlurmHealthReport.parse(JSON.parse((await readFrom(machine, ["cat", SLURM_HEALTH_PATH])) ?? ""));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,121 @@
+import {
+  LAN_ADDRESSES_MAX,
+  MPI_NETWORK_PATH,
+  MPI_PEERS_PATH,
+  MPI_PORTS,
+  readSlurmConfig,
+  SLURM_HEALTH_PATH,
+  SLURM_NODE_DIRECTORY,
+  type SlurmHealthReport,
+  type SlurmNodeStatus,
+} from "@cluster-os/api";
+import { isFailureReason } from "@cluster-os/slurm";
+import type { RoleContext, RoleLoop } from "../../role.ts";
+import type { SlurmSeen } from "../wish.ts";
+import { diskProblem, gpusToCheck, type Gpu } from "./health.ts";
+import type { CheckedHost, Lan } from "./host.ts";
+
+/** slurmd's spool and the jobs' TMPDIR. */
+const DIRECTORIES = ["/var/lib/slurm/slurmd", "/var/lib/slurm-tmp"];
+/** Survives a restart of node-agent but no reboot, after which a GPU that was taken out is no longer missed. */
+const CHECKED_GPUS_PATH = `${SLURM_NODE_DIRECTORY}/gpus.json`;
+
+export interface NodeChecksOptions extends Pick<RoleContext, "self"> {
+  readonly host: CheckedHost;
+  readonly seen: () => Promise<SlurmSeen | undefined>;
+  /** The rest of the role's status. */
+  readonly report: () => SlurmNodeStatus | undefined;
+}
+
+/** Checks the disks and GPUs that jobs need, and applies `spec.mpiNetwork`. slurm-operator acts on the status. */
+export class NodeChecks {
+  readonly #options: NodeChecksOptions;
+  readonly #diskProblems = new Map<string, string>();
+  #gpuProblems: readonly string[] = [];
+  #lans: readonly Lan[] = [];
+  #mpiProblem: string | undefined;
+
+  constructor(options: NodeChecksOptions) {
+    this.#options = options;
+  }
+
+  loops(): readonly RoleLoop[] {
+    return [
+      { name: "slurm mpi network", everyMs: 5000, round: () => this.#applyMpiNetwork() },
+      { name: "slurm gpus", everyMs: 30_000, round: (signal) => this.#checkGpus(signal) },
+      { name: "slurm disks", everyMs: 5000, round: () => this.#checkDisks() },
+    ];
+  }
+
+  /** Empty on a healthy node that uses the mesh: an older CRD refuses these fields. */
+  status(): Pick<SlurmNodeStatus, "healthProblem" | "lanAddresses"> {
+    const [healthProblem] = this.#problems;
+    const lanAddresses = this.#lans.map(({ address, subnet }) => ({ address, subnet }));
+    return {
+      ...(healthProblem !== undefined && { healthProblem }),
+      ...(lanAddresses.length > 0 && { lanAddresses }),
+    };
+  }
+
+  get #problems(): string[] {
+    return [...this.#diskProblems.values(), ...this.#gpuProblems];
+  }
+
+  async #checkDisks(): Promise<void> {
+    const { host, report } = this.#options;
+    for (const path of DIRECTORIES) {
+      const problem = await host.disk(path).then(
+        (disk) => diskProblem(path, disk, this.#diskProblems.has(path)),
+        // slurmd creates a missing spool, and jobs fall back to /tmp.
+        ({ code = "unknown error" }: NodeJS.ErrnoException) =>
+          code === "ENOENT" ? undefined : `the disk of ${path} is not writable (${code})`,
+      );
+      if (problem === undefined) this.#diskProblems.delete(path);
+      else this.#diskProblems.set(path, problem);
+    }
+    const reason = report()?.view?.reason ?? "";
+    const health: SlurmHealthReport = {
+      problems: this.#problems,
+      drainReason: isFailureReason(reason) ? reason : undefined,
+      mpiProblem: this.#mpiProblem,
+    };
+    await host.write(SLURM_HEALTH_PATH, JSON.stringify(health));
+  }
+
+  async #checkGpus(signal: AbortSignal): Promise<number | void> {
+    const { host, seen, self } = this.#options;
+    const objects = await seen();
+    if (!objects) return 500;
+    const gresConf = readSlurmConfig(objects.config)?.files["gres.conf"] ?? "";
+    const before = JSON.parse((await host.read(CHECKED_GPUS_PATH)) ?? "[]") as readonly Gpu[];
+    const present = await host.gpus();
+    const gpus = gpusToCheck((await self(signal)).name, gresConf, present, before);
+    const problems: string[] = [];
+    for (const gpu of gpus) {
+      const fault = present.includes(gpu)
+        ? await host.probe(gpu, signal)
+        : "has lost its driver or device file";
+      if (fault !== undefined) problems.push(`GPU ${gpu.address} (${gpu.file}) ${fault}`);
+    }
+    this.#gpuProblems = problems;
+    await host.write(CHECKED_GPUS_PATH, JSON.stringify(gpus));
+  }
+
+  async #applyMpiNetwork(): Promise<number | void> {
+    const { host, seen } = this.#options;
+    const objects = await seen();
+    if (!objects) return 500;
+    const isDirect = objects.cluster?.spec?.mpiNetwork === "Direct";
+    const lans = isDirect ? (await host.lans()).slice(0, LAN_ADDRESSES_MAX) : [];
+    // A node that waits for its DHCP lease does not move the whole cluster to the mesh.
+    if (!isDirect || lans.length > 0) this.#lans = lans;
+    const status = isDirect ? objects.cluster?.status?.mpiNetwork : undefined;
+    this.#mpiProblem = status?.message;
+    const lan = this.#lans.find(({ subnet }) => subnet === status?.subnet);
+    await host.write(MPI_PEERS_PATH, (status?.addresses ?? []).map((address) => `${address}\n`).join(""));
+    await host.write(
+      MPI_NETWORK_PATH,
+      lan ? `${lan.name} ${lan.subnet} ${MPI_PORTS.first} ${MPI_PORTS.last}\n` : "",
+    );
+  }
+}

@@ -1,0 +1,48 @@
+import { expect } from "chai";
+import { desiredDrains } from "../src/plan/drains.ts";
+import type { Machine } from "../src/plan/machine.ts";
+import { planMpiNetwork } from "../src/plan/mpi-network.ts";
+import { machine } from "./fixtures.ts";
+
+const on = (name: string, addresses: readonly string[], change: Partial<Machine> = {}) =>
+  machine(
+    name,
+    { lanAddresses: addresses.map((address) => ({ address, subnet: address.replace(/\d+$/, "0/24") })) },
+    change,
+  );
+
+describe("planMpiNetwork", () => {
+  it("chooses the subnet that all nodes share", () => {
+    const { subnet } = planMpiNetwork([on("n-a", ["10.0.1.1", "10.0.2.1"]), on("n-b", ["10.0.2.2"])]);
+    expect(subnet).to.equal("10.0.2.0/24");
+  });
+
+  it("stays on the mesh while a node reports no address there, and names it", () => {
+    const { subnet, message } = planMpiNetwork([on("n-a", ["10.0.1.1"]), machine("n-old")]);
+    expect(subnet).to.equal(undefined);
+    expect(message).to.include("10.0.1.0/24 is reported by n-old;");
+  });
+
+  it("neither admits nor waits for revoked and silent nodes", () => {
+    const nodes = [
+      on("n-a", ["10.0.1.1"]),
+      on("n-b", ["10.0.1.2"], { isGone: true }),
+      on("n-c", ["10.0.3.3"], { isSilent: true }),
+    ];
+    expect(planMpiNetwork(nodes)).to.deep.equal({ subnet: "10.0.1.0/24", addresses: ["10.0.1.1"] });
+  });
+});
+
+describe("drains for health", () => {
+  const reasons = (...nodes: Machine[]) => desiredDrains(nodes, nodes, []).map(({ reason }) => reason);
+  const silent = machine("n-b", {}, { isSilent: true });
+
+  it("give the node's problem as the reason", () => {
+    expect(reasons(machine("n-a", { healthProblem: "full" }))).to.deep.equal(["cluster-os: full"]);
+  });
+
+  it("include a silent node, unless all are silent", () => {
+    expect(reasons(machine("n-a"), silent)).to.deep.equal(["cluster-os: the node has stopped reporting"]);
+    expect(reasons(silent)).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,168 @@
+/** Nodes that leave and return by themselves, and MPI on the LAN. The storage scenario covers a failed /home mount. */
+import { MPI_NETWORK_PATH, MPI_PORTS } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
+import { delay } from "@cluster-os/std/drivers";
+import { expect } from "chai";
+import { must, patch } from "../../support/cluster-os.ts";
+import { findingKinds, found } from "../../support/doctor.ts";
+import type { LabNode } from "../../support/machines.ts";
+import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
+import { addUser, runAs, uniqueName } from "../../support/users.ts";
+import { StorageCluster } from "../storage/cluster.ts";
+
+const SPOOL = "/var/lib/slurm/slurmd";
+const FULL = `the disk of ${SPOOL} is full`;
+const PATIENT_MS = 2 * MINUTE_MS;
+
+/** Rank 0 prints the local address of the connection that carried the most data. */
+const BUSIEST_ADDRESS = `
+import os, re, subprocess
+from mpi4py import MPI
+world = MPI.COMM_WORLD
+world.alltoall([bytes(2**22)] * world.size)
+if world.rank == 0:
+    lines = subprocess.check_output(["ss", "-HOtnpi"], text=True).splitlines()
+    own = [line for line in lines if f"pid={os.getpid()}," in line and "bytes_sent" in line]
+    print(max(own, key=lambda line: int(re.search(r"bytes_sent:(\\d+)", line)[1])).split()[3].split(":")[0])
+world.barrier()
+`;
+
+describe("node health and the MPI network (disruptive)", function () {
+  this.timeout(10 * MINUTE_MS);
+  const cluster = new StorageCluster();
+  const user = uniqueName("health");
+  let controller: LabNode, node: LabNode, other: LabNode;
+
+  const scontrol = (...args: readonly string[]) => controller.machine.run(["scontrol", ...args]);
+  const reasonOf = async ({ name }: LabNode) =>
+    /Reason=(.*) \[/.exec(await scontrol("show", "node", name))?.[1];
+  const waitForReason = (one: LabNode, reason: string | undefined) =>
+    eventually(reason ?? "resumed", async () => expect(await reasonOf(one)).to.equal(reason), PATIENT_MS);
+  async function asUser(script: string): Promise<string> {
+    const { exitCode, stdout, stderr } = await runAs(controller.machine, user, script);
+    expect(exitCode, stderr).to.equal(0);
+    return stdout.trim();
+  }
+
+  before("three nodes and a user", async () => {
+    await cluster.boot();
+    await cluster.becomeHealthy();
+    await addUser(cluster.lab, user, cluster.machines);
+  });
+  beforeEach("the cluster is healthy", async () => {
+    await cluster.becomeHealthy();
+    const active = (await slurmCluster()).status?.activeController?.node;
+    [controller, node, other] = cluster.three(cluster.nodes.find(({ name }) => name === active));
+  });
+  after(() => must(["kubectl", "delete", "clusteruser", user, "--ignore-not-found", "--wait=false"]));
+  after(endLab);
+
+  it("a full spool drains a node until there is room, its job then runs, and an administrator's drain stays", async () => {
+    await using undo = new AsyncDisposableStack();
+    await scontrol("update", `NodeName=${other.name}`, "State=DRAIN", "Reason=new fan");
+    undo.defer(async () => void (await scontrol("update", `NodeName=${other.name}`, "State=RESUME")));
+    const job = await submit(controller.machine, "--hold", `--nodelist=${node.name}`, "--wrap=true");
+    undo.defer(async () => void (await controller.machine.exec(["scancel", job])));
+    for (const { machine } of [other, node]) undo.use(await fillSpool(machine));
+    // The job normally arrives before the health check's drain, and is held.
+    await scontrol("release", job);
+    await waitForReason(node, `cluster-os: ${FULL}`);
+    expect(await jobState(controller.machine, job)).to.equal("PENDING");
+    expect((await found(node.machine.name, "slurm-node-unhealthy", PATIENT_MS)).what).to.equal(FULL);
+    expect((await slurmCluster()).status?.drains?.map((drain) => drain.node)).to.include(other.name);
+
+    for (const { machine } of [other, node]) await machine.run(["rm", `${SPOOL}/filler`]);
+    await waitForReason(node, undefined);
+    expect(await findingKinds(node.machine.name)).not.to.include("slurm-node-unhealthy");
+    // SLURM delays a requeued job by two minutes.
+    const hasRun = async () => (await jobState(controller.machine, job)) === "COMPLETED";
+    await timed("the job has run", hasRun, 3 * MINUTE_MS);
+    expect(await reasonOf(other)).to.equal("new fan");
+  });
+
+  it("Direct moves MPI to the LAN, whose ports only members reach, and Mesh closes them", async () => {
+    await using undo = new AsyncDisposableStack();
+    const [address = "", ...others] = await Promise.all(
+      [node, controller, other].map(({ machine }) => machine.lanAddress()),
+    );
+    const [inside, outside] = [MPI_PORTS.last, MPI_PORTS.last + 1];
+    const listen = [inside, outside].map((port) => `--socket-property=ListenStream=0.0.0.0:${port}`);
+    await node.machine.run(["systemd-run", `--unit=${user}`, ...listen, "sleep", "600"]);
+    undo.defer(async () => void (await node.machine.exec(["systemctl", "stop", `${user}.socket`, user])));
+    const reaches = async (from: Pick<Machine, "exec">, port: number) =>
+      (await from.exec(["timeout", "3", "bash", "-c", `: </dev/tcp/${address}/${port}`])).exitCode === 0;
+    const mpi = (launcher: string) => asUser(`${launcher} python3 -c '${BUSIEST_ADDRESS}'`);
+    const job = "--quiet --nodes=3 --time=2";
+    const switchTo = async (mpiNetwork: "Direct" | null) => {
+      await patch("slurmcluster", "default", { spec: { mpiNetwork } });
+      await eventually(
+        mpiNetwork ?? "Mesh",
+        async () => {
+          for (const machine of cluster.machines)
+            expect((await machine.run(["cat", MPI_NETWORK_PATH])) !== "").to.equal(mpiNetwork !== null);
+          expect(await reaches(other.machine, inside), "the port is open").to.equal(mpiNetwork !== null);
+        },
+        PATIENT_MS,
+      );
+    };
+
+    try {
+      await switchTo("Direct");
+      expect(await mpi(`srun ${job}`)).to.be.oneOf([address, ...others]);
+      expect(await mpi(`salloc ${job} mpirun`)).to.be.oneOf([address, ...others]);
+      expect(await reaches(cluster.lab.laptop(), 22), "the laptop, to SSH").to.equal(true);
+      expect(await reaches(cluster.lab.laptop(), inside), "the laptop").to.equal(false);
+      expect(await reaches(other.machine, outside), "a member, to another port").to.equal(false);
+    } finally {
+      await switchTo(null);
+    }
+    expect(await mpi(`srun ${job}`)).to.be.oneOf(cluster.nodes.map(({ meshAddress }) => meshAddress));
+  });
+
+  it("a job that writes to /home survives a network outage of two minutes", async () => {
+    const stop = `/run/${user}.stop`;
+    const step = `until [ -e ${stop} ]; do echo running; sleep 2; done; echo finished`;
+    const nodes = `--nodes=2 --nodelist=${node.name},${other.name}`;
+    const wrap = `srun sh -ec "${step}"`;
+    const job = await asUser(`sbatch --parsable --no-requeue ${nodes} --output=outage --wrap='${wrap}'`);
+    try {
+      await eventually("the job runs", () => asUser("grep -q running outage"));
+      // The node that has the output file open.
+      const cut = (await scontrol("show", "job", job)).includes(`BatchHost=${node.name}`) ? node : other;
+      await cluster.lab.unplug(cut.machine.number);
+      await delay(2 * MINUTE_MS);
+      await cluster.lab.heal();
+      await eventually(
+        "the node is back in service",
+        async () => {
+          await cut.machine.run(["squeue"]);
+          expect(await scontrol("show", "node", cut.name)).not.to.match(/DRAIN|DOWN|NOT_RESPONDING/);
+        },
+        3 * MINUTE_MS,
+      );
+      expect(await jobState(controller.machine, job)).to.equal("RUNNING");
+      for (const { machine } of [node, other]) await machine.run(["touch", stop]);
+      await eventually(
+        "the job has ended",
+        async () => expect(await jobState(controller.machine, job)).to.equal("COMPLETED"),
+        3 * MINUTE_MS,
+      );
+      expect(await asUser("grep -c finished outage")).to.equal("2");
+    } finally {
+      await cluster.lab.heal();
+      await controller.machine.exec(["scancel", job]);
+    }
+  });
+});
+
+/** Moves slurmd's spool to a small file system, and fills that. */
+async function fillSpool(machine: Machine): Promise<AsyncDisposable> {
+  const script = `
+    copy=$(mktemp -d) && cp -a ${SPOOL}/. "$copy"
+    mount -t tmpfs -o size=8m,mode=755 spool ${SPOOL}
+    cp -a "$copy/." ${SPOOL} && rm -r "$copy"
+    cat /dev/zero >${SPOOL}/filler || true`;
+  await machine.run(["sh", "-ec", script]);
+  return { [Symbol.asyncDispose]: async () => void (await machine.run(["umount", "--lazy", SPOOL])) };
+}
