@@ -148,6 +148,26 @@ spec:
                     x-kubernetes-validations:
                       - rule: self.matches(r"^[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?[/](tcp|udp)$") && int(self.findAll('[0-9]+')[0]) <= 65535 && (!self.contains('-') || (int(self.findAll('[0-9]+')[0]) <= int(self.findAll('[0-9]+')[1]) && int(self.findAll('[0-9]+')[1]) <= 65535))
                         message: must be a port from 1 to 65535 or an ascending range, with its protocol, for example 443/tcp or 60000-61000/udp
+                apiAccess:
+                  description: If present, the servers offer the Kubernetes API to the LAN on port 16443. `cluster-os kubeconfig` sets it, and adds the port to `openPorts`.
+                  type: object
+                  properties:
+                    address:
+                      description: A floating address on the LAN. One server has it, and another takes it over if that one fails.
+                      type: string
+                      minLength: 1
+                      maxLength: 15
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])$")
+                          message: must be an IPv4 address, for example 192.168.1.250
+                    dhcpClientId:
+                      description: The client identifier under which the address is leased by DHCP. Absent for a static address.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^([0-9a-f]{2}){2,32}$")
+                          message: must be 2 to 32 bytes in lowercase hexadecimal
                 proxy:
                   description: The proxy for downloads from outside the cluster. Builds of software environments use it.
                   type: object

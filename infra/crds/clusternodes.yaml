@@ -183,6 +183,23 @@ spec:
                       minimum: 0
                       description: Number of logical CPUs.
                       format: int64
+                    cpuTopology:
+                      description: How the logical CPUs are arranged.
+                      type: object
+                      properties:
+                        sockets:
+                          type: integer
+                          minimum: 1
+                          description: Number of processor packages.
+                          format: int64
+                        cores:
+                          type: integer
+                          minimum: 1
+                          description: Number of physical cores in all packages.
+                          format: int64
+                      required:
+                        - sockets
+                        - cores
                     memory:
                       type: string
                       pattern: ^[0-9]+(Ki|Mi|Gi|Ti)?$
@@ -190,7 +207,7 @@ spec:
                     gpus:
                       type: integer
                       minimum: 0
-                      description: Number of compute-capable GPUs.
+                      description: Number of compute-capable GPUs, excluding integrated graphics.
                       format: int64
                     gpuDevices:
                       description: GPUs of the node.
@@ -215,6 +232,13 @@ spec:
                           device:
                             type: string
                             description: PCI device ID, for example 0x2330.
+                          model:
+                            description: Model name from the PCI ID database, for example GeForce RTX 3090.
+                            type: string
+                            maxLength: 128
+                          integrated:
+                            description: Whether the GPU is a part of the processor.
+                            type: boolean
                           driver:
                             description: Kernel driver bound to the GPU. Absent if there is none.
                             type: string
@@ -424,6 +448,34 @@ spec:
                           maxLength: 256
                       required:
                         - states
+                    accounting:
+                      description: Whether slurmdbd serves the managed accounting database on this node.
+                      type: string
+                      enum:
+                        - Stopped
+                        - Running
+                    healthProblem:
+                      description: Why the node fails its health check and is drained.
+                      type: string
+                      maxLength: 200
+                    lanAddresses:
+                      description: "Addresses for `mpiNetwork: Direct`, fastest link first."
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          address:
+                            type: string
+                            maxLength: 15
+                            description: IPv4 address of the node.
+                          subnet:
+                            type: string
+                            maxLength: 18
+                            description: Its subnet, as a CIDR.
+                        required:
+                          - address
+                          - subnet
                     configHash:
                       description: Hash of the configuration that slurmctld is using. Reported by the controller.
                       type: string

@@ -93,7 +93,7 @@ spec:
                     maxLength: 2048
                     pattern: ^(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(256|384|521)|sk-ssh-ed25519@openssh\.com|sk-ecdsa-sha2-nistp256@openssh\.com) [A-Za-z0-9+/]{32,}={0,3}( [A-Za-z0-9@._+-]([A-Za-z0-9 @._+-]*[A-Za-z0-9@._+-])?)?$
                 admin:
-                  description: Whether the user may run sudo with their password, and log in as root with their SSH keys.
+                  description: Whether the user may run sudo with their password, log in as root with their SSH keys, and administer Kubernetes with their kubeconfig.
                   type: boolean
                 homeQuota:
                   description: "Size limit of the shared home. Default: `spec.defaultHomeQuota` of the SharedFilesystem."
@@ -104,7 +104,7 @@ spec:
                     - rule: self.matches(r"^[1-9][0-9]{0,5}(Mi|Gi|Ti)$")
                       message: a size is a whole number with Mi, Gi or Ti, for example 50Gi
                 disabled:
-                  description: Whether new logins are refused. The UID and the files stay.
+                  description: Whether new logins are refused and kubeconfigs are revoked. The UID and the files stay.
                   type: boolean
               x-kubernetes-validations:
                 - rule: has(self.uid) == has(oldSelf.uid) && (!has(self.uid) || self.uid == oldSelf.uid)

@@ -360,6 +360,15 @@ spec:
                       minimum: 0
                       maximum: 100
                       format: int64
+                jobConfinement:
+                  description: "Whether each job is confined to the memory, cores and GPUs that it was given. Nodes then also register their CPU topology and GPU types. A change drains all nodes and applies once no job runs. If absent, the current mode stays: Enabled in a new cluster, Disabled in one upgraded from 0.1.0."
+                  type: string
+                  enum:
+                    - Enabled
+                    - Disabled
+                integratedGpus:
+                  description: Whether a node without a usable graphics card offers its integrated graphics to jobs.
+                  type: boolean
                 topology:
                   description: Network topology of the nodes. If absent, the network is treated as flat.
                   type: object
@@ -374,6 +383,12 @@ spec:
                       description: Label in the ClusterNode spec that names the node's switch, for example topology.kubernetes.io/rack. SLURM places each job on as few switches as possible.
                   required:
                     - label
+                mpiNetwork:
+                  description: "Network for MPI's data. Mesh, the default: encrypted by WireGuard. Direct: the LAN, which is faster but unencrypted; TCP ports 61000-61999 open to the members' addresses. Change it while no MPI job runs."
+                  type: string
+                  enum:
+                    - Mesh
+                    - Direct
                 gpuDetection:
                   default: Reported
                   description: "How SLURM discovers GPUs. Reported: from the ClusterNode status. NVML: through NVIDIA's library, which also detects links and CPU affinity and must be installed on the nodes."
@@ -390,8 +405,60 @@ spec:
                       default: false
                       description: Whether slurmrestd runs on the controller's node. It also runs while a JupyterHub exists. Create a SlurmToken to access it.
                       type: boolean
+                accounting:
+                  default: Managed
+                  description: "Managed: if the cluster has shared storage, it runs the database for sacct and sreport there. None: it stops that database and keeps its files. Ignored if `database` is set."
+                  type: string
+                  enum:
+                    - Managed
+                    - None
+                mail:
+                  description: SMTP relay for `--mail-type`. If it needs a login, put `username` and `password` in Secret `slurm-default-mail` in namespace `cluster-os`. If absent, sbatch warns that no mail will be sent.
+                  type: object
+                  properties:
+                    host:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$")
+                          message: host must be a host name or an IPv4 address
+                      description: The SMTP server.
+                    port:
+                      description: Port of the SMTP server. Defaults to 587 for StartTLS, 465 for TLS and 25 for None.
+                      type: integer
+                      minimum: 1
+                      maximum: 65535
+                      format: int64
+                    encryption:
+                      default: StartTLS
+                      description: The server's certificate is verified. With None, a login is never sent.
+                      type: string
+                      enum:
+                        - StartTLS
+                        - TLS
+                        - None
+                    sender:
+                      type: string
+                      minLength: 1
+                      maxLength: 254
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^[A-Za-z0-9._+-]+@[A-Za-z0-9.-]+$")
+                          message: sender must be a plain mail address, for example slurm@example.org
+                      description: Address that the mail comes from.
+                    domain:
+                      description: Appended to recipients without a domain, such as the user name of a job without `--mail-user`. If absent, they get no mail.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$")
+                          message: domain must be a domain name, for example example.org
+                  required:
+                    - host
+                    - sender
                 database:
-                  description: Accounting database for sacct, sreport and fair-share scheduling. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`. If absent, only a log of recently completed jobs is kept.
+                  description: An external accounting database, used instead of the managed one. slurmdbd runs on the controller's node and logs in with `username` and `password` from Secret `slurm-default-database` in namespace `cluster-os`.
                   type: object
                   properties:
                     host:
@@ -482,6 +549,7 @@ spec:
                 gpuDetection: Reported
                 rest:
                   enabled: false
+                accounting: Managed
                 extraConfiguration: []
             status:
               type: object
@@ -665,6 +733,43 @@ spec:
                       maxLength: 64
                   required:
                     - hash
+                jobConfinement:
+                  description: Whether each job is confined to its memory, cores and GPUs.
+                  type: object
+                  properties:
+                    mode:
+                      type: string
+                      enum:
+                        - Enabled
+                        - Disabled
+                      description: The mode in effect.
+                    waitingFor:
+                      description: What a requested change is waiting for.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - mode
+                mpiNetwork:
+                  description: Present while `spec.mpiNetwork` is Direct.
+                  type: object
+                  properties:
+                    subnet:
+                      description: The LAN that MPI uses. Absent while it uses the mesh.
+                      type: string
+                      maxLength: 18
+                    message:
+                      description: Why MPI still uses the mesh, and what to do.
+                      type: string
+                      maxLength: 1024
+                    addresses:
+                      maxItems: 16384
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 15
+                      description: LAN addresses that may connect to the MPI ports.
+                  required:
+                    - addresses
                 drains:
                   description: Nodes that should be drained, with reasons. node-agent on the controller's node applies them.
                   x-kubernetes-list-type: map
@@ -687,7 +792,7 @@ spec:
                       - node
                       - reason
                 conditions:
-                  description: "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied and KeysSynced."
+                  description: "Conditions: Ready, ControllerAvailable, StateReplicated, FailoverReady, ConfigApplied, KeysSynced and, with the managed database, AccountingReady."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -42,6 +42,8 @@ export interface KubectlResult {
 export interface ApiServer extends AsyncDisposable {
   readonly url: string;
   readonly caPem: string;
+  /** The key that signs the tokens of ServiceAccounts. */
+  readonly tokenKeyPem: string;
   readonly kubectl: (args: readonly string[], options?: KubectlOptions) => Promise<KubectlResult>;
   /** Signs a certificate request as the cluster's own signer would, for so many seconds. */
   readonly signClient: (csrPem: string, seconds: number) => Promise<string>;
@@ -90,6 +92,7 @@ export async function startApiServer(hyperkube: string): Promise<ApiServer> {
   return {
     url,
     caPem: await readFile(join(folder, "ca.crt"), "utf8"),
+    tokenKeyPem: await readFile(join(folder, "service-accounts.key"), "utf8"),
     kubectl,
     signClient: (csrPem, seconds) => signClient(folder, csrPem, seconds),
     freeze: () => void children[1]?.kill("SIGSTOP"),
@@ -205,7 +208,7 @@ async function makeKeys(folder: string): Promise<void> {
   );
   await writeFile(
     join(folder, "server.ext"),
-    "subjectAltName=IP:127.0.0.1,DNS:localhost\nextendedKeyUsage=serverAuth\n",
+    "subjectAltName=IP:127.0.0.1,DNS:localhost,DNS:kubernetes.default.svc\nextendedKeyUsage=serverAuth\n",
   );
   const sign = ["-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial"];
   await openssl(

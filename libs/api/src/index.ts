@@ -57,6 +57,7 @@ export * from "./resources/slurm-cluster.ts";
 export * from "./resources/slurm-token.ts";
 export { PARAMETER_VALUE, RESERVED_PARAMETERS } from "./resources/slurm/configuration.ts";
 export { LEASE_SECONDS_MAX } from "./resources/slurm/controller.ts";
+export * from "./resources/slurm/node-checks.ts";
 export * from "./resources/slurm/node-status.ts";
 export type { Partition } from "./resources/slurm/partition.ts";
 export * from "./resources/slurm/spec.ts";

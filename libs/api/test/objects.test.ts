@@ -13,6 +13,7 @@ import {
   slurmDatabaseLoginName,
   slurmKeysName,
   slurmLeaseName,
+  slurmMailLoginName,
   nodeLeaseObject,
   USER_ACCOUNTS_SECRET,
   type PlainObject,
@@ -66,6 +67,7 @@ describe("objects", () => {
       SLURM_CLUSTER_NAME,
       slurmConfigName(SLURM_CLUSTER_NAME),
       slurmDatabaseLoginName(SLURM_CLUSTER_NAME),
+      slurmMailLoginName(SLURM_CLUSTER_NAME),
       slurmKeysName(SLURM_CLUSTER_NAME),
       slurmLeaseName(SLURM_CLUSTER_NAME),
     ];

@@ -3,7 +3,13 @@ import { ClusterNode } from "../resources/cluster-node.ts";
 import { SLURM_CLUSTER_NAME, SlurmCluster } from "../resources/slurm-cluster.ts";
 import { grant, type PlainObject } from "./kubernetes-object.ts";
 import { agentLeaseName, agentUser, MANAGED_BY, NAMESPACE } from "./names.ts";
-import { slurmConfigName, slurmDatabaseLoginName, slurmKeysName, slurmLeaseName } from "./slurm/names.ts";
+import {
+  slurmConfigName,
+  slurmDatabaseLoginName,
+  slurmKeysName,
+  slurmLeaseName,
+  slurmMailLoginName,
+} from "./slurm/names.ts";
 
 const READ = ["get", "list", "watch"];
 
@@ -66,7 +72,11 @@ export function agentAccessObjects(nodeName: string): readonly PlainObject[] {
         {
           apiGroups: [""],
           resources: ["secrets"],
-          resourceNames: [slurmKeysName(SLURM_CLUSTER_NAME), slurmDatabaseLoginName(SLURM_CLUSTER_NAME)],
+          resourceNames: [
+            slurmKeysName(SLURM_CLUSTER_NAME),
+            slurmDatabaseLoginName(SLURM_CLUSTER_NAME),
+            slurmMailLoginName(SLURM_CLUSTER_NAME),
+          ],
           verbs: READ,
         },
         ...features.namespaced,

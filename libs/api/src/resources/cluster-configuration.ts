@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
 import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
+import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "./condition.ts";
 import { boundedDuration } from "./duration.ts";
 import { listMap } from "./lists.ts";
@@ -111,6 +112,9 @@ export const ClusterConfigurationSpecSchema = z.object({
     .describe(
       "Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.",
     ),
+  apiAccess: ApiAccess.optional().describe(
+    "If present, the servers offer the Kubernetes API to the LAN on port 16443. `cluster-os kubeconfig` sets it, and adds the port to `openPorts`.",
+  ),
   proxy: ProxySettings.optional().describe(
     "The proxy for downloads from outside the cluster. Builds of software environments use it.",
   ),

@@ -13,6 +13,12 @@ const Gpu = z.object({
   address: z.string().describe("PCI address, for example 0000:65:00.0."),
   vendor: z.enum(["NVIDIA", "AMD", "Intel"]).describe("GPU vendor."),
   device: z.string().describe("PCI device ID, for example 0x2330."),
+  model: z
+    .string()
+    .max(128)
+    .optional()
+    .describe("Model name from the PCI ID database, for example GeForce RTX 3090."),
+  integrated: z.boolean().optional().describe("Whether the GPU is a part of the processor."),
   driver: z.string().optional().describe("Kernel driver bound to the GPU. Absent if there is none."),
   file: z
     .string()
@@ -42,8 +48,15 @@ const Link = z.object({
 /** What a machine has. Sizes of hardware: none of it changes while the machine runs, but for links. */
 export const NodeCapabilities = z.object({
   cpu: z.int().min(0).describe("Number of logical CPUs."),
+  cpuTopology: z
+    .object({
+      sockets: z.int().min(1).describe("Number of processor packages."),
+      cores: z.int().min(1).describe("Number of physical cores in all packages."),
+    })
+    .optional()
+    .describe("How the logical CPUs are arranged."),
   memory: Quantity.describe("Total memory, for example 64319Mi."),
-  gpus: z.int().min(0).describe("Number of compute-capable GPUs."),
+  gpus: z.int().min(0).describe("Number of compute-capable GPUs, excluding integrated graphics."),
   gpuDevices: listMap(Gpu, ["address"], 64, "GPUs of the node."),
   disks: listMap(Disk, ["name"], 256, "Disks, excluding partitions, RAM disks and loop devices."),
   links: listMap(Link, ["name"], 64, "Network interfaces, excluding those of containers and the mesh."),
