@@ -8,6 +8,7 @@ import { readNeighbours } from "../src/doctor/neighbours.ts";
 import { parseInterfaces } from "../src/doctor/parse.ts";
 import { UNITS } from "../src/doctor/checks/units.ts";
 import { ENVIRONMENT_CASES } from "./doctor-environment-cases.ts";
+import { SLURM_HEALTH_CASES } from "./doctor-slurm-health-cases.ts";
 import { JUPYTER_CASES } from "./doctor-jupyter-cases.ts";
 import { STORAGE_CASES } from "./doctor-storage-cases.ts";
 import { clusterStatus, nodeStatus, NOW_MS } from "./support.ts";
@@ -142,10 +143,12 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  ...[...STORAGE_CASES, ...ENVIRONMENT_CASES, ...JUPYTER_CASES].map(({ change, ...rest }) => ({
-    ...rest,
-    facts: facts(change),
-  })),
+  ...[...STORAGE_CASES, ...ENVIRONMENT_CASES, ...JUPYTER_CASES, ...SLURM_HEALTH_CASES].map(
+    ({ change, ...rest }) => ({
+      ...rest,
+      facts: facts(change),
+    }),
+  ),
   { name: "nothing on a healthy machine", facts: facts(), expected: [] },
   {
     name: "nothing on a machine that has just begun to look",

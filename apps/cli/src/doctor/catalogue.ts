@@ -268,6 +268,32 @@ export const CATALOGUE = {
     means: "the page cannot be opened at that node's address, or at cluster-os.local",
     remedy: "follow the advice in the message, and use another node's address meanwhile",
   },
+  "gpu-without-driver": {
+    severity: "warning",
+    means: "SLURM does not offer this GPU to jobs",
+    remedy:
+      "install the vendor's driver and firmware, and reboot; with Secure Boot, NVIDIA's module also needs an enrolled key (`mokutil --import`)",
+  },
+  "jobs-not-confined": {
+    severity: "warning",
+    means: "a job can take the memory, cores and GPUs of other jobs, and can leave processes behind",
+    remedy: `\`cluster-os kubectl patch slurmcluster default --type=merge --patch '{"spec":{"jobConfinement":"Enabled"}}'\`; no job starts until the running ones have ended`,
+  },
+  "slurm-node-unhealthy": {
+    severity: "error",
+    means: "SLURM starts no jobs on this node, and resumes it once the cause is gone",
+    remedy: "free space on a full disk; for a GPU or a read-only disk, read `journalctl --dmesg` and reboot",
+  },
+  "slurm-node-drained": {
+    severity: "warning",
+    means: "a job failed to start or end here; the node is retried, unless your own Prolog or Epilog failed",
+    remedy: "read /var/log/slurm/slurmd.log; to retry now, run `scontrol update NodeName=NAME State=RESUME`",
+  },
+  "mpi-not-direct": {
+    severity: "warning",
+    means: "MPI uses the mesh although `spec.mpiNetwork` is Direct",
+    remedy: "follow the advice in the message, or set it to Mesh",
+  },
   "fixed-job-share": {
     severity: "warning",
     means:

@@ -8,6 +8,7 @@ import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/machine.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
 import { checkProblems } from "./checks/problems.ts";
+import { checkSlurmHealth } from "./checks/slurm-health.ts";
 import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
 import { checkAccounts } from "./checks/users.ts";
@@ -30,6 +31,7 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
   checkCertificates,
   checkKubernetes,
   checkStorage,
+  checkSlurmHealth,
   checkAccounts,
   checkEnvironments,
   checkJupyter,

@@ -1,6 +1,8 @@
+import type { NodeGpu } from "./checks/gpus.ts";
 import type {
   ClusterStatus,
   JupyterHubObject,
+  SlurmHealthReport,
   NodeStatus,
   SharedFilesystemObject,
   StorageNodeStatus,
@@ -146,10 +148,15 @@ export interface MachineFacts {
   }[];
   /** Only a server can read it. */
   readonly jupyterHub?: Pick<JupyterHubObject, "status"> | undefined;
+  readonly slurmHealth?: SlurmHealthReport | undefined;
   /** Absent without the package cluster-os-environments. */
   readonly environments?: EnvironmentFacts | undefined;
   /** Of all nodes. Only a server can read them. */
   readonly frontDoorProblems?: readonly { readonly node: string; readonly message: string }[];
+  /** GPUs of all nodes. Only a server can read them. */
+  readonly gpus?: readonly NodeGpu[];
+  /** The requested mode and the one in effect. Only a server can read them. */
+  readonly jobConfinement?: { readonly desired?: string | undefined; readonly mode?: string } | undefined;
   /** `spec.resources` of the SlurmCluster. Only a server can read it. */
   readonly jobShare?:
     { readonly cpuPercent?: number | undefined; readonly memoryPercent?: number | undefined } | undefined;

@@ -12,6 +12,7 @@ import { lookAtNeighbours } from "./neighbours.ts";
 import { lookAtPaths } from "./paths.ts";
 import { gatherFirewall } from "./firewall/gather.ts";
 import { readFrom } from "./read.ts";
+import { readSlurmHealth } from "./slurm-health.ts";
 import { gatherWorkspace } from "./workspace.ts";
 
 const CERTIFICATES = [
@@ -80,6 +81,7 @@ export async function gatherFacts(
     certificates,
     api,
     ...(await workspace),
+    slurmHealth: await readSlurmHealth(machine),
     nowMs,
   };
 }

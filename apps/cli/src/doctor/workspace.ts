@@ -5,17 +5,26 @@ import {
   SlurmCluster,
   type ClusterNodeObject,
   type NodeStatus,
+  type SlurmClusterObject,
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
 import { readEnvironments } from "../environments/read.ts";
 import { readJupyterHub } from "../jupyter/read.ts";
 import type { Machine } from "../machines.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
+import { gpusOf } from "./checks/gpus.ts";
 import type { MachineFacts } from "./facts.ts";
 
 type WorkspaceFacts = Pick<
   MachineFacts,
-  "storage" | "environments" | "accountProblems" | "jobShare" | "jupyterHub" | "frontDoorProblems"
+  | "storage"
+  | "environments"
+  | "accountProblems"
+  | "gpus"
+  | "jobConfinement"
+  | "jobShare"
+  | "jupyterHub"
+  | "frontDoorProblems"
 >;
 
 export async function gatherWorkspace(
@@ -44,7 +53,7 @@ async function gatherStorage(machine: Machine, role: string | undefined): Promis
 async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> {
   const [nodes, slurm] = await Promise.all([
     readObject<{ readonly items: readonly ClusterNodeObject[] }>(machine, { resource: ClusterNode }),
-    readObject<{ readonly spec?: { readonly resources?: MachineFacts["jobShare"] } }>(machine, {
+    readObject<SlurmClusterObject>(machine, {
       resource: SlurmCluster,
       name: SLURM_CLUSTER_NAME,
     }),
@@ -61,5 +70,12 @@ async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> 
     status?.jupyter?.message === undefined ? [] : [{ node: name, message: status.jupyter.message }],
   );
   const jupyterHub = doors.length > 0 ? await readJupyterHub(machine) : undefined;
-  return { accountProblems, jobShare: slurm?.spec?.resources, jupyterHub, frontDoorProblems };
+  return {
+    accountProblems,
+    jobShare: slurm?.spec?.resources,
+    gpus: gpusOf(nodes?.items),
+    jobConfinement: slurm && { desired: slurm.spec?.jobConfinement, ...slurm.status?.jobConfinement },
+    jupyterHub,
+    frontDoorProblems,
+  };
 }
