@@ -24,7 +24,10 @@ const RESILIENCE = ["faults/daemons", "faults/resilience", "slurm/controller", "
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
   ["lab", LAB],
   ["resilience", RESILIENCE],
-  ["cluster", ["lab", "resilience", "network", "storage", "jupyter", "environments/environments"]],
+  [
+    "cluster",
+    ["lab", "resilience", "network", "storage", "hpc", "kubernetes", "jupyter", "environments/environments"],
+  ],
   [
     "long",
     [

@@ -33,6 +33,7 @@ export interface DaemonOptions {
   readonly firewall: {
     readonly driver: FirewallDriver;
     readonly readFacts: () => Promise<FirewallFacts>;
+    readonly readMpiPeers?: () => Promise<readonly string[]>;
     readonly readFrontDoorPorts?: () => Promise<readonly string[]>;
   };
   /** The given file, read anew. */

@@ -212,6 +212,7 @@ export class Daemon implements AsyncDisposable {
     const paths = this.#pathSelector();
     start("path-choice", 2_000, (signal) => paths.round(signal));
     start("open-ports", 1_000, () => this.#firewall.syncPorts());
+    start("mpi-peers", 2_000, () => this.#firewall.syncMpiPeers());
     start("front-door-ports", 2_000, () => this.#firewall.syncFrontDoor());
     if ((config.patience ?? 1) === 1) return;
     start("repair", LONGEST_REPAIR_MS, () => {

@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { lookAtPath } from "@cluster-os/mesh";
 import { Loop, whenChanged } from "@cluster-os/reconcile/drivers";
+import { ApiAccessController } from "./api-access/controller.ts";
 import type { DaemonOptions } from "./daemon-options.ts";
 import { DEFAULT_WIREGUARD_PORT } from "./protocol/description.ts";
 import type { FirewallController } from "./firewall/firewall-controller.ts";
@@ -39,6 +40,7 @@ export class Loops implements AsyncDisposable {
   readonly snapshots: Loop;
   readonly upgrade: Loop;
   readonly time: Loop;
+  readonly #apiAccess: Loop;
   readonly #names: Loop;
   readonly #peers: Loop;
   readonly #pathWatch: PathWatch;
@@ -88,6 +90,8 @@ export class Loops implements AsyncDisposable {
     this.firewall = loop("firewall", 30_000, () => firewall.round());
     this.kubernetes = loop("kubernetes", 1_000, (signal) => kubernetes.round(signal));
     this.controlPlane = loop("control-plane", 2_000, (signal) => kubernetes.controlPlane.round(signal));
+    const apiAccess = new ApiAccessController({ ...machine, patience });
+    this.#apiAccess = loop("api-access", 2_000, (signal) => apiAccess.round(signal));
     this.snapshots = loop("snapshots", 60_000, (signal) => kubernetes.snapshots.round(signal));
     this.upgrade = loop("upgrade", 5_000, (signal) => kubernetes.upgrade.lead(signal));
     this.time = loop("time", 60_000, async (signal) => {
@@ -114,6 +118,7 @@ export class Loops implements AsyncDisposable {
     const { mesh, underlay, paths, meshKeys, firewall, time } = this;
     const { kubernetes, controlPlane, snapshots, upgrade } = this;
     const all = [
+      this.#apiAccess,
       this.#names,
       this.#peers,
       mesh,

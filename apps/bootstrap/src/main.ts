@@ -21,9 +21,11 @@ import { CHANGE_FIELD, describeError, type Logger } from "@cluster-os/std";
 import { createLogger, onShutdown, readFileIfExists, systemClock, systemRng } from "@cluster-os/std/drivers";
 import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
+import { API_ACCESS_UNIT } from "./api-access/render.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { Daemon } from "./daemon.ts";
 import { closeFrontDoor, readFrontDoorPorts } from "./firewall/front-door.ts";
+import { readMpiPeers } from "./firewall/mpi-peers.ts";
 import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/machine.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
@@ -83,6 +85,7 @@ async function main(): Promise<void> {
       driver: new Nftables(),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
       readFrontDoorPorts,
+      readMpiPeers,
     },
     readConfig,
     // After its answer is out.
@@ -104,6 +107,7 @@ async function main(): Promise<void> {
       stop: async (signal) => {
         await stopUnit("cluster-os-node-agent.service", signal);
         await closeFrontDoor(signal);
+        await stopUnit(API_ACCESS_UNIT, signal);
       },
     },
     steps,

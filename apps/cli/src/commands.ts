@@ -14,6 +14,7 @@ import { joinKey } from "./commands/join-key.ts";
 import { heal } from "./commands/heal.ts";
 import { join } from "./commands/join.ts";
 import { kill } from "./commands/kill.ts";
+import { kubeconfig } from "./commands/kubeconfig.ts";
 import { kubectl } from "./commands/kubectl.ts";
 import { key } from "./commands/key.ts";
 import { leave } from "./commands/leave.ts";
@@ -76,7 +77,7 @@ const LAB: CommandGroup = {
 };
 
 export const GROUPS: readonly CommandGroup[] = [
-  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl] },
+  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl, kubeconfig] },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
   { title: "Manage users and software", commands: [user, env] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },

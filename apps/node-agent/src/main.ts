@@ -17,6 +17,7 @@ import { askPatience } from "./drivers/patience.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
 import { openEnvironmentsRole } from "./roles/environments/index.ts";
 import { openJupyterRole } from "./roles/jupyter/index.ts";
+import { CheckedHost } from "./roles/slurm/checks/host.ts";
 import { openSlurmState } from "./roles/slurm/drivers/state.ts";
 import { hasSlurm, slurmMachine } from "./roles/slurm/drivers/machine.ts";
 import { openStorageRole } from "./roles/storage/index.ts";
@@ -46,7 +47,9 @@ await runAgent(
       showReady: (ready) => writeFileIfChanged(READY_FILE, JSON.stringify(ready ?? {}), { mode: 0o644 }),
     },
     openKube: (credentials) => openKube(credentials, { ...shared, patience, bootId }),
-    ...((await hasSlurm()) && { slurm: { machine: slurmMachine(logger), openState: openSlurmState } }),
+    ...((await hasSlurm()) && {
+      slurm: { machine: slurmMachine(logger), host: new CheckedHost(), openState: openSlurmState },
+    }),
     roles: {
       accounts: openAccountsRole,
       storage: openStorageRole,
