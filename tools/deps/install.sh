@@ -15,7 +15,7 @@ packages=(
   procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks
   dnsmasq-base curl openssh-client                       # the lab's router and laptop
   buildah                                                # the operator's image
-  haproxy                                                # the balancer's tests
+  haproxy busybox                                        # the tests of the balancer and of the API's LAN address
   wireguard-tools iputils-ping openssl                   # looking at the mesh from outside
   fdisk e2fsprogs dosfstools squashfs-tools              # the installer's tests
   rsync attr                                             # storage-agent's tests of homes and quotas
