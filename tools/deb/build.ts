@@ -13,7 +13,7 @@ import { CACHE, parse, REPOSITORY, USAGE, type Args } from "./args.ts";
 import { stageBuilder, stagedBuilderKey } from "../environments/package.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { prepareJupyter } from "../jupyter/package.ts";
-import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
+import { K3S_VERSION, k3sProgram, k3sSourceFrom } from "../k3s/program.ts";
 import { bundle, POD_PROGRAMS } from "./bundle.ts";
 import { chartKey } from "./chart.ts";
 import { deliver, pack } from "./dpkg.ts";
@@ -69,10 +69,7 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
     if (name === "cluster-os") await bundle(args.apps, POD_PROGRAMS, bundled.pod);
     if (name === "cluster-os-image") await bundleImagePrograms(args.apps, bundled.host);
     const units = await unitsOf(name);
-    const k3s =
-      name === "cluster-os-k3s"
-        ? await k3sProgram({ path: process.env["K3S_BINARY"], sha256: process.env["K3S_SHA256"] })
-        : undefined;
+    const k3s = name === "cluster-os-k3s" ? await k3sProgram(k3sSourceFrom(process.env)) : undefined;
     const jupyter =
       name === "cluster-os-jupyter" ? await prepareJupyter(args.apps, version, work) : undefined;
     const key = keyOf(

@@ -3,6 +3,8 @@
  * and the lab read this table. Shell scripts and the lab get names from it by kind:
  *
  *     node tools/deb/packages.ts core|feature|image|optional...
+ *
+ * With KUBERNETES=k3s, that command prints cluster-os-k3s instead of cluster-os-kubernetes.
  */
 
 /**
@@ -97,4 +99,8 @@ export function chunksOf(name: PackageName): string {
 /** What `make node` builds. */
 export const PACKAGE_NAMES = packagesOfKind("core", "feature");
 
-if (import.meta.main) console.log(packagesOfKind(...process.argv.slice(2)).join("\n"));
+if (import.meta.main) {
+  const names = packagesOfKind(...process.argv.slice(2)).join("\n");
+  const isK3s = process.env["KUBERNETES"] === "k3s";
+  console.log(isK3s ? names.replace("cluster-os-kubernetes", "cluster-os-k3s") : names);
+}
