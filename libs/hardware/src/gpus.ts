@@ -2,6 +2,7 @@ import { access, readlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { NodeCapabilities } from "@cluster-os/api";
 import { listNames, readText } from "./folder.ts";
+import { readModel } from "./pci-names.ts";
 
 type GpuDevice = NonNullable<NodeCapabilities["gpuDevices"]>[number];
 
@@ -12,8 +13,20 @@ const VENDORS: Readonly<Record<string, GpuDevice["vendor"]>> = {
   "0x8086": "Intel",
 };
 
-/** Graphics processors that compute, by PCI class, whether a driver is bound to them or not. */
+/** The PCI classes of VGA, 3D and other display controllers. */
+const DISPLAY_CLASS = /^0x03(00|02|80)/;
+
+/** Graphics cards, with or without a driver. */
 export async function readGpus(root: string): Promise<readonly GpuDevice[]> {
+  return (await readAllGpus(root)).filter(isCard);
+}
+
+export function isCard({ integrated }: GpuDevice): boolean {
+  return integrated !== true;
+}
+
+/** Graphics cards and integrated graphics. */
+export async function readAllGpus(root: string): Promise<readonly GpuDevice[]> {
   const addresses = await listNames(join(root, PCI));
   const devices = await Promise.all(addresses.map((address) => readGpu(root, address)));
   return devices.filter((device) => device !== undefined);
@@ -21,16 +34,20 @@ export async function readGpus(root: string): Promise<readonly GpuDevice[]> {
 
 async function readGpu(root: string, address: string): Promise<GpuDevice | undefined> {
   const path = join(root, PCI, address);
-  const vendor = VENDORS[(await readText(join(path, "vendor"))) ?? ""];
+  const vendorId = (await readText(join(path, "vendor"))) ?? "";
+  const vendor = VENDORS[vendorId];
   const pciClass = (await readText(join(path, "class"))) ?? "";
-  if (!vendor || !computes(vendor, pciClass)) return undefined;
+  if (!vendor || !DISPLAY_CLASS.test(pciClass)) return undefined;
   const device = (await readText(join(path, "device"))) ?? "unknown";
   const driver = await readlink(join(path, "driver")).then(basename, () => undefined);
   const file = await findFile(root, address, driver);
+  const model = await readModel(root, vendorId, device);
   return {
     address,
     vendor,
     device,
+    ...(model !== undefined && { model }),
+    ...(isIntegrated(vendor, address, device) && { integrated: true }),
     ...(driver !== undefined && { driver }),
     ...(file !== undefined && { file }),
   };
@@ -65,10 +82,10 @@ function isThere(path: string): Promise<boolean> {
 }
 
 /**
- * PCI base class 03. NVIDIA's and AMD's count as VGA (00), 3D (02) and other (80) controllers; Intel's as the latter two,
- * since nearly every Intel processor has a VGA controller that nobody computes on.
+ * sysfs has no flag for this. Intel's integrated graphics are always device 2 on the first bus. AMD's have device IDs in
+ * ranges of their own: 1xxx since Kaveri, and 96xx to 99xx before.
  */
-function computes(vendor: GpuDevice["vendor"], pciClass: string): boolean {
-  const subclasses = vendor === "Intel" ? ["02", "80"] : ["00", "02", "80"];
-  return subclasses.some((subclass) => pciClass.startsWith(`0x03${subclass}`));
+function isIntegrated(vendor: GpuDevice["vendor"], address: string, device: string): boolean {
+  if (vendor === "Intel") return address.startsWith("0000:00:02.");
+  return vendor === "AMD" && /^0x(1|9[6-9])/.test(device);
 }

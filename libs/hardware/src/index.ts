@@ -5,3 +5,4 @@ export { readGpus } from "./gpus.ts";
 export { readMemoryBytes } from "./memory.ts";
 export { countProcessors } from "./processors.ts";
 export { readVersions, type MachineVersions } from "./versions.ts";
+export { readLinks } from "./links.ts";

@@ -1,11 +1,26 @@
 import { join } from "node:path";
-import { readText } from "./folder.ts";
+import type { NodeCapabilities } from "@cluster-os/api";
+import { listNames, readText } from "./folder.ts";
 
 /** Logical processors that are online, from a list such as "0-3,8". At least one: somebody runs this. */
 export async function countProcessors(root: string): Promise<number> {
   const online = (await readText(join(root, "sys/devices/system/cpu/online"))) ?? "";
   const count = online.split(",").reduce((sum, range) => sum + countRange(range), 0);
   return Math.max(1, count);
+}
+
+/** The packages and cores that have a CPU online. If the kernel does not say, each CPU counts as a core. */
+export async function readCpuTopology(root: string): Promise<NonNullable<NodeCapabilities["cpuTopology"]>> {
+  const folder = join(root, "sys/devices/system/cpu");
+  const cpus = (await listNames(folder)).filter((name) => /^cpu\d+$/.test(name));
+  const countDistinct = async (file: string): Promise<number> => {
+    const values = await Promise.all(cpus.map((cpu) => readText(join(folder, cpu, "topology", file))));
+    return new Set(values.filter((value) => value !== undefined)).size;
+  };
+  return {
+    sockets: Math.max(1, await countDistinct("physical_package_id")),
+    cores: (await countDistinct("thread_siblings_list")) || (await countProcessors(root)),
+  };
 }
 
 function countRange(range: string): number {

@@ -83,9 +83,11 @@ describe("the machine", () => {
     await plant(SERVER);
     expect(await readCapabilities(root)).to.deep.equal({
       cpu: 16,
+      cpuTopology: { sockets: 1, cores: 16 },
       memory: `${Math.floor(65863240 / 1024)}Mi`,
       gpus: 3,
       gpuDevices: [
+        { address: "0000:00:02.0", vendor: "Intel", device: "0x4680", integrated: true },
         {
           address: "0000:41:00.0",
           vendor: "AMD",
@@ -129,8 +131,32 @@ describe("the machine", () => {
 
   it("may have none of these files, and is still a machine", async () => {
     const nothing = { cpu: 1, memory: "0Mi", gpus: 0, gpuDevices: [], disks: [], links: [] };
-    expect(await readCapabilities(root)).to.deep.equal(nothing);
+    expect(await readCapabilities(root)).to.deep.equal({ ...nothing, cpuTopology: { sockets: 1, cores: 1 } });
     expect(await readVersions(root)).to.deep.equal({ kernel: "unknown", os: "Linux" });
+  });
+
+  it("counts sockets and cores, without the CPUs that are offline", async () => {
+    for (const cpu of [0, 1, 2, 3, 4, 5, 6, 7])
+      await plant({
+        [`sys/devices/system/cpu/cpu${cpu}/topology/physical_package_id`]: `${cpu % 2}\n`,
+        [`sys/devices/system/cpu/cpu${cpu}/topology/thread_siblings_list`]: `${cpu % 4},${(cpu % 4) + 4}\n`,
+      });
+    await plant({ "sys/devices/system/cpu/cpu8/online": "0\n" });
+    expect((await readCapabilities(root)).cpuTopology).to.deep.equal({ sockets: 2, cores: 4 });
+  });
+
+  it("names GPUs, and tells a Ryzen's graphics from cards", async () => {
+    await plant({
+      "usr/share/misc/pci.ids":
+        "# IDs\n1002  AMD\n\t164e  Raphael\n\t2204  Other\n10de  NVIDIA\n\t2204  GA102 [GeForce RTX 3090]\n",
+      ...pci("0000:01:00.0", "0x10de", "0x2204", "0x030000"),
+      ...pci("0000:03:00.0", "0x8086", "0x56a0", "0x030000"),
+      ...pci("0000:0e:00.0", "0x1002", "0x164e", "0x030000"),
+    });
+    const { gpus, gpuDevices = [] } = await readCapabilities(root);
+    expect(gpus).to.equal(2);
+    expect(gpuDevices.map(({ model }) => model)).to.deep.equal(["GeForce RTX 3090", undefined, "Raphael"]);
+    expect(gpuDevices.map(({ integrated }) => integrated)).to.deep.equal([undefined, undefined, true]);
   });
 
   const processors: readonly [string, number][] = [

@@ -1,11 +1,10 @@
 import { KubeError } from "@cluster-os/kube";
-import type { RoleName } from "../roles/role.ts";
 
 /**
  * The roles whose part of the status the API server names when it refuses an apply. An older CRD refuses a field that it
  * does not declare (HTTP 500 or 400), and any CRD refuses an invalid value (422).
  */
-export function refusedRoles(error: unknown, roles: readonly RoleName[]): readonly RoleName[] {
+export function refusedRoles<Name extends string>(error: unknown, roles: readonly Name[]): readonly Name[] {
   if (!(error instanceof KubeError) || error.status === undefined) return [];
   return roles.filter((name) => new RegExp(`\\bstatus\\.${name}\\b`).test(error.message));
 }

@@ -13,6 +13,7 @@ import type { RoleName } from "../roles/role.ts";
 import { changedParts, isReported } from "./difference.ts";
 import { Handshakes } from "./handshakes.ts";
 import { refusedRoles } from "./refusal.ts";
+import { releasedCapabilities } from "./released-capabilities.ts";
 import { planStatus, type ReportObserved, type RoleReport } from "./status.ts";
 
 /** The machine, as far as the reporter looks at it. */
@@ -62,7 +63,7 @@ export class Reporter {
   readonly #clock = new Kept<ClockObserved>(CLOCK_MS);
   readonly #handshakes = new Handshakes();
   readonly #node: Kept<SeenNode>;
-  readonly #refusedAt = new Map<RoleName, Instant>();
+  readonly #refusedAt = new Map<RoleName | "capabilities", Instant>();
   #bootstrap: { readonly status: NodeStatus; readonly at: Instant } | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
   /** Whether the mesh's interface was gone, or without any peer, at the last look. */
@@ -90,7 +91,8 @@ export class Reporter {
       // What the API has is not what was thought: look again before the next write.
       this.#node.forget();
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
-      const refused = refusedRoles(error, sent);
+      const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
+      const refused = refusedRoles(error, [...sent, ...newer]);
       if (refused.length === 0) throw error;
       logger.warn("the API server refuses the status of a role; reporting the rest", {
         roles: refused,
@@ -119,8 +121,9 @@ export class Reporter {
     const isHealthy = await machine.isKubeletHealthy(signal);
     if (isHealthy) this.#kubeletHealthyAt = now;
     const { status: node, at } = await this.#askBootstrap(signal);
+    const capabilities = await this.#capabilities.get(now, machine.capabilities);
     return {
-      capabilities: await this.#capabilities.get(now, machine.capabilities),
+      capabilities: this.#isRefused("capabilities") ? releasedCapabilities(capabilities) : capabilities,
       versions: await this.#versions.get(now, machine.versions),
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
       isStale: now - at > STALE_MS * this.#options.patience,
@@ -133,9 +136,13 @@ export class Reporter {
   }
 
   #withoutRefused(role: RoleReport): RoleReport {
+    return this.#isRefused(role.name) ? { ...role, status: undefined } : role;
+  }
+
+  #isRefused(part: RoleName | "capabilities"): boolean {
     const { clock, patience } = this.#options;
-    const refusedAt = this.#refusedAt.get(role.name) ?? Number.NEGATIVE_INFINITY;
-    return clock.now() - refusedAt < REFUSED_MS * patience ? { ...role, status: undefined } : role;
+    const refusedAt = this.#refusedAt.get(part) ?? Number.NEGATIVE_INFINITY;
+    return clock.now() - refusedAt < REFUSED_MS * patience;
   }
 
   /** Where a member is in the mesh, as its bootstrap said last; undefined for who is none, or none any more. */

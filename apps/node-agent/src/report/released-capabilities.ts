@@ -1,0 +1,12 @@
+import type { NodeCapabilities } from "@cluster-os/api";
+
+/** The capabilities as the CRD of release 0.1.0 accepts them. Its operator would offer Intel's integrated graphics to jobs. */
+export function releasedCapabilities({
+  cpuTopology: _,
+  ...capabilities
+}: NodeCapabilities): NodeCapabilities {
+  const gpuDevices = (capabilities.gpuDevices ?? [])
+    .filter(({ vendor, integrated }) => vendor !== "Intel" || integrated !== true)
+    .map(({ model: _model, integrated: _integrated, ...gpu }) => gpu);
+  return { ...capabilities, gpuDevices };
+}
