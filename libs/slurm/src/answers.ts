@@ -57,6 +57,10 @@ const Nodes = z.object({
       reason_set_by_user: z.string().default(""),
       comment: z.string().default(""),
       cpus: z.int(),
+      sockets: z.int().optional(),
+      cores: z.int().default(1),
+      threads: z.int().default(1),
+      specialized_cores: z.int().default(0),
       real_memory: z.int(),
       features: z.array(z.string()),
       gres: z.string(),
@@ -85,7 +89,15 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
       reasonBy: node.reason_set_by_user,
       comment: node.comment,
       settings: {
-        cpus: node.cpus,
+        cpus: node.cpus - node.specialized_cores * node.threads,
+        ...(node.sockets !== undefined && {
+          cores: {
+            sockets: node.sockets,
+            perSocket: node.cores,
+            threads: node.threads,
+            withheld: node.specialized_cores,
+          },
+        }),
         memoryMib: node.real_memory,
         features: node.features,
         ...(gres !== "" && { gres }),

@@ -4,6 +4,8 @@
  */
 export { planDrains, type DrainAction } from "./drains.ts";
 export type { WishedDrain } from "./desired-drain.ts";
+export { CONFINEMENT_DRAIN, confinesJobs } from "./confinement.ts";
+export { slurmdVariables } from "./slurmd.ts";
 export { renderJwks } from "./jwks.ts";
 export { selectNodes, slurmNodeOf, type SlurmGpu, type SlurmNode } from "./nodes.ts";
 export {
@@ -20,6 +22,9 @@ export {
 } from "./answers.ts";
 export { parseConfigRecord, type ConfigRecord } from "./config-record.ts";
 export { hasDatabase, renderDatabaseConfig } from "./database.ts";
+export { managedClusterOf, renderManagedDatabaseConfig, withManagedDatabase } from "./database-managed.ts";
+export { emptyAccountingCache, managedClusterId } from "./database-state.ts";
+export { withMail } from "./mail.ts";
 export { ConfigurationError, hashOfFiles, renderConfig } from "./render.ts";
 export { unsavedNode, unsavedStart } from "./unsaved.ts";
 export { memoryPerCpu, shareOf, type Share } from "./share.ts";
@@ -29,3 +34,5 @@ export { refusalOf, trialFiles } from "./trial.ts";
 export { planRegistered, type RegisteredAction, type RegisteredPlan } from "./registered.ts";
 export { planRepeats, type RepeatAction } from "./repeats.ts";
 export { JOB_IDS_ARGUMENTS, jobFiles, parseUnfinishedJobIds } from "./job-ids.ts";
+export { isFailureReason } from "./drain-owner.ts";
+export { DrainRecovery, type DrainFacts } from "./drain-recovery.ts";

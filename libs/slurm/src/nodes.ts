@@ -7,6 +7,11 @@ export interface SlurmGpu {
   readonly address: string;
   /** Device by which jobs compute on it; undefined while there is none. */
   readonly file?: string;
+  readonly vendor?: "NVIDIA" | "AMD" | "Intel";
+  /** PCI device ID. */
+  readonly device?: string;
+  readonly model?: string | undefined;
+  readonly integrated?: boolean | undefined;
 }
 
 /** What of a machine SLURM is told. */
@@ -15,6 +20,8 @@ export interface SlurmNode {
   /** From the spec of its ClusterNode. */
   readonly labels: Readonly<Record<string, string>>;
   readonly cpus: number;
+  /** `cores` counts those of all sockets. Absent on a node of release 0.1.0. */
+  readonly topology?: { readonly sockets: number; readonly cores: number };
   readonly memoryMib: number;
   readonly gpus: readonly SlurmGpu[];
   /** Whether the node has the package cluster-os-storage. */
@@ -32,9 +39,10 @@ export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): Slur
     name: metadata.name,
     labels: spec?.labels ?? {},
     cpus: capabilities.cpu,
+    ...(capabilities.cpuTopology && { topology: capabilities.cpuTopology }),
     memoryMib: Math.floor((Number(amount) * (KIB[unit] ?? 0)) / 1024),
-    gpus: (capabilities.gpuDevices ?? []).map(({ address, file }) => ({
-      address,
+    gpus: (capabilities.gpuDevices ?? []).map(({ file, driver: _, ...gpu }) => ({
+      ...gpu,
       // The API server refuses others as well.
       ...(file !== undefined && GPU_FILE.test(file) && { file }),
     })),

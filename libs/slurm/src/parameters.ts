@@ -8,7 +8,7 @@ export interface Parameter {
 
 /** Parameters that a spec may replace. */
 const DEFAULTS: Readonly<Record<string, string>> = {
-  // cgroups are Kubernetes' on these machines.
+  JobAcctGatherFrequency: "task=10",
   JobAcctGatherType: "jobacct_gather/linux",
   MpiDefault: "pmix",
   ProctrackType: "proctrack/linuxproc",
@@ -21,7 +21,8 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   SlurmctldDebug: "info",
   SlurmctldTimeout: "10",
   SlurmdDebug: "info",
-  SlurmdTimeout: "60",
+  // Jobs survive a network outage of two minutes. slurm-operator drains a silent node much sooner.
+  SlurmdTimeout: "300",
   TaskPlugin: "task/none",
 };
 
@@ -30,6 +31,20 @@ const DEFAULTS: Readonly<Record<string, string>> = {
  * default. Until then the job is only completing, and ends when the storage responds.
  */
 const WITH_STORAGE = { UnkillableStepTimeout: "43200" };
+
+/** Whole cores are allocated, so that no two jobs share the threads of one. */
+const CONFINED = {
+  ProctrackType: "proctrack/cgroup",
+  SelectTypeParameters: "CR_Core_Memory",
+  TaskPlugin: "task/cgroup,task/affinity",
+};
+
+/** slurmd refuses to start if both this option and a cgroup enforce memory limits. */
+function withoutOverMemoryKill({ name, value }: Parameter): readonly Parameter[] {
+  if (name.toLowerCase() !== "jobacctgatherparams") return [{ name, value }];
+  const rest = value.split(",").filter((option) => option.toLowerCase() !== "overmemorykill");
+  return rest.length === 0 ? [] : [{ name, value: rest.join() }];
+}
 
 /** Either says what memory a job has that asks for none: SLURM takes one of them. */
 const MEMORY_OF_JOBS = ["defmempercpu", "defmempernode"];
@@ -41,19 +56,20 @@ const MEMORY_OF_JOBS = ["defmempercpu", "defmempernode"];
 export function parametersOf(
   extra: SlurmClusterSpec["extraConfiguration"],
   memoryPerCpu: number | undefined,
-  hasStorage = false,
+  { hasStorage, isConfined }: Readonly<Record<"hasStorage" | "isConfined", boolean>>,
 ): readonly Parameter[] {
   const given = new Set(extra.map(({ name }) => name.toLowerCase()));
   const isOurs = memoryPerCpu !== undefined && !MEMORY_OF_JOBS.some((name) => given.has(name));
   const defaults = {
     ...DEFAULTS,
+    ...(isConfined && CONFINED),
     ...(hasStorage && WITH_STORAGE),
     ...(isOurs && { DefMemPerCPU: String(memoryPerCpu) }),
   };
   const kept = Object.entries(defaults)
     .filter(([name]) => !given.has(name.toLowerCase()))
     .map(([name, value]) => ({ name, value }));
-  return [...kept, ...extra].toSorted((one, other) =>
+  return [...kept, ...(isConfined ? extra.flatMap(withoutOverMemoryKill) : extra)].toSorted((one, other) =>
     compareText(one.name.toLowerCase(), other.name.toLowerCase()),
   );
 }

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { SLURM_REASON_OWNER, type SlurmNodeSettings } from "@cluster-os/api";
 import type { RegisteredNode } from "./answers.ts";
+import { CONFINEMENT_DRAIN } from "./confinement.ts";
 import type { WishedDrain } from "./desired-drain.ts";
 
 export type RegisteredAction =
@@ -14,6 +16,8 @@ export interface RegisteredPlan {
 }
 
 const REASON = `${SLURM_REASON_OWNER} takes up its other share once its jobs have ended`;
+/** slurmctld's drain reasons for a node that registers with other cores or GPUs than it has on record. */
+const MISMATCH = /^(CoreSpec differ|gres\/\w+ |Low socket\*core)/;
 const BUSY = ["ALLOCATED", "MIXED", "COMPLETING"];
 
 /**
@@ -30,22 +34,46 @@ export function planRegistered(
   const actions: RegisteredAction[] = [];
   // Only those that came by themselves can be forgotten.
   for (const node of nodes.filter(({ states }) => states.includes("DYNAMIC_NORM"))) {
-    const { name, states, reason } = node;
+    const { name } = node;
     const wish = wished[name];
-    const isBusy = states.some((state) => BUSY.includes(state));
-    if (wish && hasShare(node, wish)) {
+    if (wish && hasShare(node, wish) && !isRejected(node)) {
       if (!hasFeatures(node, wish))
         actions.push({ kind: "set-features", node: name, features: wish.features });
-    } else if (wish && states.includes("DRAIN") && reason !== REASON) continue;
-    else if (!isBusy) actions.push({ kind: "forget", node: name });
-    else if (wish) drains.push({ node: name, reason: REASON });
+    } else if (!wish || !hasOtherDrain(node)) {
+      const isBusy = node.states.some((state) => BUSY.includes(state));
+      if (!isBusy) actions.push({ kind: "forget", node: name });
+      // A drained node stays drained while it waits for its turn.
+      if (wish && (isBusy || node.states.includes("DRAIN"))) drains.push({ node: name, reason: REASON });
+    }
   }
   return { drains, actions };
 }
 
+/** SLURM never undoes its drain for a mismatch, and refuses to resume a node whose registration is invalid. */
+function isRejected({ states, reason, reasonBy }: RegisteredNode): boolean {
+  if (reason.startsWith(SLURM_REASON_OWNER)) return states.includes("INVALID_REG");
+  return reasonBy === "slurm" && MISMATCH.test(reason);
+}
+
+function hasOtherDrain(node: RegisteredNode): boolean {
+  return (
+    node.states.includes("DRAIN") && ![REASON, CONFINEMENT_DRAIN].includes(node.reason) && !isRejected(node)
+  );
+}
+
 function hasShare({ settings }: RegisteredNode, wish: SlurmNodeSettings): boolean {
   const isSame = settings.cpus === wish.cpus && settings.memoryMib === wish.memoryMib;
-  return isSame && gpusIn(settings.gres) === gpusIn(wish.gres);
+  return isSame && hasCores(settings, wish) && hasGres(settings.gres, wish.gres);
+}
+
+function hasCores({ cores }: SlurmNodeSettings, wish: SlurmNodeSettings): boolean {
+  if (wish.cores) return isDeepStrictEqual(cores, wish.cores);
+  return !cores || (cores.withheld === 0 && cores.threads === 1);
+}
+
+function hasGres(registered = "", desired = ""): boolean {
+  const exact = desired.split(",").filter((one) => !/^(gpu:\d+)?$/.test(one));
+  return gpusIn(registered) === gpusIn(desired) && exact.every((one) => registered.split(",").includes(one));
 }
 
 /** slurmctld may add their type: gpu:2, or gpu:a100:2. */

@@ -8,11 +8,12 @@ import {
 } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 import ejs from "ejs";
-import { gpusOfJobs, gresLines } from "./gpus.ts";
+import { isConfined } from "./confinement.ts";
+import { gpuSettings, gresLines, WITHHELD_GRES } from "./gpus.ts";
 import { selectNodes, type SlurmNode } from "./nodes.ts";
 import { parametersOf } from "./parameters.ts";
 import { featuresOf, nodeSetsOf, partitionLines } from "./partitions.ts";
-import { memoryPerCpu, shareOf } from "./share.ts";
+import { memoryPerCpu, shareOf, type Share } from "./share.ts";
 import { CGROUP_CONF, GRES_CONF, PLUGSTACK_CONF, SLURM_CONF, TOPOLOGY_CONF } from "./templates/slurm-conf.ts";
 import { switchesOf } from "./topology.ts";
 
@@ -59,9 +60,9 @@ function filesOf(
   nodes: readonly SlurmNode[],
 ): Record<string, string> {
   const switches = spec.topology && switchesOf(nodes, spec.topology.label);
-  const shares = nodes.map((node) => shareOf(node, spec.resources).jobs);
+  const shares = nodes.map((node) => shareIn(node, spec).jobs);
   return {
-    "cgroup.conf": fill(CGROUP_CONF, {}),
+    "cgroup.conf": fill(CGROUP_CONF, { isConfined: isConfined(spec) }),
     "gres.conf": fill(GRES_CONF, { lines: gresLines(nodes, spec) }),
     "plugstack.conf": fill(PLUGSTACK_CONF, {}),
     "slurm.conf": fill(SLURM_CONF, {
@@ -70,14 +71,14 @@ function filesOf(
       alias: SLURM_CONTROLLER_ALIAS,
       auth: AUTH[spec.auth],
       rest: spec.rest.enabled,
+      withheld: WITHHELD_GRES,
       maxNodes: MAX_NODES,
       database: spec.database,
       isTree: switches !== undefined,
-      parameters: parametersOf(
-        spec.extraConfiguration,
-        memoryPerCpu(shares),
-        nodes.some(({ hasStorage }) => hasStorage === true),
-      ),
+      parameters: parametersOf(spec.extraConfiguration, memoryPerCpu(shares), {
+        hasStorage: nodes.some(({ hasStorage }) => hasStorage === true),
+        isConfined: isConfined(spec),
+      }),
       nodeSets: nodeSetsOf(spec.partitions),
       partitions: partitionLines(spec.partitions),
     }),
@@ -85,13 +86,18 @@ function filesOf(
   };
 }
 
+/** Unconfined jobs are not bound to cores, so their share ignores the topology. */
+function shareIn({ topology, ...node }: SlurmNode, spec: SlurmClusterSpec): Share {
+  return shareOf({ ...node, ...(isConfined(spec) && topology && { topology }) }, spec.resources);
+}
+
 function settingsOf(node: SlurmNode, spec: SlurmClusterSpec): SlurmNodeSettings {
-  const { jobs, reserved } = shareOf(node, spec.resources);
-  const gpus = gpusOfJobs(node, spec.resources).length;
+  const { jobs, cores, reserved } = shareIn(node, spec);
   return {
     ...jobs,
     features: [...featuresOf(node, spec)],
-    ...(gpus > 0 && { gres: `gpu:${gpus}` }),
+    ...gpuSettings(node, spec),
+    ...(cores && { cores }),
     ...(reserved && { reserved }),
   };
 }

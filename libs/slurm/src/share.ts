@@ -1,4 +1,5 @@
 import type { SlurmClusterSpec, SlurmNodeSettings } from "@cluster-os/api";
+import { wholeCores, type CoreShare } from "./cores.ts";
 import type { SlurmNode } from "./nodes.ts";
 
 /** A node's CPUs and memory, divided between jobs and pods. */
@@ -6,7 +7,9 @@ export interface Share {
   readonly jobs: { readonly cpus: number; readonly memoryMib: number };
   /** Everything that is not the jobs'. */
   readonly pods: { readonly cpus: number; readonly memoryMib: number };
-  /** What the kubelet withholds from pods. Absent where both percentages are explicit: then it is the jobs' share. */
+  /** Absent if the node's topology is not given. */
+  readonly cores?: CoreShare["layout"];
+  /** What the kubelet withholds from pods. If absent, the jobs' share. */
   readonly reserved?: NonNullable<SlurmNodeSettings["reserved"]>;
 }
 
@@ -39,32 +42,38 @@ const PODS_KEEP = { cpus: 1, memoryMib: 2048, memoryPercent: 75 };
 
 /**
  * Divides a node by its hardware alone. An explicit percentage is one of the whole node. Without one, the budgets of the system,
- * the control plane and storage come off first. Jobs get whole CPUs, and at least one.
+ * the control plane and storage come off first. Jobs get whole CPUs, or whole cores if the topology is given, and at least one.
  */
 export function shareOf(
-  { cpus, memoryMib }: Pick<SlurmNode, "cpus" | "memoryMib">,
+  { cpus, memoryMib, topology }: Pick<SlurmNode, "cpus" | "memoryMib" | "topology">,
   { cpuPercent, memoryPercent }: Omit<SlurmClusterSpec["resources"], "gpuPercent">,
 ): Share {
-  const cpu = cpuPercent === undefined ? automaticCpu(cpus) : explicitCpu(cpus, cpuPercent);
+  const most = cpuPercent === undefined ? automaticCpus(cpus) : explicitCpus(cpus, cpuPercent);
+  const cores = topology && wholeCores(cpus, topology, most);
+  const { cpus: counted, occupied } = cores ?? { cpus: most, occupied: most };
+  const milliCpus = reservedMilliCpus(cpus, occupied, cpuPercent !== undefined);
   const memory =
     memoryPercent === undefined ? automaticMemory(memoryMib) : explicitMemory(memoryMib, memoryPercent);
-  const jobs = { cpus: cpu.jobs / 1000, memoryMib: memory.jobs };
+  const jobs = { cpus: counted, memoryMib: memory.jobs };
   const isExplicit = cpuPercent !== undefined && memoryPercent !== undefined;
   return {
     jobs,
-    pods: { cpus: cpus - jobs.cpus, memoryMib: Math.max(0, memoryMib - jobs.memoryMib) },
-    ...(!isExplicit && { reserved: { milliCpus: cpu.reserved, memoryMib: memory.reserved } }),
+    pods: { cpus: cpus - occupied, memoryMib: Math.max(0, memoryMib - jobs.memoryMib) },
+    ...(cores && { cores: cores.layout }),
+    ...((!isExplicit || counted !== occupied) && { reserved: { milliCpus, memoryMib: memory.reserved } }),
   };
 }
 
-/** In thousandths of a CPU. With one or two CPUs, pods are also scheduled onto the jobs' CPU: that slows both, but stops neither. */
-function automaticCpu(cpus: number): Split {
-  const host = SYSTEM.milliCpus + STORAGE.milliCpus;
-  const left = cpus * 1000 - host - CONTROL_PLANE.milliCpus;
-  const most = Math.min(left * JOBS_FRACTION, left - USER_PODS.milliCpus);
-  const jobs = atLeastOne(Math.floor(most / 1000)) * 1000;
+function automaticCpus(cpus: number): number {
+  const left = cpus * 1000 - SYSTEM.milliCpus - STORAGE.milliCpus - CONTROL_PLANE.milliCpus;
+  return atLeastOne(Math.floor(Math.min(left * JOBS_FRACTION, left - USER_PODS.milliCpus) / 1000));
+}
+
+/** On the smallest nodes, pods are also scheduled onto the jobs' CPUs: that slows both, but stops neither. */
+function reservedMilliCpus(cpus: number, ofJobs: number, isExplicit: boolean): number {
+  if (isExplicit) return ofJobs < cpus ? ofJobs * 1000 : 0;
   const spare = cpus * 1000 - CONTROL_PLANE.milliCpus - USER_PODS.milliCpus;
-  return { jobs, reserved: Math.max(0, Math.min(jobs + host, spare)) };
+  return Math.max(0, Math.min(ofJobs * 1000 + SYSTEM.milliCpus + STORAGE.milliCpus, spare));
 }
 
 /** In MiB. On a small node the host's budget gives way, because the kubelet refuses a control plane that does not fit. */
@@ -77,10 +86,8 @@ function automaticMemory(memoryMib: number): Split {
   return { jobs, reserved: Math.max(jobs, Math.min(jobs + host, spare)) };
 }
 
-/** In thousandths of a CPU. A node's only CPU is shared. */
-function explicitCpu(cpus: number, percent: number): Split {
-  const jobs = atLeastOne(Math.min(Math.floor((cpus * percent) / 100), cpus - PODS_KEEP.cpus)) * 1000;
-  return { jobs, reserved: cpus > 1 ? jobs : 0 };
+function explicitCpus(cpus: number, percent: number): number {
+  return atLeastOne(Math.min(Math.floor((cpus * percent) / 100), cpus - PODS_KEEP.cpus));
 }
 
 function explicitMemory(memoryMib: number, percent: number): Split {

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SlurmNodeSettings } from "@cluster-os/api";
 import {
+  CONFINEMENT_DRAIN,
   parseNodes,
   planRegistered,
   renderConfig,
@@ -31,6 +32,8 @@ describe("planRegistered", () => {
   const nothing: RegisteredPlan = { drains: [], actions: [] };
   const forget: RegisteredPlan = { drains: [], actions: [{ kind: "forget", node: "n-a" }] };
   const drain: RegisteredPlan = { drains: [{ node: "n-a", reason: REASON }], actions: [] };
+  const renew: RegisteredPlan = { ...forget, drains: drain.drains };
+  const cores = { sockets: 1, perSocket: 2, threads: 2, withheld: 1 };
   const cases: readonly [string, RegisteredNode, SlurmNodeSettings | undefined, RegisteredPlan][] = [
     ["leaves one that is as it is wished", node({}, ["MIXED"]), SHARE, nothing],
     [
@@ -55,7 +58,33 @@ describe("planRegistered", () => {
     ],
     ["waits for its jobs", node({ cpus: 1 }, ["MIXED"]), SHARE, drain],
     ["and for what ends", node({ cpus: 1 }, ["IDLE", "COMPLETING", "DRAIN"], REASON), SHARE, drain],
-    ["then forgets it", node({ cpus: 1 }, ["IDLE", "DRAIN"], REASON), SHARE, forget],
+    ["then forgets it", node({ cpus: 1 }, ["IDLE", "DRAIN"], REASON), SHARE, renew],
+    [
+      "renews one without its topology",
+      node({}, ["IDLE", "DRAIN"], CONFINEMENT_DRAIN),
+      { ...SHARE, cores },
+      renew,
+    ],
+    ["keeps one with its topology", node({ cores }, ["IDLE"]), { ...SHARE, cores }, nothing],
+    ["forgets the topology without confinement", node({ cores }, ["IDLE"]), SHARE, forget],
+    [
+      "forgets GPUs without their type",
+      node({ gres: "gpu:1" }, ["IDLE"]),
+      { ...SHARE, gres: "gpu:t4:1" },
+      forget,
+    ],
+    [
+      "renews one that slurmctld rejected",
+      { ...node({}, ["IDLE", "DRAIN"], "CoreSpec differ"), reasonBy: "slurm" },
+      SHARE,
+      renew,
+    ],
+    [
+      "keeps an administrator's drain of an invalid node",
+      node({}, ["DRAIN", "INVALID_REG"], "gres/gpu fan"),
+      SHARE,
+      nothing,
+    ],
     ["forgets nobody's drain", node({ cpus: 1 }, ["IDLE", "DRAIN"], "bad disk"), SHARE, nothing],
     ["forgets one that is gone", node({}, ["DOWN", "DRAIN"], "bad disk"), undefined, forget],
     ["but not its jobs", node({}, ["ALLOCATED"]), undefined, nothing],

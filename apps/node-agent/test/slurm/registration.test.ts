@@ -44,6 +44,14 @@ describe("when slurmd registers anew", () => {
     expect(asked(moved, 2)).to.deep.equal([[72 + 51, "reload-unit"]]);
   });
 
+  it("once after an outage in which the node missed a ping", () => {
+    const found = asked([
+      { sight: "silence", epoch: 3, forS: 120 },
+      { sight: { states: ["ALLOCATED", "NOT_RESPONDING"] }, epoch: 3, forS: 30 },
+    ]);
+    expect(found).to.deep.equal([[120, "reload-unit"]]);
+  });
+
   it("counts from the last of several controllers", () => {
     const sights = [3, 4, 5].map((epoch) => ({ sight: IDLE, epoch, forS: epoch === 5 ? 600 : 12 }));
     expect(asked(sights)).to.deep.equal([[24 + 27, "reload-unit"]]);

@@ -22,10 +22,10 @@ SlurmdLogFile=/var/log/slurm/slurmd.log
 
 # The other machines have no configuration of their own: they ask for it. They register as they come.
 SlurmctldParameters=enable_configless
-SlurmdParameters=config_overrides
+SlurmdParameters=config_overrides,allow_ecores
 MaxNodeCount=<%= maxNodes %>
 TreeWidth=65533
-GresTypes=gpu
+GresTypes=gpu,<%= withheld %>
 <% if (database !== undefined) { -%>
 
 AccountingStorageType=accounting_storage/slurmdbd
@@ -70,7 +70,15 @@ StoragePass=<%= login.password %>
 `;
 
 export const CGROUP_CONF = `# Rendered by slurm-operator; a change here is lost.
+<% if (isConfined) { -%>
+CgroupPlugin=autodetect
+ConstrainCores=yes
+ConstrainDevices=yes
+ConstrainRAMSpace=yes
+ConstrainSwapSpace=yes
+<% } else { -%>
 CgroupPlugin=disabled
+<% } -%>
 `;
 
 export const GRES_CONF = `# Rendered by slurm-operator from what ClusterNodes report; a change here is lost.

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { SLURM_CONTROLLER_ALIAS, type SlurmClusterSpec, type SlurmNodeSettings } from "@cluster-os/api";
+import { slurmdVariables } from "@cluster-os/slurm";
 
 const MARK = "# cluster-os: slurm";
 
@@ -62,17 +63,6 @@ function withoutControllerName(line: string): readonly string[] {
 }
 
 /** The environment of slurmd's unit. slurmd registers itself under the node's name, whatever the host name is. */
-export function slurmdEnvironment(
-  nodeName: string,
-  { cpus, memoryMib, features, gres }: SlurmNodeSettings,
-  auth: Signer,
-): string {
-  const settings = [
-    `CPUs=${cpus}`,
-    `RealMemory=${memoryMib}`,
-    ...(features.length > 0 ? [`Feature=${features.join(",")}`] : []),
-    ...(gres === undefined ? [] : [`Gres=${gres}`]),
-  ];
-  const options = `-Z -N ${nodeName} --conf-server ${SLURM_CONTROLLER_ALIAS} --conf '${settings.join(" ")}'`;
-  return environmentOf(auth, [`SLURMD_OPTIONS="${options}"`]);
+export function slurmdEnvironment(nodeName: string, settings: SlurmNodeSettings, auth: Signer): string {
+  return environmentOf(auth, slurmdVariables(nodeName, settings));
 }

@@ -2,12 +2,16 @@ import type { Credentials as TlsCredentials } from "@cluster-os/replication/driv
 import { describeError, type Logger } from "@cluster-os/std";
 import { judgeSlurm } from "../../report/conditions.ts";
 import type { NodeRole, RoleContext, RoleLoop } from "../role.ts";
+import type { CheckedHost } from "./checks/host.ts";
+import { NodeChecks } from "./checks/node-checks.ts";
 import type { SlurmKube } from "./controller-role.ts";
 import { SlurmRole, type SlurmMachine } from "./role.ts";
 import type { SlurmState } from "./state.ts";
 
 export interface SlurmParts {
   readonly machine: SlurmMachine;
+  /** Without it, the node has no health check and ignores `spec.mpiNetwork`. */
+  readonly host?: CheckedHost;
   /** Opens this node's replica of the controller's state. */
   readonly openState: (surroundings: StateSurroundings) => SlurmState;
 }
@@ -41,6 +45,12 @@ export function openSlurmRole(context: RoleContext, parts: SlurmRoleParts): Node
   const { machine, credentials, meshAddressOf, useKube, waitingFor, pace } = parts;
   const state = parts.openState({ credentials, meshAddressOf, logger });
   const role = new SlurmRole({ machine, state, self, waitingFor, patience, clock, logger });
+  const seen = async () => {
+    let objects: ReturnType<SlurmKube["seen"]>;
+    await useKube(async (kube) => void (objects = kube.seen()));
+    return objects;
+  };
+  const checks = parts.host && new NodeChecks({ host: parts.host, self, seen, report: () => role.report() });
   const often = (name: string, round: RoleLoop["round"]): RoleLoop => ({
     name,
     everyMs: pace.slurmMs,
@@ -59,10 +69,11 @@ export function openSlurmRole(context: RoleContext, parts: SlurmRoleParts): Node
       often("slurm majority", (signal) => role.goOn(signal)),
       often("slurm state", (signal) => useKube((kube) => role.keepState(kube, signal))),
       often("slurm report", (signal) => role.look(signal)),
+      ...(checks?.loops() ?? []),
     ],
     status: () => {
       const slurm = role.report();
-      return slurm && { slurm };
+      return slurm && { slurm: { ...slurm, ...checks?.status() } };
     },
     conditions: () => {
       const registered = judgeSlurm(role.report());

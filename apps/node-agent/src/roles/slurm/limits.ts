@@ -12,12 +12,14 @@ export interface JobLimits {
 /**
  * The last processors of the machine: the first one serves the machine's devices. A set of processors and no quota of time: programs
  * that look how many there are start as many threads, and none of them is paused amid a step that others wait for.
+ *
+ * Confined jobs run outside the unit: SLURM chooses their cores, and slurm-job-cgroup limits their total memory.
  */
 export function jobLimits(
-  { cpus, memoryMib }: Pick<SlurmNodeSettings, "cpus" | "memoryMib">,
+  { cpus, cores, memoryMib }: Pick<SlurmNodeSettings, "cpus" | "cores" | "memoryMib">,
   processors: number,
 ): JobLimits {
-  const first = Math.max(0, processors - cpus);
+  const first = cores ? 0 : Math.max(0, processors - cpus);
   const last = processors - 1;
   return {
     MemoryMax: String(memoryMib * 2 ** 20),

@@ -14,6 +14,8 @@ const FORGOTTEN_DOUBLINGS = 5;
  * (src/slurmctld/job_mgr.c, _purge_missing_jobs).
  */
 const JOBS_COUNT_MS = 25_000;
+/** A ping from the end of an outage has timed out by then. */
+const AFTER_OUTAGE_MS = 60_000;
 
 /**
  * When slurmd has to register anew. It does so at its start, and is asked for it when slurmctld starts and then hardly ever: every seven minutes
@@ -35,6 +37,10 @@ export class RegistrationWatch {
   /** Since when another controller than before answers; undefined once it has heard of this node's jobs. */
   #changedSince: Instant | undefined;
 
+  /** slurmctld missed a ping, and could mark the node down before it sends the next. One reload shows that the node is back. */
+  #missedPing: "due" | "answered" | undefined;
+  #silentAt: Instant = Number.NEGATIVE_INFINITY;
+
   /** `patience`: how many times slower than usual the machine is. */
   constructor(patience: number) {
     this.#patience = patience;
@@ -49,6 +55,11 @@ export class RegistrationWatch {
   note(sight: NodeSight, epoch: number | undefined, now: Instant): void {
     const isForgotten = sight === "unknown" || (sight !== "silence" && isGivenUp(sight));
     this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
+    const isMissed = typeof sight !== "string" && !isForgotten && sight.states.includes("NOT_RESPONDING");
+    this.#missedPing = isMissed
+      ? (this.#missedPing ?? (now - this.#silentAt < AFTER_OUTAGE_MS ? "due" : undefined))
+      : undefined;
+    if (sight === "silence") this.#silentAt = now;
     if (sight === "silence") return;
     if (!isForgotten) this.#restarts = 0;
     this.#isDropped = sight === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
@@ -71,7 +82,7 @@ export class RegistrationWatch {
     if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= patienceMs) return "restart-unit";
     const areJobsDue =
       this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#patience;
-    return areJobsDue ? "reload-unit" : undefined;
+    return areJobsDue || this.#missedPing === "due" ? "reload-unit" : undefined;
   }
 
   /** slurmd was told to. It has as long again to register, and longer. */
@@ -81,7 +92,9 @@ export class RegistrationWatch {
       this.#isDropped = false;
       this.#restarts += 1;
     }
-    this.#changedSince = undefined;
+    // That reload may come too early for a new controller to count the node's jobs.
+    if (this.#missedPing === "due") this.#missedPing = "answered";
+    else this.#changedSince = undefined;
   }
 }
 

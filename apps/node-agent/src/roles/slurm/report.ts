@@ -53,6 +53,9 @@ export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
     ...(view && { view }),
     ...(isController &&
       observed.controller.configHash !== undefined && { configHash: observed.controller.configHash }),
+    ...(wish?.reportsAccounting && {
+      accounting: observed.controller.database?.isServing === true ? "Running" : "Stopped",
+    }),
     ...refusalReport(observed),
     ...controllerReport(observed),
   };

@@ -14,6 +14,7 @@ import {
 import { signerOf } from "@cluster-os/slurm";
 import type { Self } from "../role.ts";
 import { databaseWishOf, type DatabaseWish } from "./database.ts";
+import { mailSettingsOf } from "./mail.ts";
 
 /** What the API has of SLURM, as far as a node-agent looks at it. Nothing that is missing is known to be wished away. */
 export interface SlurmSeen {
@@ -24,6 +25,8 @@ export interface SlurmSeen {
   readonly lease?: unknown;
   /** Secret with the login of SLURM's database; a site without one has none. */
   readonly databaseLogin?: unknown;
+  /** Secret with the login for the mail relay, if it needs one. */
+  readonly mailLogin?: unknown;
 }
 
 /** What this machine is to be in SLURM. */
@@ -37,6 +40,8 @@ export interface SlurmWish {
   /** Grows with every election of a controller; absent before the first. */
   readonly controllerEpoch?: number;
   readonly meshNetwork?: string;
+  /** Whether the CRDs have the accounting fields. An older one would refuse a status that contains them. */
+  readonly reportsAccounting?: true;
   /** Only where this machine may run the controller. */
   readonly controller?: ControllerWish;
 }
@@ -54,6 +59,8 @@ export interface ControllerWish {
   readonly restAddress?: string;
   /** Absent where jobs are not accounted for in a database. */
   readonly database?: DatabaseWish;
+  /** The settings of the mail relay, which may contain a password. */
+  readonly mail?: string;
 }
 
 /** This machine takes no part in SLURM, by the API's own word. */
@@ -77,7 +84,6 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
   const { activeController, drains = [] } = seen.cluster.status ?? {};
   const hasRest = spec.rest.enabled || hasRestApi(config);
   const isHolder = lease?.holder === self.name;
-  const database = isHolder ? databaseWishOf(spec, seen.databaseLogin) : undefined;
   // The Lease decides; the status only has the address of whom it names, and may be a moment behind.
   const address = isHolder
     ? self.address
@@ -92,6 +98,7 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
     ...(address !== undefined && { controllerAddress: address }),
     ...(lease && { controllerEpoch: lease.epoch }),
     ...(self.meshNetwork !== undefined && { meshNetwork: self.meshNetwork }),
+    ...("accounting" in Object(seen.cluster.spec) && { reportsAccounting: true }),
     ...(isHolder && {
       controller: {
         config,
@@ -100,10 +107,20 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
         drains,
         tokenKey: keys.jwt,
         ...(hasRest && self.address !== undefined && { restAddress: self.address }),
-        ...(database && { database }),
+        ...servicesOf(seen, spec, config),
       },
     }),
   };
+}
+
+function servicesOf(
+  seen: SlurmSeen,
+  spec: SlurmClusterSpec,
+  config: SlurmConfig,
+): Pick<ControllerWish, "database" | "mail"> {
+  const database = databaseWishOf(spec, seen.databaseLogin, config.files);
+  const mail = mailSettingsOf(spec, seen.mailLogin);
+  return { ...(database && { database }), ...(mail !== undefined && { mail }) };
 }
 
 function isSameHolder(lease: SlurmLease | undefined, node: string | undefined): boolean {

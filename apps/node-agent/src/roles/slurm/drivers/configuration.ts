@@ -12,7 +12,7 @@ import {
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { judgeReload, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
 import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
-import { prepareForDatabase } from "./database.ts";
+import { prepareForDatabase, seedAccountingState } from "./database.ts";
 import { readHash, readTexts, SLURM_PATHS, writeHash, writeTexts } from "./files.ts";
 import { scontrol, slurmctldStatus } from "./programs.ts";
 
@@ -101,6 +101,7 @@ async function install(files: ConfigFiles["files"]): Promise<void> {
   const environment = daemonEnvironment(signerOf(files));
   await writeFileIfChanged(SLURM_PATHS.controllerEnvironment, environment, { mode: 0o644 });
   await forgetOtherName(files);
+  await seedAccountingState(files);
   await writeTexts(SLURM_PATHS.controller, files);
 }
 

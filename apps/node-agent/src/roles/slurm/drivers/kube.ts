@@ -5,6 +5,7 @@ import {
   slurmDatabaseLoginName,
   slurmKeysName,
   slurmLeaseName,
+  slurmMailLoginName,
   SLURM_CLUSTER_NAME,
   type SlurmClusterObject,
 } from "@cluster-os/api";
@@ -38,7 +39,7 @@ export interface SlurmWatchOptions {
   readonly logger: Logger;
 }
 
-/** Watches what the API has of SLURM: five objects, by name. */
+/** Watches what the API has of SLURM: six objects, by name. */
 export class SlurmWatch implements SlurmKube, Disposable {
   readonly #client: KubeClient;
   readonly #cluster: Informer<SlurmClusterObject>;
@@ -46,6 +47,7 @@ export class SlurmWatch implements SlurmKube, Disposable {
   readonly #keys: Informer<KubeObject>;
   readonly #lease: Informer<Lease>;
   readonly #databaseLogin: Informer<KubeObject>;
+  readonly #mailLogin: Informer<KubeObject>;
   /** The Lease as it was renewed or read last; the watch tells the same a moment later. */
   #answered: Lease | undefined;
 
@@ -63,6 +65,7 @@ export class SlurmWatch implements SlurmKube, Disposable {
     this.#keys = watch<KubeObject>(RESOURCES.secret, slurmKeysName(NAME));
     this.#lease = watch<Lease>(RESOURCES.lease, slurmLeaseName(NAME));
     this.#databaseLogin = watch<KubeObject>(RESOURCES.secret, slurmDatabaseLoginName(NAME));
+    this.#mailLogin = watch<KubeObject>(RESOURCES.secret, slurmMailLoginName(NAME));
   }
 
   seen() {
@@ -75,6 +78,7 @@ export class SlurmWatch implements SlurmKube, Disposable {
       lease: this.#newestLease(),
       // Nothing waits for this one: most sites have no database.
       databaseLogin: this.#databaseLogin.store.list()[0],
+      mailLogin: this.#mailLogin.store.list()[0],
     };
   }
 
@@ -98,7 +102,14 @@ export class SlurmWatch implements SlurmKube, Disposable {
   }
 
   [Symbol.dispose](): void {
-    const informers = [this.#cluster, this.#config, this.#keys, this.#lease, this.#databaseLogin];
+    const informers = [
+      this.#cluster,
+      this.#config,
+      this.#keys,
+      this.#lease,
+      this.#databaseLogin,
+      this.#mailLogin,
+    ];
     for (const informer of informers) void informer.stop();
   }
 

@@ -9,9 +9,10 @@ import type { SlurmMachine } from "../role.ts";
 import { applyConfig, noteConfig, putInPlace } from "./configuration.ts";
 import { manage, observeController, useTokenKey, viewOf } from "./controller.ts";
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
-import { DATABASE_UNIT, startDatabase } from "./database.ts";
+import { DATABASE_UNIT, seedAccountingState, startDatabase } from "./database.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
+import { writeMailSettings } from "./mail.ts";
 import { pauseMessages } from "./pause.ts";
 import { CONTROLLER_UNIT, fencer } from "./programs.ts";
 import { RegisteredNodes } from "./registered.ts";
@@ -48,7 +49,11 @@ export function slurmMachine(logger: Logger): SlurmMachine {
         case "note-config":
           await noteConfig(action.refused, signal);
           return undefined;
+        case "write-mail":
+          await writeMailSettings(action.settings);
+          return undefined;
         case "start-controller":
+          await seedAccountingState();
           await actUnit("start", CONTROLLER_UNIT, signal, true);
           return undefined;
         case "stop-controller":

@@ -1,9 +1,9 @@
-import type { SlurmNodeSettings } from "@cluster-os/api";
+import type { SlurmConfig } from "@cluster-os/api";
 import type { RegisteredAction, RegisteredNode, WishedDrain } from "@cluster-os/slurm";
 import type { Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { RegistrationPace } from "../registered.ts";
-import { RECONFIGURE_MS } from "./configuration.ts";
+import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { scontrol } from "./programs.ts";
 
 /** Has slurmctld know its nodes as they are wished to be now, and not as they were when they came. */
@@ -19,12 +19,14 @@ export class RegisteredNodes {
 
   /** Tells which nodes have to be free first, and whether slurmctld has other nodes now. What fails is tried again. */
   async keep(
-    wished: Readonly<Record<string, SlurmNodeSettings>>,
+    { hash, nodes: wished }: SlurmConfig,
     nodes: readonly RegisteredNode[],
     signal: AbortSignal,
   ): Promise<{ readonly drains: readonly WishedDrain[]; readonly isChanged: boolean }> {
     const now = systemClock.now();
     const { drains, actions } = this.#pace.plan(wished, nodes, now);
+    // A node that registered before slurmctld has the matching gres.conf would be rejected again.
+    if (actions.length > 0 && (await isPending(hash))) return { drains, isChanged: false };
     for (const action of actions) {
       if (!(await this.#tell(argumentsOf(action), signal))) continue;
       this.#logger.info("updating a node's registration in SLURM", { ...action });
@@ -41,6 +43,11 @@ export class RegisteredNodes {
       this.#logger.warn("cannot update the node registrations in slurmctld", { args, error: stderr });
     return !failed;
   }
+}
+
+async function isPending(hash: string): Promise<boolean> {
+  const { configHash, configRecord } = await observeConfiguration();
+  return configHash !== hash && configRecord?.refused?.hash !== hash;
 }
 
 function argumentsOf(action: RegisteredAction): readonly string[] {
