@@ -1,8 +1,8 @@
 import { expect } from "chai";
-import { must } from "../../support/cluster-os.ts";
+import { must, patch } from "../../support/cluster-os.ts";
 import { eventually, on, succeedsOn } from "../../support/emulated.ts";
 import { endLab, MINUTE_MS } from "../../support/scenario.ts";
-import { nodeStates } from "../../support/slurm.ts";
+import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 
 const GIB = 2 ** 30;
 const MEMORY_GIB = 4;
@@ -42,6 +42,15 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     const isIdle = async (): Promise<boolean> => (await nodeStates(1))?.["idle"] === 1;
     await eventually("an idle node", isIdle, 30 * MINUTE_MS);
     expect(await on(1, ...srun("hostname"))).to.equal(await on(1, "hostname"));
+  });
+
+  it("switches to unconfined jobs, which slurmd's unit limits together", async () => {
+    await patch("slurmcluster", "default", { spec: { jobConfinement: "Disabled" } });
+    const hasSwitched = async (): Promise<boolean> =>
+      (await slurmCluster()).status?.jobConfinement?.mode === "Disabled" &&
+      (await nodeStates(1))?.["idle"] === 1;
+    await eventually("the switch", hasSwitched, 15 * MINUTE_MS);
+    expect(await on(1, ...srun("cat", "/proc/self/cgroup"))).to.contain(UNIT);
   });
 
   it("leaves a processor to the rest, and shows jobs only theirs", async () => {
