@@ -36,7 +36,7 @@ describe("node health and the MPI network (disruptive)", function () {
 
   const scontrol = (...args: readonly string[]) => controller.machine.run(["scontrol", ...args]);
   const reasonOf = async ({ name }: LabNode) =>
-    /Reason=(.*) \[/.exec(await scontrol("show", "node", name))?.[1];
+    /DRAIN[^]*Reason=(.*) \[/.exec(await scontrol("show", "node", name))?.[1];
   const waitForReason = (one: LabNode, reason: string | undefined) =>
     eventually(reason ?? "resumed", async () => expect(await reasonOf(one)).to.equal(reason), PATIENT_MS);
   async function asUser(script: string): Promise<string> {

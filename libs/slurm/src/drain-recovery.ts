@@ -13,6 +13,7 @@ const FORGET_MS = 2 * LONGEST_RETRY_MS;
 const MOST_RELEASES = 4;
 /** In these states the failure persists. */
 const STILL_FAILING = ["COMPLETING", "INVALID_REG", "NOT_RESPONDING", "DOWN"];
+const OUT_OF_SERVICE = ["DRAIN", "DOWN", "FAIL"];
 
 export interface DrainFacts {
   readonly desired: readonly WishedDrain[];
@@ -30,10 +31,12 @@ export interface DrainFacts {
 export class DrainRecovery {
   readonly #nodes = new Backoff<string>();
   readonly #jobs = new Backoff<number>();
+  readonly #staleReasons = new Map<string, string>();
   #siteReasons = new Map<string, string>();
 
-  plan({ desired, nodes: all, queue, slurmConf, now }: DrainFacts): readonly (DrainAction | RepeatAction)[] {
+  plan({ desired, nodes: seen, queue, slurmConf, now }: DrainFacts): readonly (DrainAction | RepeatAction)[] {
     const hasScripts = /^(Prolog|Epilog)=/im.test(slurmConf);
+    const all = seen.map((node) => this.#withoutStaleReason(node));
     const restored = this.#restoreSiteReasons(all);
     const nodes = all.filter(({ name }) => !restored.some(({ node }) => node === name));
     const unexplained = nodes.filter(
@@ -64,6 +67,20 @@ export class DrainRecovery {
       ...changes,
       ...released.map((job) => ({ kind: "release", job }) as const),
     ];
+  }
+
+  /** A resumed node can keep its reason (seen with 24.11.5), and slurmctld appends the next failure to it. */
+  #withoutStaleReason(node: NodeView): NodeView {
+    const { name, states, reason, reasonBy } = node;
+    if (!states.some((state) => OUT_OF_SERVICE.includes(state))) {
+      this.#staleReasons.set(name, reason);
+      return { ...node, reason: "" };
+    }
+    const stale = this.#staleReasons.get(name);
+    if (stale && reasonBy === "slurm" && `${reason} : `.startsWith(`${stale} : `))
+      return { ...node, reason: reason.split(" : ").findLast(isFailureReason) ?? reason };
+    this.#staleReasons.delete(name);
+    return node;
   }
 
   /** slurmd overwrites the reason of a node that is drained already, after which an administrator's drain would look like its own. */

@@ -66,6 +66,16 @@ describe("DrainRecovery", () => {
     expect(actsAt(facts(node("Prolog error"), { slurmConf: "prolog=/x\n" }, [7]))).to.deep.equal([]);
   });
 
+  it("ignores the reason that an earlier drain left behind", () => {
+    for (const stale of ["new fan", FULL.reason]) {
+      const recovery = new DrainRecovery();
+      const failed = node(`${stale} : batch job complete failure`, undefined, "slurm");
+      recovery.plan(facts(node(stale, ["IDLE"])));
+      expect(recovery.plan(facts(failed))).to.deep.equal([]);
+      expect(recovery.plan(facts(failed, { now: 30_000 }))).to.deep.equal([RESUME]);
+    }
+  });
+
   it("restores an administrator's reason that slurmd overwrote, unless the node was resumed", () => {
     const recovery = new DrainRecovery();
     const overwritten = facts(node("SlurmdSpoolDir is full"), { desired: [FULL] });

@@ -92,7 +92,11 @@ describe("planDrains", () => {
         expect(planDrains(wished, after)).to.deep.equal([]);
         for (const one of after) {
           const isForeign = before.some(
-            (other) => other.name === one.name && other.states.includes("DRAIN") && other.reason !== OWN,
+            (other) =>
+              other.name === one.name &&
+              (other.states.includes("DRAIN")
+                ? other.reason !== OWN
+                : other.states.includes("DOWN") && other.reason === "bad disk"),
           );
           if (!isForeign) expect(one.states.includes("DRAIN")).to.equal(names.includes(one.name));
         }

@@ -73,10 +73,10 @@ export class NodeChecks {
       if (problem === undefined) this.#diskProblems.delete(path);
       else this.#diskProblems.set(path, problem);
     }
-    const reason = report()?.view?.reason ?? "";
+    const { states, reason = "" } = report()?.view ?? {};
     const health: SlurmHealthReport = {
       problems: this.#problems,
-      drainReason: isFailureReason(reason) ? reason : undefined,
+      drainReason: states?.includes("DRAIN") && isFailureReason(reason) ? reason : undefined,
       mpiProblem: this.#mpiProblem,
     };
     await host.write(SLURM_HEALTH_PATH, JSON.stringify(health));
