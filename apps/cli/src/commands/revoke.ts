@@ -38,6 +38,7 @@ function describe({ name, wasServer, retiredJoinKeys }: RevokeAnswer): string {
   if (wasServer) {
     lines.push(
       "it was a server and had the cluster's root keys; to replace them, see docs/guides/revoking-nodes.md",
+      "if you have issued kubeconfigs, those keys work from the LAN until you run `cluster-os kubeconfig --close`",
     );
   }
   return lines.join("\n");

@@ -53,7 +53,7 @@ export async function openApi(server: Server, choice: string | undefined): Promi
   );
   if (floating.length === 0)
     stderr.write(
-      `warning: without a floating address, users must switch with \`kubectl config use-context\` if ${endpoints[0].name} fails\n  try: ${STATIC_HINT}\n`,
+      `warning: without a floating address, users must switch with \`kubectl config use-context\` if ${endpoints[0].name} fails\n  try: --address dhcp, or ${STATIC_HINT}\n`,
     );
   return endpoints;
 }
