@@ -87,6 +87,25 @@ describe("reporter", () => {
     }
   }
 
+  it("leaves the CPU topology out until the CRD declares it", async () => {
+    const capabilities = { ...CAPABILITIES, cpuTopology: { sockets: 1, cores: 8 } };
+    const older = {
+      readNode: () => kube.readNode(),
+      applyStatus: async (status: ClusterNodeStatus) => {
+        if (!status.capabilities?.cpuTopology) return kube.applyStatus(status);
+        throw new KubeError(".status.capabilities.cpuTopology: field not declared in schema", {
+          status: 500,
+        });
+      },
+    };
+    reporter = start({ capabilities: async () => capabilities });
+    await reporter.round(older, signal);
+    expect(kube.status?.capabilities).to.deep.equal(CAPABILITIES);
+    now += 60_000;
+    await reporter.round(kube, signal);
+    expect(kube.status?.capabilities).to.deep.equal(capabilities);
+  });
+
   it("shows the condition Ready in the round after it is set", async () => {
     const shown: unknown[] = [];
     reporter = start({ showReady: async (ready?: { status: string }) => shown.push(ready?.status) });

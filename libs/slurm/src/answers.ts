@@ -57,7 +57,7 @@ const Nodes = z.object({
       reason_set_by_user: z.string().default(""),
       comment: z.string().default(""),
       cpus: z.int(),
-      sockets: z.int().optional(),
+      sockets: z.int().default(1),
       cores: z.int().default(1),
       threads: z.int().default(1),
       specialized_cores: z.int().default(0),
@@ -82,6 +82,8 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
   return read(Nodes, text, "scontrol show nodes").nodes.map((node) => {
     // Sockets may be told with them: gpu:2(S:0-1).
     const gres = node.gres.replaceAll(/\([^)]*\)/g, "");
+    // A node that registers only its number of CPUs gets a socket for each.
+    const hasTopology = node.cores * node.threads > 1 || node.specialized_cores > 0;
     return {
       name: node.name,
       states: node.state,
@@ -90,7 +92,7 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
       comment: node.comment,
       settings: {
         cpus: node.cpus - node.specialized_cores * node.threads,
-        ...(node.sockets !== undefined && {
+        ...(hasTopology && {
           cores: {
             sockets: node.sockets,
             perSocket: node.cores,

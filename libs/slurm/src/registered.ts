@@ -63,12 +63,11 @@ function hasOtherDrain(node: RegisteredNode): boolean {
 
 function hasShare({ settings }: RegisteredNode, wish: SlurmNodeSettings): boolean {
   const isSame = settings.cpus === wish.cpus && settings.memoryMib === wish.memoryMib;
-  return isSame && hasCores(settings, wish) && hasGres(settings.gres, wish.gres);
+  return isSame && isDeepStrictEqual(coresOf(settings), coresOf(wish)) && hasGres(settings.gres, wish.gres);
 }
 
-function hasCores({ cores }: SlurmNodeSettings, wish: SlurmNodeSettings): boolean {
-  if (wish.cores) return isDeepStrictEqual(cores, wish.cores);
-  return !cores || (cores.withheld === 0 && cores.threads === 1);
+function coresOf({ cores, cpus }: SlurmNodeSettings): SlurmNodeSettings["cores"] {
+  return cores ?? { sockets: cpus, perSocket: 1, threads: 1, withheld: 0 };
 }
 
 function hasGres(registered = "", desired = ""): boolean {

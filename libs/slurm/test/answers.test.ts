@@ -15,12 +15,7 @@ describe("what SLURM says", () => {
         reason: "cluster-os: cordoned in Kubernetes",
         reasonBy: "root",
         comment: "",
-        settings: {
-          cpus: 2,
-          cores: { sockets: 2, perSocket: 1, threads: 1, withheld: 0 },
-          memoryMib: 500,
-          features: ["partition_gpu"],
-        },
+        settings: { cpus: 2, memoryMib: 500, features: ["partition_gpu"] },
       },
     ]);
   });
