@@ -34,7 +34,8 @@ for layer in "$recipe"/layers/*; do
   layer_trees+=("$cache/packages-$top_key")
 done
 is_container=false
-if [ "${1:-}" = --container ]; then is_container=true top_key=$machine_key; fi
+container_packages=$(lines "$recipe"/layers/*-tools | paste -s -d ,)
+if [ "${1:-}" = --container ]; then is_container=true top_key="$machine_key $container_packages"; fi
 key=$({ echo "$top_key $files_key $is_container" && cat "$recipe/masked-units" "$here/build.sh"; } | hash)
 debian="$cache/packages-$packages_key"
 machine="$cache/packages-$machine_key"
@@ -80,7 +81,11 @@ for index in "${!layer_trees[@]}"; do
 done
 
 root="$draft/root"
-cp -a --reflink=auto "$top" "$root"
+if $is_container; then
+  "$here/add-packages.sh" "$top" "$container_packages" "$root" >&2 9>&- || fail "could not add the packages (see above)"
+else
+  cp -a --reflink=auto "$top" "$root"
+fi
 # What belongs to the machine that built the tree and not to those that run it: its name, resolver, mirror, device nodes,
 # and the keys that munge and SSH make when they are installed.
 rm -rf --one-file-system "$root"/etc/hostname "$root"/etc/resolv.conf "$root"/etc/apt/sources.list "$root"/etc/apt/sources.list.d/*
