@@ -3,6 +3,7 @@ import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } fr
 import { delay } from "@cluster-os/std/drivers";
 import type { Self } from "../role.ts";
 import { ControllerRole, type ControllerMachine, type SlurmKube } from "./controller-role.ts";
+import { jobGpusOf } from "./job-gpus.ts";
 import { switchInMs } from "./keys.ts";
 import { blocksNext, describeAction, planSlurm, type SlurmAction, type SlurmObserved } from "./plan.ts";
 import { RegistrationWatch } from "./registration.ts";
@@ -15,6 +16,8 @@ import { NO_PART, wishOf, type ControllerWish, type SlurmSeen, type SlurmWish } 
 export interface SlurmMachine extends ControllerMachine {
   observe(signal: AbortSignal): Promise<SlurmObserved>;
   act(action: SlurmAction, signal: AbortSignal): Promise<void>;
+  /** Tells the device plugin for pods which GPUs are the jobs'. */
+  publishGpus?(files: readonly string[] | undefined): Promise<void>;
   /** This node as SLURM sees it. */
   view(node: string, signal: AbortSignal): Promise<NodeSight>;
   /** Nobody on this machine begins to talk to slurmctld, wherever on `network`, until that is disposed of. */
@@ -124,6 +127,11 @@ export class SlurmRole {
     this.#problems = [...problems, ...(await this.#controller.play(kube, this.#wish, signal))];
     this.#known = known;
     this.#lookedAt ??= Number.NEGATIVE_INFINITY;
+    await this.#publishGpus(seen);
+  }
+
+  async #publishGpus(seen: SlurmSeen): Promise<void> {
+    await this.#options.machine.publishGpus?.(this.#wish ? jobGpusOf(seen, this.#wish.nodeName) : []);
   }
 
   /** Keeps this machine's copy of the controller's state. Call it often. */

@@ -11,6 +11,7 @@ import { manage, observeController, useTokenKey, viewOf } from "./controller.ts"
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
 import { DATABASE_UNIT, seedAccountingState, startDatabase } from "./database.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
+import { publishGpus } from "./job-gpus.ts";
 import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
 import { writeMailSettings } from "./mail.ts";
 import { pauseMessages } from "./pause.ts";
@@ -38,6 +39,7 @@ export function slurmMachine(logger: Logger): SlurmMachine {
     act,
     observeController,
     pauseMessages,
+    publishGpus,
     staysUp,
     actController: async (action, signal) => {
       switch (action.kind) {
