@@ -13,6 +13,8 @@ export interface FirewallWish {
   readonly openPorts: readonly PortRange[];
   /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
   readonly frontDoorPorts?: readonly PortRange[];
+  /** Ports of LoadBalancer Services. They admit only what kube-proxy has translated, never a program on the host's port. */
+  readonly loadBalancerPorts?: readonly PortRange[];
   /** Ports for MPI on the LAN, and the IPv4 addresses that may connect to them. */
   readonly mpi?: { readonly ports: PortRange; readonly peers: readonly string[] };
   /** Interfaces of the cluster's own, from which everything may come: the mesh and the bridge of this machine's pods. */
@@ -82,6 +84,7 @@ function planInput(wish: FirewallWish): Chain {
             { match: { op: "!=", left: ORIGINAL_DESTINATION, right: anyOf(networks) } },
           ]),
     ),
+    ...loadBalancers(wish),
     refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
     // After that refusal, because haproxy also listens on the mesh address.
     ...frontDoor(wish),
@@ -101,6 +104,7 @@ function planForward(wish: FirewallWish): Chain {
     accept("the mesh and pods", incoming(wish.clusterInterfaces)),
     // A service has put a pod's address and port into the packet already; what was asked for is in the connection.
     ...declared(wish, (protocol, ranges) => ranges.map((range) => translatedFrom(protocol, range))),
+    ...loadBalancers(wish),
     refuse(
       wish,
       "pods and mesh from elsewhere",
@@ -136,6 +140,14 @@ function declared(
     if (ranges.length === 0) return [];
     return conditions(protocol, ranges).map((list) => accept("declared in openPorts", ...[list].flat()));
   });
+}
+
+function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: FirewallWish): readonly Rule[] {
+  const networks = anyOf([LOOPBACK, ...clusterNetworks].map(prefix));
+  const toLanAddress: Statement = { match: { op: "!=", left: ORIGINAL_DESTINATION, right: networks } };
+  return loadBalancerPorts.map((range) =>
+    accept("a LoadBalancer Service", ...translatedFrom(range.protocol, range), toLanAddress),
+  );
 }
 
 function frontDoor({ frontDoorPorts = [] }: FirewallWish): readonly Rule[] {

@@ -5,6 +5,7 @@ import {
   differences,
   isSameOutline,
   isSameRuleset,
+  parsePortRange,
   planFirewall,
   sshPorts,
   type Ruleset,
@@ -30,6 +31,7 @@ export interface FirewallControllerOptions {
   readonly frontDoorPorts?: () => readonly string[];
   /** The addresses that may connect to the MPI ports; none while MPI uses the mesh. */
   readonly mpiPeers?: () => readonly string[];
+  readonly loadBalancerPorts?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -39,6 +41,7 @@ export class FirewallController {
   /** What was put in place last, and how nft listed it then: another version of nft may spell it in another way. */
   #placed: { readonly plan: Ruleset; readonly listed: Ruleset | undefined } | undefined;
   #error: string | undefined;
+  #facts: FirewallFacts | undefined;
 
   constructor(options: FirewallControllerOptions) {
     this.#options = options;
@@ -65,6 +68,12 @@ export class FirewallController {
     this.#placed = undefined;
   }
 
+  /** Ports that no LoadBalancer Service may take from this node, as of the last round. */
+  async hostPorts(): Promise<{ sshPorts: readonly number[]; clusterPorts: readonly string[] }> {
+    const { ssh } = this.#facts ?? (await this.#options.readFacts());
+    return { sshPorts: sshPorts(ssh), clusterPorts: this.#options.clusterPorts() };
+  }
+
   async report(): Promise<FirewallReport> {
     const { driver, readConfig, readFacts } = this.#options;
     const [config, facts] = [await readConfig(), await readFacts()];
@@ -89,7 +98,8 @@ export class FirewallController {
 
   async #converge(): Promise<void> {
     const { driver, config, readFacts, logger } = this.#options;
-    const plan = this.#plan(config, await readFacts());
+    this.#facts = await readFacts();
+    const plan = this.#plan(config, this.#facts);
     const observed = await driver.observe();
     if (this.#isInOrder(observed, plan)) return;
     const changes = differences(observed, plan).map(
@@ -108,7 +118,9 @@ export class FirewallController {
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
     const wish = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
     const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
-    return wish && planFirewall({ ...wish, mpi: { ports: MPI_PORTS, peers } });
+    const balanced = this.#options.loadBalancerPorts?.() ?? [];
+    const loadBalancerPorts = balanced.flatMap((text) => parsePortRange(text) ?? []);
+    return wish && planFirewall({ ...wish, loadBalancerPorts, mpi: { ports: MPI_PORTS, peers } });
   }
 
   #openPorts(): NonNullable<FirewallReport["openPorts"]> {

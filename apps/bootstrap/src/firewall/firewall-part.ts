@@ -21,6 +21,7 @@ export interface FirewallPartOptions {
 export class FirewallPart {
   readonly controller: FirewallController;
   readonly #ports: ClusterPorts;
+  readonly #loadBalancerPorts: ClusterPorts;
   readonly #sync: PortSync;
   readonly #readFrontDoorPorts: DaemonOptions["firewall"]["readFrontDoorPorts"];
   readonly #readMpiPeers: DaemonOptions["firewall"]["readMpiPeers"];
@@ -40,6 +41,12 @@ export class FirewallPart {
       onChange,
       logger,
     });
+    this.#loadBalancerPorts = new ClusterPorts({
+      path: join(dirname(settings.clusterConfigurationPath), "load-balancer-ports.json"),
+      clusterId: () => protocol.genesis?.clusterId,
+      onChange,
+      logger: machine.logger.child({ part: "load-balancers" }),
+    });
     this.#sync = new PortSync({
       ports: this.#ports,
       servers: () => view.readyServers(view.epoch.epoch).filter((server) => server !== keys.identity.nodeId),
@@ -56,6 +63,7 @@ export class FirewallPart {
       addressPlan: () => view.addressPlan,
       clusterPorts: () => this.#ports.current,
       mpiPeers: () => this.#mpiPeers,
+      loadBalancerPorts: () => this.#loadBalancerPorts.current,
       frontDoorPorts: () => this.#frontDoorPorts,
       logger,
     });
@@ -64,6 +72,7 @@ export class FirewallPart {
   /** Call it before the controller's first round, or a restart would close the cluster's ports for a moment. */
   async load(): Promise<void> {
     await this.#ports.load();
+    await this.#loadBalancerPorts.load();
     // A failure is logged by the next round.
     await this.syncFrontDoor().catch(() => undefined);
     await this.syncMpiPeers().catch(() => undefined);
@@ -89,6 +98,11 @@ export class FirewallPart {
   async syncPorts(): Promise<void> {
     this.#sync.poll();
     await this.#ports.save();
+  }
+
+  async setLoadBalancerPorts(ports: readonly string[]): Promise<void> {
+    this.#loadBalancerPorts.set(ports);
+    await this.#loadBalancerPorts.save();
   }
 
   receive(from: NodeId, message: MemberMessage): void {
