@@ -13,6 +13,7 @@ import {
 } from "@cluster-os/kube";
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
+import { addAddonControllers } from "./addons/controllers.ts";
 import { CLUSTER_NODE } from "./executor.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { keepOfClusterNode, keepOfNode } from "./keep.ts";
@@ -116,6 +117,7 @@ export function createOperator(options: OperatorOptions): Manager {
       await events.flush();
     },
   });
+  addAddonControllers(manager, { ...options, events, nodes, isRelevant: isNodeWorthALook });
   return manager;
 }
 

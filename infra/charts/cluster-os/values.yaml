@@ -26,3 +26,6 @@ operators:
   nodeSelector: {}
   # Laid beside those that let it run on servers and leave a lost machine quickly.
   extraTolerations: []
+addons:
+  # metrics-server and the NetworkPolicy controller. The tag is filled in when the package is built.
+  image: registry.local/cluster-os/addons

@@ -42,6 +42,9 @@ singleuser:
   image:
     name: registry.local/cluster-os/jupyter
     tag: ""
+  # Keeps notebook pods from each other and from the cluster's internal ports.
+  networkPolicy:
+    enabled: true
 
 cull:
   enabled: true
@@ -51,6 +54,10 @@ cull:
 clusterOs:
   # Multiplies the hub's timeouts and the times of the probes, for slow hardware.
   patience: 1
+  # As in the ConfigMap cluster-os/address-plan.
+  networks:
+    mesh: 10.86.0.0/16
+    pods: 10.112.0.0/12
   # The hub's configuration. apps/jupyter-hub-config defines the fields.
   config:
     version: 1

@@ -16,7 +16,7 @@ import type { MergerVerdict } from "./merge/merger.ts";
 
 export interface ConfigurationObjectOptions {
   readonly kube: KubeClient;
-  readonly settings: Pick<ClusterSettings, "current" | "problem" | "follow">;
+  readonly settings: Pick<ClusterSettings, "initial" | "problem" | "follow">;
   readonly logger: Logger;
 }
 
@@ -50,8 +50,8 @@ export class ConfigurationObject {
     const { kube, settings, logger } = this.#options;
     const live = this.#live;
     if (!live) {
-      const isNew = await createOnce(kube, clusterConfigurationObject(settings.current));
-      if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.current });
+      const isNew = await createOnce(kube, clusterConfigurationObject(settings.initial));
+      if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.initial });
       return;
     }
     const verdicts = {

@@ -22,6 +22,10 @@ export function healthOf(node: Node): NodeHealth {
   };
 }
 
+export function isNodeReady(node: Node): boolean {
+  return healthOf(node).conditions?.[0]?.status === "True";
+}
+
 /** The kubelet's message can list many errors. */
 const MESSAGE_MAX = 512;
 

@@ -1,5 +1,6 @@
 /** Keeps the Helm release at the spec, and writes the conditions Released and Drifted. */
 import {
+  ADDRESS_PLAN_CONFIG_MAP,
   findCondition,
   JUPYTERHUB_NAME,
   JUPYTERHUB_NAMESPACE,
@@ -114,7 +115,7 @@ class ReleaseReconciler {
     };
 
     if (!(await claimNamespace(client, signal))) return blocked("NamespaceInUse", FOREIGN_NAMESPACE);
-    const desired = this.#desired(hub);
+    const desired = await this.#desired(hub, signal);
     if (typeof desired === "string") return blocked("InvalidSpec", desired);
     const history = await this.#history(signal);
     const step = planRelease(history, desired.digest, record, clock.wallTime());
@@ -147,12 +148,14 @@ class ReleaseReconciler {
   }
 
   /** Returns a message if the spec is not valid. */
-  #desired({ spec, metadata }: JupyterHubObject): Desired | string {
+  async #desired({ spec, metadata }: JupyterHubObject, signal: AbortSignal): Promise<Desired | string> {
     const parsed = JupyterHubSpec.safeParse(spec ?? {});
     if (!parsed.success)
       return parsed.error.issues.map(({ path, message }) => `spec.${path.join(".")}: ${message}`).join("; ");
     const { installation } = this.#parts;
-    const values = chartValues(parsed.data, installation, this.#context.patience);
+    const { client, patience } = this.#context;
+    const addressPlan = await client.find(RESOURCES.configMap, ADDRESS_PLAN_CONFIG_MAP, { signal });
+    const values = chartValues(parsed.data, installation, patience, addressPlan?.data);
     const redeploy = metadata.annotations?.[JUPYTERHUB_REDEPLOY_ANNOTATION];
     return { values, digest: releaseDigest(values, installation.chartDigest, redeploy) };
   }

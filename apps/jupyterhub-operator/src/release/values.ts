@@ -19,6 +19,7 @@ export function chartValues(
   spec: JupyterHubSpec,
   images: Pick<Installation, "notebookImage" | "operatorImage">,
   patience: number,
+  addressPlan?: Values,
 ): Values {
   const { notebookImage, idleTimeoutSeconds, ...config } = hubConfig(spec, {
     notebookImage: images.notebookImage,
@@ -35,13 +36,14 @@ export function chartValues(
       valueFrom: { secretKeyRef: { name: oidc.clientSecretName, key: "client-secret" } },
     },
   };
+  const networks = addressPlan && { mesh: addressPlan["mesh"], pods: addressPlan["pods"] };
   const computed = {
     hub: { image: nameAndTag(notebookImage), nodeSelector, ...(extraEnv && { extraEnv }) },
     proxy: { chp: { image: nameAndTag(images.operatorImage), nodeSelector } },
     singleuser: { image: nameAndTag(notebookImage) },
     cull:
       idleTimeoutSeconds === undefined ? { enabled: false } : { enabled: true, timeout: idleTimeoutSeconds },
-    clusterOs: { patience, config },
+    clusterOs: { patience, config, ...(networks && { networks }) },
   };
   return merge(computed, spec.values ?? {});
 }

@@ -81,7 +81,10 @@ async function namespacedResources(kube: KubeClient): Promise<readonly Resource[
   const { groups } = await kube.request<{
     readonly groups: readonly { readonly preferredVersion: { readonly groupVersion: string } }[];
   }>("list the API's groups", { method: "GET", path: "/apis" });
-  const versions = groups.map(({ preferredVersion }) => preferredVersion.groupVersion);
+  // The metrics API stores nothing, and it fails for a while after its node dies.
+  const versions = groups
+    .map(({ preferredVersion }) => preferredVersion.groupVersion)
+    .filter((version) => !version.startsWith("metrics.k8s.io/"));
   const lists = await Promise.all(
     ["v1", ...versions].map(async (groupVersion) => {
       const path = groupVersion === "v1" ? "/api/v1" : `/apis/${groupVersion}`;

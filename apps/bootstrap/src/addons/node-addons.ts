@@ -1,0 +1,80 @@
+import { existsSync } from "node:fs";
+import { nodeName } from "@cluster-os/identity";
+import type { KubeClient } from "@cluster-os/kube";
+import type { DaemonOptions } from "../daemon-options.ts";
+import type { FirewallPart } from "../firewall/firewall-part.ts";
+import { underlayAddresses } from "../host/machine.ts";
+import type { KubernetesPart } from "../kubernetes-part.ts";
+import { approveServingRequests, publishAddressPlan } from "../server/addon-support.ts";
+import type { View } from "../view.ts";
+import { openKube } from "../server/kube.ts";
+import { describeLan, publishLan, readLoadBalancerPorts } from "./lan.ts";
+import { ServingCertificate } from "./serving-certificate.ts";
+
+const KUBELET_KUBECONFIG = {
+  kubeadm: "/etc/kubernetes/kubelet.conf",
+  k3s: "/var/lib/rancher/k3s/agent/kubelet.kubeconfig",
+};
+
+export interface NodeAddonsOptions {
+  readonly machine: DaemonOptions;
+  readonly firewall: FirewallPart;
+  readonly kubernetes: KubernetesPart;
+  readonly view: View;
+}
+
+/** What bootstrap does for LoadBalancer Services, NetworkPolicies and metrics-server. */
+export class NodeAddons {
+  readonly #options: NodeAddonsOptions;
+  readonly #certificate: ServingCertificate;
+  #kube: KubeClient | undefined;
+
+  constructor(options: NodeAddonsOptions) {
+    this.#options = options;
+    this.#certificate = new ServingCertificate({ ...options.machine, directory: "/var/lib/kubelet/pki" });
+  }
+
+  async round(signal: AbortSignal): Promise<void> {
+    if (this.#options.kubernetes.state !== "ready") return;
+    try {
+      await this.#asKubelet(signal);
+    } finally {
+      await this.#asLeader();
+    }
+  }
+
+  async #asLeader(): Promise<void> {
+    const { kubernetes, view } = this.#options;
+    const { kube, leads } = kubernetes.controlPlane;
+    if (!kube || !leads || !view.addressPlan) return;
+    await publishAddressPlan(kube, view.addressPlan);
+    await approveServingRequests(kube, view.nodeAddresses());
+  }
+
+  /** On a worker, bootstrap has no identity of its own. */
+  async #asKubelet(signal: AbortSignal): Promise<void> {
+    const { machine, firewall } = this.#options;
+    const { config, distribution, keys } = machine;
+    const address = this.#options.view.selfAddress;
+    const kubeconfig = KUBELET_KUBECONFIG[distribution.name];
+    if (address === undefined || !existsSync(kubeconfig)) return;
+    const name = nodeName(keys.identity.nodeId);
+    const kube = (this.#kube ??= await openKube(kubeconfig, config.patience ?? 1));
+    try {
+      const lan = describeLan(config, {
+        addresses: underlayAddresses(),
+        ...(await firewall.controller.hostPorts()),
+      });
+      await publishLan(kube, name, lan, signal);
+      await firewall.setLoadBalancerPorts(await readLoadBalancerPorts(kube, signal));
+      // k3s gives its kubelet a certificate from the cluster's CA.
+      if (distribution.name === "kubeadm")
+        await this.#certificate.round(kube, { nodeName: name, address }, signal);
+    } catch (error) {
+      // The kubelet may have new credentials.
+      kube[Symbol.dispose]();
+      this.#kube = undefined;
+      throw error;
+    }
+  }
+}

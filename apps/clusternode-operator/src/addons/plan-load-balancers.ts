@@ -1,0 +1,144 @@
+import {
+  assignedPorts,
+  formatServicePort,
+  MAX_OPEN_PORTS,
+  NODE_LAN_ANNOTATION,
+  NodeLan,
+  RESERVED_PORTS,
+  type ServicePort,
+  type ServiceStatus,
+} from "@cluster-os/api";
+import { keyOf, type KubeObject, type Node } from "@cluster-os/kube";
+import { isNodeReady } from "../plan/kubernetes-node.ts";
+import type { Verdict } from "../plan/verdict.ts";
+
+/** kube-proxy writes a rule for each address and port on every node. */
+const MAX_ADDRESSES = 32;
+
+export interface Service extends KubeObject {
+  readonly spec: {
+    readonly type?: string;
+    readonly loadBalancerClass?: string;
+    readonly externalTrafficPolicy?: string;
+    readonly ports?: readonly ServicePort[];
+  };
+  readonly status?: ServiceStatus;
+}
+
+export interface Assignment {
+  readonly verdict: Verdict;
+  readonly addresses: readonly string[];
+}
+
+export interface LoadBalancerFacts {
+  readonly services: readonly Service[];
+  readonly nodes: readonly Node[];
+  /** The names of the nodes that run a ready pod of the Service. */
+  readonly endpointNodes: (service: Service) => readonly string[];
+}
+
+/**
+ * Decides which Services get the nodes' LAN addresses. A Service gets all its ports or none, because kube-proxy forwards them
+ * all. It keeps the ports that it has, and a free port goes to the oldest Service.
+ */
+export function planLoadBalancers({
+  services,
+  nodes,
+  endpointNodes,
+}: LoadBalancerFacts): ReadonlyMap<Service, Assignment> {
+  const lans = nodes.toSorted(byAge).flatMap((node) => {
+    const lan = lanOf(node);
+    return lan ? [{ ...lan, node }] : [];
+  });
+  const reserved = new Map(
+    [...lans.map((lan) => lan.reservedPorts), RESERVED_PORTS].flatMap((ports) => Object.entries(ports)),
+  );
+  const wanting = services
+    .filter(({ spec }) => spec.type === "LoadBalancer" && spec.loadBalancerClass === undefined)
+    .toSorted(byAge);
+  const owners = new Map<string, Service>();
+  for (const service of wanting) {
+    for (const port of assignedPorts(service.status))
+      if (portsOf(service).includes(port) && !owners.has(port)) owners.set(port, service);
+  }
+  const plan = new Map<Service, Assignment>();
+  for (const service of wanting) {
+    const refusal = refusalOf(service, reserved, owners);
+    if (refusal) {
+      plan.set(service, { verdict: refusal, addresses: [] });
+      continue;
+    }
+    for (const port of portsOf(service)) owners.set(port, service);
+    const only = service.spec.externalTrafficPolicy === "Local" ? endpointNodes(service) : undefined;
+    const serving = lans.filter(
+      ({ node }) => isNodeReady(node) && (only?.includes(node.metadata.name) ?? true),
+    );
+    const addresses = [...new Set(serving.flatMap((lan) => lan.addresses))].slice(0, MAX_ADDRESSES);
+    plan.set(service, { addresses, verdict: verdictOf(service, addresses) });
+  }
+  return plan;
+}
+
+function verdictOf(service: Service, addresses: readonly string[]): Verdict {
+  if (addresses.length > 0)
+    return { status: "True", reason: "Assigned", message: `Open on the LAN: ${portsOf(service).join(", ")}` };
+  const needed = service.spec.externalTrafficPolicy === "Local" ? " and a ready pod of this Service" : "";
+  return refused("NoAddress", `Waiting for a Ready node with an IPv4 address on the LAN${needed}.`);
+}
+
+function refusalOf(
+  service: Service,
+  reserved: ReadonlyMap<string, string>,
+  owners: ReadonlyMap<string, Service>,
+): Verdict | undefined {
+  for (const port of service.spec.ports ?? []) {
+    const text = formatServicePort(port);
+    if (port.protocol === "SCTP")
+      return refused("UnsupportedProtocol", `Port ${text} cannot be opened. Use TCP or UDP.`);
+    const use = [...reserved].find(([range]) => contains(range, port))?.[1];
+    if (use !== undefined)
+      return refused(
+        "PortReserved",
+        `Port ${text} is reserved for ${use}. Choose another port; targetPort can stay.`,
+      );
+    const owner = owners.get(text) ?? service;
+    if (owner !== service)
+      return refused(
+        "PortInUse",
+        `Port ${text} is used by the Service ${keyOf(owner.metadata)}. Choose another port.`,
+      );
+  }
+  if (new Set([...owners.keys(), ...portsOf(service)]).size <= MAX_OPEN_PORTS) return undefined;
+  return refused(
+    "TooManyPorts",
+    `LoadBalancer Services can have ${MAX_OPEN_PORTS} ports in total. Remove ports that are not needed.`,
+  );
+}
+
+function refused(reason: string, message: string): Verdict {
+  return { status: "False", reason, message };
+}
+
+function contains(range: string, { port, protocol }: ServicePort): boolean {
+  const [first = 0, last = first] = range.match(/\d+/g)?.map(Number) ?? [];
+  return range.endsWith(protocol.toLowerCase()) && first <= port && port <= last;
+}
+
+function portsOf({ spec }: Service): readonly string[] {
+  return spec.ports?.map(formatServicePort) ?? [];
+}
+
+function byAge({ metadata: left }: KubeObject, { metadata: right }: KubeObject): number {
+  return `${left.creationTimestamp} ${keyOf(left)}`.localeCompare(
+    `${right.creationTimestamp} ${keyOf(right)}`,
+  );
+}
+
+/** Undefined for a node of release 0.1.0, whose firewall would not open the ports. */
+function lanOf({ metadata }: Node): NodeLan | undefined {
+  try {
+    return NodeLan.parse(JSON.parse(metadata.annotations?.[NODE_LAN_ANNOTATION] ?? ""));
+  } catch {
+    return undefined;
+  }
+}

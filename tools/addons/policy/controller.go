@@ -1,0 +1,92 @@
+package policy
+
+import (
+	"context"
+	"os/exec"
+	"sync"
+	"time"
+
+	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
+	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
+	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/informers"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/tools/cache"
+)
+
+// repairPeriod is how soon rules return after another program deleted them. Changes in the API apply at once.
+const repairPeriod = time.Minute
+
+// enforce starts the controller. stop returns when the controller no longer writes rules.
+func enforce(ctx context.Context, client kubernetes.Interface) (stop func(), err error) {
+	if err := checkKernel(); err != nil {
+		return nil, err
+	}
+	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(trim))
+	controller, err := newController(ctx, client, factory)
+	if err != nil {
+		return nil, err
+	}
+	for informer, handler := range map[cache.SharedIndexInformer]cache.ResourceEventHandler{
+		factory.Core().V1().Pods().Informer():                  controller.PodEventHandler,
+		factory.Core().V1().Namespaces().Informer():            controller.NamespaceEventHandler,
+		factory.Networking().V1().NetworkPolicies().Informer(): controller.NetworkPolicyEventHandler,
+	} {
+		if _, err := informer.AddEventHandler(handler); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	factory.Start(ctx.Done())
+	factory.WaitForCacheSync(ctx.Done())
+	if ctx.Err() != nil {
+		return cancel, nil
+	}
+	// The controller blocks unless its heartbeats are read.
+	heartbeats := make(chan *healthcheck.ControllerHeartbeat)
+	go func() {
+		for range heartbeats {
+		}
+	}()
+	var running sync.WaitGroup
+	running.Add(1)
+	go controller.Run(heartbeats, ctx.Done(), &running)
+	return func() {
+		cancel()
+		running.Wait()
+		close(heartbeats)
+	}, nil
+}
+
+func removeRules(ctx context.Context, client kubernetes.Interface) error {
+	if hasRules := exec.Command("iptables", "-w", "-S", "KUBE-ROUTER-FORWARD").Run() == nil; !hasRules {
+		return nil
+	}
+	controller, err := newController(ctx, client, informers.NewSharedInformerFactory(client, 0))
+	if err == nil {
+		controller.Cleanup()
+	}
+	return err
+}
+
+// newController returns the controller of the node that the environment variable NODE_NAME names.
+func newController(ctx context.Context, client kubernetes.Interface, factory informers.SharedInformerFactory) (*netpol.NetworkPolicyController, error) {
+	services, err := client.NetworkingV1().ServiceCIDRs().Get(ctx, "kubernetes", meta.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	config := options.NewKubeRouterConfig()
+	config.EnableIPv4 = true
+	config.ClusterIPCIDRs = services.Spec.CIDRs
+	config.IPTablesSyncPeriod = repairPeriod
+	iptables, ipsets, err := netpol.NewIPTablesHandlers(config)
+	if err != nil {
+		return nil, err
+	}
+	return netpol.NewNetworkPolicyController(client, config,
+		factory.Core().V1().Pods().Informer(),
+		splitInformer{factory.Networking().V1().NetworkPolicies().Informer()},
+		factory.Core().V1().Namespaces().Informer(),
+		&sync.Mutex{}, iptables, ipsets)
+}

@@ -1,0 +1,50 @@
+package policy
+
+import (
+	"slices"
+
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
+	"k8s.io/client-go/tools/cache"
+)
+
+// trim drops the fields of a pod that no policy can refer to, because every node caches all pods.
+func trim(object any) (any, error) {
+	if pod, ok := object.(*core.Pod); ok {
+		pod.ManagedFields, pod.Annotations = nil, nil
+		for index, container := range pod.Spec.Containers {
+			pod.Spec.Containers[index] = core.Container{Ports: container.Ports}
+		}
+		pod.Spec = core.PodSpec{HostNetwork: pod.Spec.HostNetwork, Containers: pod.Spec.Containers}
+		pod.Status.Conditions, pod.Status.ContainerStatuses = nil, nil
+	}
+	return object, nil
+}
+
+// splitInformer lists each direction of a policy as a policy of its own. kube-router would put both into one chain, where
+// an egress rule also admits a connection into another pod that the policy selects.
+type splitInformer struct{ cache.SharedIndexInformer }
+
+type splitIndexer struct{ cache.Indexer }
+
+func (informer splitInformer) GetIndexer() cache.Indexer {
+	return splitIndexer{informer.SharedIndexInformer.GetIndexer()}
+}
+
+func (indexer splitIndexer) List() []any {
+	var parts []any
+	for _, object := range indexer.Indexer.List() {
+		policy := object.(*networking.NetworkPolicy)
+		for _, direction := range []networking.PolicyType{networking.PolicyTypeIngress, networking.PolicyTypeEgress} {
+			if !slices.Contains(policy.Spec.PolicyTypes, direction) {
+				continue
+			}
+			part := *policy
+			// kube-router hashes the namespace and the name without a separator. The slash keeps "a"+"bc" from "ab"+"c".
+			part.Name = "/" + policy.Name + "/" + string(direction)
+			part.Spec.PolicyTypes = []networking.PolicyType{direction}
+			parts = append(parts, &part)
+		}
+	}
+	return parts
+}
