@@ -168,6 +168,18 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r"^([0-9a-f]{2}){2,32}$")
                           message: must be 2 to 32 bytes in lowercase hexadecimal
+                loadBalancers:
+                  description: Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.
+                  type: string
+                  enum:
+                    - Enabled
+                    - Disabled
+                networkPolicies:
+                  description: Whether NetworkPolicies are enforced. New clusters start with `Enabled`. Absent means `Disabled`.
+                  type: string
+                  enum:
+                    - Enabled
+                    - Disabled
                 proxy:
                   description: The proxy for downloads from outside the cluster. Builds of software environments use it.
                   type: object
@@ -297,7 +309,7 @@ spec:
                     - wanted
                     - answering
                 conditions:
-                  description: Ready (the spec is in effect), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).
+                  description: Ready (the spec is in effect), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -15,6 +15,7 @@ import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { prepareJupyter } from "../jupyter/package.ts";
 import { K3S_VERSION, k3sProgram, k3sSourceFrom } from "../k3s/program.ts";
 import { bundle, POD_PROGRAMS } from "./bundle.ts";
+import { addonsImageKey } from "./addons.ts";
 import { chartKey } from "./chart.ts";
 import { deliver, pack } from "./dpkg.ts";
 import { kept, keyOf, keyOfFiles } from "./kept.ts";
@@ -119,6 +120,7 @@ async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): P
   return keyOf(
     await keyOfFiles(bundled.host, await nodeWireguard()),
     await operatorsImageKey(bundled.pod),
+    await addonsImageKey(),
     await chartKey(),
   );
 }

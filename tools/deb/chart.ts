@@ -12,6 +12,8 @@ const NAMESPACE = "cluster-os";
 export interface RenderOptions {
   /** Full reference of the operators' image. */
   readonly image: string;
+  /** Full reference of the add-ons' image. */
+  readonly addonsImage?: string;
   /** Files of values that are laid over the chart's own. */
   readonly values?: readonly string[];
 }
@@ -34,9 +36,13 @@ export function renderTest(options: RenderOptions): Promise<string> {
   return template(options, ["--show-only", "templates/tests/ready.yaml"]);
 }
 
-async function template({ image, values = [] }: RenderOptions, options: readonly string[]): Promise<string> {
+async function template(
+  { image, addonsImage, values = [] }: RenderOptions,
+  options: readonly string[],
+): Promise<string> {
   const [repository, tag] = split(image);
   const settings = [`operators.image.repository=${repository}`, `operators.image.tag=${tag}`];
+  if (addonsImage !== undefined) settings.push(`addons.image=${addonsImage}`);
   const { stdout } = await execa(await helm(), [
     "template",
     "cluster-os",

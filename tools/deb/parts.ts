@@ -63,8 +63,13 @@ export function debianTreePath(): Promise<string> {
   return script("tools/root-tree/build.sh", "--packages-path");
 }
 
+/** The Debian tree with all of infra/lab/layers. */
+export function layeredDebianTree(): Promise<string> {
+  return script("tools/root-tree/build.sh");
+}
+
 export async function debianTree(): Promise<string> {
-  await script("tools/root-tree/build.sh");
+  await layeredDebianTree();
   return debianTreePath();
 }
 

@@ -1,5 +1,6 @@
 import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { buildAddonsImage } from "./addons.ts";
 import { REPOSITORY } from "./args.ts";
 import { HOST_PROGRAMS } from "./bundle.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
@@ -51,7 +52,9 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
   await mkdir(join(root, "etc/cluster-os"), { recursive: true });
   const image = await parts.operatorsImage(bundled.pod, version);
   await place(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);
-  const manifests = await renderManifests({ version, image: image.reference });
+  const addons = await buildAddonsImage();
+  await place(addons.file, join(root, LIB, "pod-images", basename(addons.file)), 0o644);
+  const manifests = await renderManifests({ version, addonsImage: addons.reference, image: image.reference });
   await write(join(root, LIB, "manifests.json"), `${JSON.stringify(manifests)}\n`, 0o644);
 }
 

@@ -1,5 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
-import { ClusterConfigurationSpecSchema, type ClusterConfigurationSpec } from "@cluster-os/api";
+import {
+  ClusterConfigurationSpecSchema,
+  NEW_CLUSTER_SETTINGS,
+  type ClusterConfigurationSpec,
+} from "@cluster-os/api";
 import { describeError, type Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 
@@ -33,6 +37,11 @@ export class ClusterSettings {
 
   get current(): ClusterConfigurationSpec {
     return this.#known ?? this.#options.seed;
+  }
+
+  /** The spec for a missing ClusterConfiguration. A deleted one returns as it was. */
+  get initial(): ClusterConfigurationSpec {
+    return this.#known ?? { ...NEW_CLUSTER_SETTINGS, ...this.#options.seed };
   }
 
   /** Why the ClusterConfiguration is not followed as it is now; undefined while it is. */

@@ -19,6 +19,7 @@ import {
   type HostState,
   type Role,
 } from "./protocol/description.ts";
+import { NodeAddons } from "./addons/node-addons.ts";
 import { FirewallPart } from "./firewall/firewall-part.ts";
 import { readSubnets, readUnderlayLinks } from "./host/machine.ts";
 import { departureOf } from "./departure/of-machine.ts";
@@ -211,6 +212,9 @@ export class Daemon implements AsyncDisposable {
     start("links", 2_000, () => Promise.resolve(this.#tellHost({ links: readUnderlayLinks() })));
     const paths = this.#pathSelector();
     start("path-choice", 2_000, (signal) => paths.round(signal));
+    const parts = { firewall: this.#firewall, kubernetes: this.#kubernetes, view: this.#view };
+    const addons = new NodeAddons({ machine: this.#options, ...parts });
+    start("addons", 10_000 * (config.patience ?? 1), (signal) => addons.round(signal));
     start("open-ports", 1_000, () => this.#firewall.syncPorts());
     start("mpi-peers", 2_000, () => this.#firewall.syncMpiPeers());
     start("front-door-ports", 2_000, () => this.#firewall.syncFrontDoor());

@@ -134,7 +134,11 @@ describe("the settings that all machines share", () => {
       for (const { object } of [first, second]) await object.read();
       await first.object.keep(undefined, NOW);
       await second.object.keep(undefined, NOW);
-      expect(await specOf()).to.deep.equal(settingsOfFile({ admission: "approve", maxServers: 3 }));
+      expect(await specOf()).to.deep.equal({
+        ...settingsOfFile({ admission: "approve", maxServers: 3 }),
+        loadBalancers: "Enabled",
+        networkPolicies: "Enabled",
+      });
       await second.object.read();
       expect(second.settings.current).to.deep.equal(first.settings.current);
       expect(second.settings.isOpen).to.equal(false);

@@ -66,3 +66,6 @@ export type { SlurmUser } from "./resources/slurm/user.ts";
 export * from "./resources/structural.ts";
 export * from "./storage/index.ts";
 export * from "./users/index.ts";
+export * from "./addons/load-balancer.ts";
+export * from "./addons/names.ts";
+export { MAX_OPEN_PORTS } from "./open-port.ts";

@@ -1,3 +1,4 @@
+import { loadBalancerPolicyObjects } from "../addons/load-balancer.ts";
 import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
@@ -45,6 +46,7 @@ export function admissionPolicyObjects(): readonly PlainObject[] {
     ...revocationPolicyObjects(),
     ...recordPolicyObjects(),
     ...mergerPolicyObjects(),
+    ...loadBalancerPolicyObjects(),
     ...workspaceOperatorPolicyObjects(),
     ...FEATURES.flatMap(({ policies }) => policies),
   ];

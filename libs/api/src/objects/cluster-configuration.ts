@@ -33,6 +33,9 @@ export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpe
   });
 }
 
+/** What a new cluster starts with, and an upgraded one has to opt in to. */
+export const NEW_CLUSTER_SETTINGS = { loadBalancers: "Enabled", networkPolicies: "Enabled" } as const;
+
 /** The ClusterConfiguration, as it is made once. */
 export function clusterConfigurationObject(
   spec: ClusterConfigurationSpec,

@@ -44,7 +44,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
         {
           apiGroups: ["certificates.k8s.io"],
           resources: ["signers"],
-          resourceNames: ["kubernetes.io/kube-apiserver-client"],
+          resourceNames: ["kubernetes.io/kube-apiserver-client", "kubernetes.io/kubelet-serving"],
           verbs: ["approve"],
         },
         { apiGroups: RBAC, resources: ["clusterroles", "clusterrolebindings"], verbs: MAKE },

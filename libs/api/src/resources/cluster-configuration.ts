@@ -115,6 +115,18 @@ export const ClusterConfigurationSpecSchema = z.object({
   apiAccess: ApiAccess.optional().describe(
     "If present, the servers offer the Kubernetes API to the LAN on port 16443. `cluster-os kubeconfig` sets it, and adds the port to `openPorts`.",
   ),
+  loadBalancers: z
+    .enum(["Enabled", "Disabled"])
+    .optional()
+    .describe(
+      "Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.",
+    ),
+  networkPolicies: z
+    .enum(["Enabled", "Disabled"])
+    .optional()
+    .describe(
+      "Whether NetworkPolicies are enforced. New clusters start with `Enabled`. Absent means `Disabled`.",
+    ),
   proxy: ProxySettings.optional().describe(
     "The proxy for downloads from outside the cluster. Builds of software environments use it.",
   ),
@@ -140,7 +152,7 @@ const Status = z
       Condition,
       ["type"],
       32,
-      "Ready (the spec is in effect), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
+      "Ready (the spec is in effect), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
     ),
     observedGeneration: z
       .int()
