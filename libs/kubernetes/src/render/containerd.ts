@@ -15,6 +15,7 @@ version = 2
   sandbox_image = "${PAUSE_IMAGE}"
   # Where this process may not lower OOM scores, a container that asks for a low one would not start.
   restrict_oom_score_adj = ${!machine.canLowerOomScore}
+  enable_cdi = true
   disable_apparmor = ${!machine.hasAppArmor}
 ${machine.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".containerd]
     snapshotter = "overlayfs"
@@ -26,5 +27,7 @@ ${machine.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "/etc/cni/net.d"
+  [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = "/etc/containerd/certs.d"
 `;
 }

@@ -1,0 +1,65 @@
+import { ClusterConfigurationSpecSchema, type ClusterConfigurationSpec } from "@cluster-os/api";
+import type { Clock, Instant } from "@cluster-os/std";
+import type { z } from "zod";
+import type { Holder } from "../files/fetching.ts";
+import { PeerApiError } from "../peer-api/protocol.ts";
+
+/** A server reads the API every 2 seconds. After this long without, its copy may be outdated. */
+const FRESH_MS = 10_000;
+
+const ImageSettings = ClusterConfigurationSpecSchema.pick({
+  proxy: true,
+  registries: true,
+  importedImages: true,
+});
+export type ImageSettings = z.output<typeof ImageSettings>;
+
+export interface SettingsSyncOptions {
+  /** The other servers that are ready. */
+  readonly servers: () => readonly Holder[];
+  readonly ask: (server: Holder, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly clock: Pick<Clock, "now">;
+  readonly patience: number;
+}
+
+/** Brings the image settings to every node. Only servers can read the ClusterConfiguration, so other nodes ask them. */
+export class SettingsSync {
+  readonly #options: SettingsSyncOptions;
+  #current: ImageSettings | undefined;
+  #readAt: Instant = -Infinity;
+
+  constructor(options: SettingsSyncOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined until this process has learned them. What was applied earlier then stays in effect. */
+  get current(): ImageSettings | undefined {
+    return this.#current;
+  }
+
+  readFromApi({ proxy, registries, importedImages }: ClusterConfigurationSpec): void {
+    this.#current = { proxy, registries, importedImages };
+    this.#readAt = this.#options.clock.now();
+  }
+
+  answer(): Uint8Array {
+    if (!this.#isFresh())
+      throw new PeerApiError(503, "this node has not read the ClusterConfiguration recently");
+    return Buffer.from(JSON.stringify(this.#current));
+  }
+
+  async refresh(signal: AbortSignal): Promise<void> {
+    if (this.#isFresh()) return;
+    for (const server of this.#options.servers()) {
+      // A server may be down, or of a release without this topic.
+      const answer = await this.#options.ask(server, signal).catch(() => undefined);
+      if (answer === undefined) continue;
+      if (!this.#isFresh()) this.#current = ImageSettings.parse(JSON.parse(Buffer.from(answer).toString()));
+      return;
+    }
+  }
+
+  #isFresh(): boolean {
+    return this.#options.clock.now() - this.#readAt < FRESH_MS * this.#options.patience;
+  }
+}

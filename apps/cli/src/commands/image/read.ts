@@ -1,0 +1,64 @@
+import { access, constants, stat } from "node:fs/promises";
+import { ImageName, imageSizeText, MAX_IMAGE_BYTES, type ImportedImage } from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
+import { CommandError } from "../../command.ts";
+import { scanArchive } from "./archive.ts";
+import { findImages, type ArchivedImage } from "./contents.ts";
+
+/** What the kubelet assumes for a name without a registry. */
+const DEFAULT_REGISTRY = "docker.io";
+
+export type NamedImage = ArchivedImage & ImportedImage;
+
+/** Completes a name in the way that the kubelet does before it looks an image up. */
+export function fullName(name: string): string {
+  const [first = "", ...rest] = name.split("/");
+  const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
+  const registry = hasRegistry && first !== `index.${DEFAULT_REGISTRY}` ? first : DEFAULT_REGISTRY;
+  const path = hasRegistry ? rest.join("/") : name;
+  const library = registry === DEFAULT_REGISTRY && !path.includes("/") ? "library/" : "";
+  return `${registry}/${library}${path}${path.includes(":") ? "" : ":latest"}`;
+}
+
+/** Reads the whole archive, and throws unless all its images are intact and have names. `rename` is --name. */
+export async function readImages(file: string, rename?: string): Promise<readonly NamedImage[]> {
+  const refuse = (reason: string, hint: string) =>
+    new CommandError(`cannot import ${file}: ${reason}; nothing was changed`, { hint });
+  const checkName = (name: string | undefined): string => {
+    if (name === undefined) throw refuse("an image in it has no name", "--name NAME:TAG");
+    const problem = ImageName.safeParse(fullName(name)).error?.issues[0]?.message;
+    if (problem !== undefined) throw refuse(`the name ${JSON.stringify(name)} ${problem}`, "--name NAME:TAG");
+    return fullName(name);
+  };
+  const checkSize = (bytes: number): void => {
+    if (bytes > MAX_IMAGE_BYTES)
+      throw refuse(
+        `it is over the limit of ${imageSizeText(MAX_IMAGE_BYTES)}`,
+        "keep data in a volume, outside the image",
+      );
+  };
+  if (rename !== undefined) checkName(rename);
+  await access(file, constants.R_OK).catch((error: unknown) => {
+    throw refuse(describeError(error), "check the path and its permissions");
+  });
+  const status = await stat(file);
+  if (!status.isFile()) throw refuse("it is not a regular file", "docker save --output FILE NAME:TAG");
+  checkSize(status.size);
+  const found = await scanArchive(file)
+    .then(findImages)
+    .catch((error: unknown) => {
+      throw refuse(
+        `it is damaged or not a usable image archive (${describeError(error)})`,
+        "write it again with `docker save` or `podman save`, for linux/amd64; only gzip and zstd compression are read",
+      );
+    });
+  const images = new Map<string, NamedImage>();
+  for (const image of found) {
+    const name = checkName(rename ?? image.name);
+    checkSize(image.sizeBytes);
+    if ((images.get(name) ?? image).digest !== image.digest)
+      throw refuse(`several images in it would be named ${name}`, "save each image in its own archive");
+    images.set(name, { ...image, name });
+  }
+  return [...images.values()];
+}

@@ -1,0 +1,2 @@
+export * from "./imported.ts";
+export * from "./registries.ts";
