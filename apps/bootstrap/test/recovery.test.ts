@@ -17,7 +17,6 @@ const three = (healthy: readonly string[]) =>
 /** Two of three burnt; this machine has its data and two snapshots. */
 const burnt: RecoveryObserved = {
   self: "n-a",
-  distribution: "kubeadm",
   role: "server",
   hasAuthorityKey: true,
   servers: ["n-a", "n-b", "n-c"],
@@ -91,11 +90,6 @@ describe("planRecovery", () => {
       "not while the machine of another voter lives: that loses nothing",
       { alive: ["n-a", "n-b"] },
       "refuse: n-b still responds: quorum returns without data loss once etcd runs there again",
-    ],
-    [
-      "not where k3s does it",
-      { distribution: "k3s" },
-      "refuse: k3s is restored from its own snapshots; see docs/guides/k3s.md",
     ],
     [
       "not on a worker",

@@ -217,9 +217,13 @@ export interface Distribution {
    * minute, so it is done on one machine at a time. Resolves when all is well again; one that was cut off is begun anew.
    */
   renewCertificates(signal: AbortSignal): Promise<void>;
+  /** Whether Kubernetes runs with an older configuration than the one on disk. Only reads files. */
+  isRestartPending?(): Promise<boolean>;
+  /** Applies that configuration. Pods keep running. A server's etcd member restarts, so call it on one server at a time. */
+  restart?(signal: AbortSignal): Promise<void>;
   /** Which Kubernetes runs here, and which the package brings. Reads files, and asks nobody. */
   versions(): Promise<KubernetesVersions>;
-  /** How the API knows this machine's kubelet. Reads files, and asks nobody. */
+  /** How the API knows this machine's kubelet. Changes nothing. */
   kubeletAccess(): Promise<KubeletAccess>;
   /**
    * Gives a kubelet whose certificate has ended what it asks for another one with, and starts it anew; pods go on. Resolves before it has

@@ -2,7 +2,8 @@ import { STATE_FOLDER } from "./settings.ts";
 
 /** Names, versions and paths of k3s. Those of its own are documented on docs.k3s.io; the rest are this driver's. */
 
-export const K3S_VERSION = "v1.34.3+k3s1";
+/** Releases before v1.34.4 cannot start a server without a quorum when etcd's HTTP port is set (k3s pull request 13368). */
+export const K3S_VERSION = "v1.34.9+k3s1";
 
 const DATA = "/var/lib/rancher/k3s";
 const OWN = `${STATE_FOLDER}/k3s`;
@@ -12,6 +13,8 @@ export const K3S = {
   /** Which k3s the package brings, and which one was last started here. */
   version: "/usr/lib/cluster-os/k3s/version",
   runningVersion: `${OWN}/running-version`,
+  /** A digest of the configuration that k3s was last started with. */
+  startedWith: `${OWN}/started-with`,
   /** Everything k3s keeps about this machine, containers included. */
   data: DATA,
   server: `${DATA}/server`,
@@ -40,6 +43,8 @@ export const K3S = {
   /** The token this worker joined by. */
   joinToken: `${OWN}/join-token`,
   resolvConf: `${OWN}/resolv.conf`,
+  /** The proxy settings for image pulls. Both units read it. */
+  proxyEnvironment: "/var/lib/cluster-os/images/proxy.env",
   stopPods: "/usr/lib/cluster-os/libexec/k3s-stop-pods",
   linkImages: "/usr/lib/cluster-os/libexec/k3s-link-images",
 } as const;

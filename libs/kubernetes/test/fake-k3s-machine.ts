@@ -1,24 +1,35 @@
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { linuxHost } from "../src/drivers/index.ts";
 import type { Command, CommandResult, Host, HttpsRequest, HttpsResponse } from "../src/drivers/index.ts";
-import { K3S_UNITS } from "../src/k3s-settings.ts";
+import { K3S, K3S_UNITS, K3S_VERSION } from "../src/k3s-settings.ts";
 import type { MachineFacts } from "../src/machine.ts";
-import type { FakeCluster, FakeNode } from "./fake-cluster.ts";
-import { startFakeK3s } from "./fake-k3s.ts";
+import { API_URL } from "../src/settings.ts";
+import type { FakeCluster } from "./fake-cluster.ts";
+import { resetFakeK3s, startFakeK3s, type FakeK3sNode } from "./fake-k3s.ts";
 import { realMachine } from "./fixtures.ts";
 
 const done: CommandResult = { exitCode: 0, stdout: "", stderr: "" };
 const failed: CommandResult = { exitCode: 1, stdout: "", stderr: "no" };
 
+const AGENT_UNIT = new URL("../../../infra/systemd/k3s-agent.service", import.meta.url);
+const isAgentAwaited = /^Type=notify$/m.test(readFileSync(AGENT_UNIT, "utf8"));
+
 /** A machine whose files are real ones below a temporary folder, and whose k3s is a fake. */
-export class FakeK3sMachine implements Host, FakeNode {
-  readonly patience: number = 1;
+export class FakeK3sMachine implements Host, FakeK3sNode {
+  /** With 0, the driver gives up after its first check. */
+  patience = 1;
+  readonly release = K3S_VERSION;
+  /** How many more connections the balancer refuses although a server is ready. */
+  refusals = 0;
+  powerCuts = 0;
   readonly root = mkdtempSync(join(tmpdir(), "k3s-machine-"));
   readonly trace: string[] = [];
   readonly commands: Command[] = [];
   readonly active = new Set<string>();
+  /** Units that are not up yet. Each tries again whenever its state is queried. */
+  readonly activating = new Set<string>();
   /** What k3s said when it did not start. */
   readonly journal: string[] = [];
   readonly etcdPort = "2382";
@@ -46,6 +57,18 @@ export class FakeK3sMachine implements Host, FakeNode {
     return this.isServing && this.#cluster.members.some(({ name }) => name === this.memberName);
   }
 
+  reachesServer(): boolean {
+    if (this.refusals === 0) return [...this.#cluster.machines.values()].some(({ isServing }) => isServing);
+    this.refusals -= 1;
+    return false;
+  }
+
+  cutPower(): void {
+    this.powerCuts += 1;
+    this.active.clear();
+    this.activating.clear();
+  }
+
   modeOf(path: string): number {
     return statSync(join(this.root, path)).mode & 0o777;
   }
@@ -63,8 +86,9 @@ export class FakeK3sMachine implements Host, FakeNode {
     return Promise.reject(new Error("k3s has its etcd for itself"));
   }
 
-  download(): Promise<void> {
-    return Promise.reject(new Error("snapshots of k3s are its own"));
+  async download(request: HttpsRequest, { path }: { readonly path: string }): Promise<void> {
+    if (!this.hasEtcd || new URL(request.url).port !== this.etcdPort) throw new Error("connection refused");
+    await this.writeFile(path, JSON.stringify([...this.#cluster.nodes]), 0o600);
   }
 
   async run(command: Command): Promise<CommandResult> {
@@ -72,12 +96,15 @@ export class FakeK3sMachine implements Host, FakeNode {
     this.commands.push(command);
     this.#note(`run ${line}`);
     if (command.file === "iptables") return command.args.includes("-C") ? failed : done;
+    if (command.file === K3S.program)
+      return this.#succeeds(() => resetFakeK3s(command.args, this, this.root, this.#cluster)) ? done : failed;
     return command.file === "systemctl" ? this.#systemctl(command.args) : done;
   }
 
   async request(request: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse> {
     signal.throwIfAborted();
     this.#note(`${request.method} ${request.url}`);
+    if (request.url.startsWith(API_URL) && !this.reachesServer()) throw new Error("connection refused");
     return this.#cluster.answer(this, request);
   }
 
@@ -141,19 +168,37 @@ export class FakeK3sMachine implements Host, FakeNode {
   #systemctl(args: readonly string[]): CommandResult {
     const [verb, ...rest] = args.filter((word) => word !== "--no-block");
     const unit = rest.at(-1) ?? "";
-    if (verb === "is-active") return this.active.has(unit) ? done : failed;
-    if (verb === "stop") {
-      this.active.delete(unit);
-      return done;
+    if (verb === "is-active") {
+      if (this.activating.has(unit)) this.#start(unit);
+      return this.active.has(unit) ? done : failed;
     }
+    if (verb === "stop" || verb === "restart") {
+      this.active.delete(unit);
+      this.activating.delete(unit);
+    }
+    if (verb === "stop" || this.active.has(unit)) return done;
+    this.#start(unit);
+    return this.active.has(unit) || args.includes("--no-block") ? done : failed;
+  }
+
+  #start(unit: string): void {
+    const isAgent = unit === K3S_UNITS.worker;
+    const isUp = this.#succeeds(() => {
+      if (isAgent || unit === K3S_UNITS.server)
+        startFakeK3s(isAgent ? "agent" : "server", this, this.root, this.#cluster);
+    });
+    this.activating.delete(unit);
+    // A rejected agent keeps running, so only its notification tells systemd that it is up.
+    (isUp || (isAgent && !isAgentAwaited) ? this.active : this.activating).add(unit);
+  }
+
+  #succeeds(run: () => void): boolean {
     try {
-      if (unit === K3S_UNITS.server) startFakeK3s("server", this, this.root, this.#cluster);
-      if (unit === K3S_UNITS.worker) startFakeK3s("agent", this, this.root, this.#cluster);
+      run();
+      return true;
     } catch (error) {
       this.journal.push((error as Error).message);
-      return failed;
+      return false;
     }
-    this.active.add(unit);
-    return done;
   }
 }

@@ -1,5 +1,5 @@
 import { createHash, X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { K3S, K3S_SERVER_LABELS } from "../src/k3s-settings.ts";
@@ -9,25 +9,35 @@ import { DOCUMENTED } from "./k3s-documented.ts";
 
 type Config = Readonly<Record<string, unknown>>;
 
+export interface FakeK3sNode extends FakeNode {
+  readonly release: string;
+  /** Whether a connection through the node's balancer succeeds. */
+  reachesServer(): boolean;
+}
+
+const ETCD_DATA = `${K3S.server}/db/etcd/member/snap/db`;
+const RESET_FLAG = `${K3S.server}/db/reset-flag`;
+
 /** The token servers share in the cluster of these fakes, once one was founded. */
 const serverTokens = new WeakMap<FakeCluster, string>();
 
 /**
- * What k3s does when it starts, as far as the driver can see it, on the files below `root`. It is as strict as k3s:
- * options it does not know, tokens others could read and tokens of nobody end it. Throws what it would log.
+ * What k3s does when it starts, as far as the driver can see it, on the files below `root`. It models what was read in
+ * k3s's source, and was never compared with the real program. Throws what k3s would log.
  */
 export function startFakeK3s(
   kind: "server" | "agent",
-  node: FakeNode,
+  node: FakeK3sNode,
   root: string,
   cluster: FakeCluster,
 ): void {
   const config = parse(readFileSync(join(root, K3S.config), "utf8")) as Config;
   refuseUnknownOptions(kind, config);
   if (kind === "server") startServer(node, root, cluster, config);
-  else startAgent(root, cluster, config);
+  else startAgent(node, root, cluster, config);
   write(root, `${K3S.agent}/server-ca.crt`, CA_CERTIFICATE);
   renewIfNeeded(root, `${K3S.agent}/client-kubelet.crt`);
+  write(root, `${K3S.agent}/client-kubelet.key`, "key");
   write(root, `${K3S.agent}/kubelet.kubeconfig`, `server: ${String(config["server"])}`);
   write(root, "/etc/rancher/node/password", "secret of the node");
   cluster.nodes.set(node.name, node.address);
@@ -36,9 +46,45 @@ export function startFakeK3s(
 
 /** At each start (docs.k3s.io, "k3s certificate"). */
 function renewIfNeeded(root: string, path: string): void {
+  if (expiryOf(root, path) - NOW < 120 * 86_400_000) write(root, path, NEW_CERTIFICATE);
+}
+
+function expiryOf(root: string, path: string): number {
   const place = join(root, path);
-  const endsAt = existsSync(place) ? Date.parse(new X509Certificate(readFileSync(place)).validTo) : 0;
-  if (endsAt - NOW < 120 * 86_400_000) write(root, path, NEW_CERTIFICATE);
+  return existsSync(place) ? Date.parse(new X509Certificate(readFileSync(place)).validTo) : 0;
+}
+
+/** `k3s server --cluster-reset` (pkg/cli/server/server.go, pkg/cluster/managed.go). A snapshot is the list of Nodes. */
+export function resetFakeK3s(
+  args: readonly string[],
+  node: FakeNode,
+  root: string,
+  cluster: FakeCluster,
+): void {
+  const option = (name: string) => args.find((arg) => arg.startsWith(`--${name}=`))?.split("=")[1];
+  const read = (path: string) => readFileSync(join(root, path), "utf8");
+  const snapshot = option("cluster-reset-restore-path");
+  if (node.isServing) throw new Error("address already in use");
+  if ("server" in (parse(read(option("config") ?? K3S.config)) as Config))
+    throw new Error("cannot perform cluster-reset while server URL is set");
+  if (snapshot !== undefined) {
+    const nodes = JSON.parse(read(snapshot)) as [string, string][];
+    cluster.nodes.clear();
+    for (const [name, address] of nodes) cluster.nodes.set(name, address);
+  } else if (existsSync(join(root, RESET_FLAG))) throw new Error("cluster-reset was already performed");
+  cluster.found(node);
+  write(root, ETCD_DATA, node.memberName);
+  write(root, RESET_FLAG, "");
+}
+
+/**
+ * A server that reaches no other reads its keys from its own data. Until k3s pull request 13368 it did so through a temporary etcd,
+ * which got every etcd-arg but no certificate (pkg/cluster/bootstrap.go, reconcileEtcd).
+ */
+function readOwnData({ release }: FakeK3sNode, config: Config): void {
+  const hasTemporaryEtcd = release.localeCompare("v1.34.4", "en", { numeric: true }) < 0;
+  if (hasTemporaryEtcd && (config["etcd-arg"] as string[]).some((arg) => arg.includes("=https://")))
+    throw new Error("the temporary etcd has no certificate for an HTTPS address");
 }
 
 function refuseUnknownOptions(kind: "server" | "agent", config: Config): void {
@@ -49,10 +95,10 @@ function refuseUnknownOptions(kind: "server" | "agent", config: Config): void {
   }
 }
 
-function startServer(node: FakeNode, root: string, cluster: FakeCluster, config: Config): void {
+function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, config: Config): void {
   const token = readToken(root, config["token-file"]);
   readToken(root, config["agent-token-file"]);
-  const hasData = existsSync(join(root, `${K3S.server}/db/etcd/name`));
+  const hasData = existsSync(join(root, ETCD_DATA));
   if (config["cluster-init"] === true && !hasData) {
     if (token.startsWith("K10")) throw new Error("the token names an authority that does not exist yet");
     serverTokens.set(cluster, token);
@@ -60,14 +106,17 @@ function startServer(node: FakeNode, root: string, cluster: FakeCluster, config:
   } else {
     if (token !== `${prefix()}server:${serverTokens.get(cluster)}`) throw new Error("not authorized");
     if (!hasData) joinEtcd(node, cluster);
+    else if (!node.reachesServer()) readOwnData(node, config);
   }
-  write(root, `${K3S.server}/db/etcd/name`, node.memberName);
+  rmSync(join(root, RESET_FLAG), { force: true });
+  write(root, ETCD_DATA, node.memberName);
   write(root, K3S.serverCa, CA_CERTIFICATE);
   for (const name of ["client-admin", "serving-kube-apiserver"])
     renewIfNeeded(root, `${K3S.server}/tls/${name}.crt`);
   for (const name of ["server-ca.crt", "client.crt", "client.key"])
     write(root, `${K3S.etcdPki}/${name}`, name);
   const encoded = Buffer.from("pem").toString("base64");
+  const admin = readFileSync(join(root, K3S.server, "tls/client-admin.crt"), "base64");
   const kubeconfig = {
     clusters: [
       {
@@ -77,21 +126,27 @@ function startServer(node: FakeNode, root: string, cluster: FakeCluster, config:
         },
       },
     ],
-    users: [{ user: { "client-certificate-data": encoded, "client-key-data": encoded } }],
+    users: [{ user: { "client-certificate-data": admin, "client-key-data": encoded } }],
   };
   write(root, K3S.kubeconfig, stringify(kubeconfig));
 }
 
 /** As k3s joins etcd: announced, started, and made a voter by the leader. */
-function joinEtcd(node: FakeNode, cluster: FakeCluster): void {
+function joinEtcd(node: FakeK3sNode, cluster: FakeCluster): void {
+  if (!node.reachesServer()) throw new Error("failed to get CA certs");
   cluster.announce(node);
   cluster.started(node);
   for (const member of cluster.members) delete member.isLearner;
 }
 
-function startAgent(root: string, cluster: FakeCluster, config: Config): void {
+/** An agent asks a server for certificates at each start. Its old one counts only while its Node exists (pkg/nodepassword). */
+function startAgent(node: FakeK3sNode, root: string, cluster: FakeCluster, config: Config): void {
   const token = readToken(root, config["token-file"]);
-  if (existsSync(join(root, `${K3S.agent}/client-kubelet.crt`))) return;
+  if (!node.reachesServer()) throw new Error("failed to get CA certs");
+  if (expiryOf(root, `${K3S.agent}/client-kubelet.crt`) > NOW) {
+    if (cluster.nodes.has(node.name)) return;
+    throw new Error("unable to verify node identity");
+  }
   const [id] = token.slice(prefix().length).split(".");
   const secret = cluster.objects.get(`/api/v1/namespaces/kube-system/secrets/bootstrap-token-${id}`);
   const text = JSON.stringify(secret ?? {});

@@ -63,6 +63,8 @@ describe("k3s' documented options", () => {
         K3S.program,
         K3S.version,
         K3S.runningVersion,
+        K3S.startedWith,
+        K3S.proxyEnvironment,
         K3S.tokens,
         K3S.serverToken,
         K3S.agentToken,

@@ -1,45 +1,16 @@
-import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { parse } from "yaml";
-import { k3sDistribution } from "../src/drivers/index.ts";
-import type { Distribution } from "../src/index.ts";
 import { K3S, K3S_SERVER_LABELS } from "../src/k3s-settings.ts";
 import { API_URL, PATHS } from "../src/settings.ts";
 import { describeDistribution } from "./distribution.contract.ts";
-import { FakeCluster } from "./fake-cluster.ts";
-import { FakeK3sMachine } from "./fake-k3s-machine.ts";
-import { certificateEnding, nodeName, NOW, placement, server } from "./fixtures.ts";
+import type { FakeK3sMachine } from "./fake-k3s-machine.ts";
+import { certificateEnding, nodeName, placement, server } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
+import { discardMachines, failureOf, setUp } from "./k3s-machines.ts";
 
 const { signal } = new AbortController();
-const clock = { now: () => 0, wallTime: () => NOW };
-const machines: FakeK3sMachine[] = [];
 
-interface SetUp {
-  readonly cluster: FakeCluster;
-  readonly host: (index: number) => FakeK3sMachine;
-  readonly on: (index: number) => Distribution;
-}
-
-function setUp(indexes: readonly number[]): SetUp {
-  const cluster = new FakeCluster();
-  const hosts = new Map(
-    indexes.map((index) => [index, new FakeK3sMachine(cluster, nodeName(index), server(index).address)]),
-  );
-  machines.push(...hosts.values());
-  const host = (index: number): FakeK3sMachine => hosts.get(index) as FakeK3sMachine;
-  const distributions = new Map(
-    indexes.map((index) => {
-      const options = { clock, rng: seededRng(index), logger: silentLogger, meshInterface: "cos0" };
-      return [index, k3sDistribution({ host: host(index), ...options })];
-    }),
-  );
-  return { cluster, host, on: (index) => distributions.get(index) as Distribution };
-}
-
-after(() => {
-  for (const machine of machines) machine.discard();
-});
+after(discardMachines);
 
 describeDistribution("k3s on machines with a fake k3s", () => {
   const { cluster, host, on } = setUp([1, 2, 3, 4]);
@@ -163,11 +134,12 @@ describe("a failure of k3s", () => {
     const { host, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
+    host(2).patience = 0;
     const wrong = { ...credentials, serverToken: "0".repeat(64) } as typeof credentials;
     const failure = await failureOf(on(2).joinServer({ ...placement(2, [1]), credentials: wrong }, signal));
     expect(failure.message).to.include('see "journalctl -u k3s.service"');
-    expect(host(2).journal).to.deep.equal(["not authorized"]);
-    expect(host(2).active.has("k3s.service")).to.equal(false);
+    expect(host(2).journal).to.include("not authorized");
+    expect([...host(2).active, ...host(2).activating]).not.to.include("k3s.service");
   });
 });
 
@@ -212,12 +184,3 @@ describe("certificates of k3s", () => {
     }
   });
 });
-
-async function failureOf(work: Promise<unknown>): Promise<Error> {
-  try {
-    await work;
-  } catch (error) {
-    return error as Error;
-  }
-  throw new Error("it did not fail");
-}

@@ -134,7 +134,7 @@ describe("host repair", () => {
     const { node, distribution } = await setUp(k3sDistribution);
     node.files.set(K3S.serverToken, "token");
     await distribution.registerAnew(signal);
-    expect(node.trace.at(-1)).to.equal("run systemctl restart k3s.service");
+    expect(node.trace).to.include("run systemctl restart k3s.service");
   });
 });
 

@@ -143,7 +143,7 @@ export class KubernetesController {
       case "recover":
         this.#tell("starting", action.epoch);
         // It may have a vote already that the others need in order to help.
-        if (!this.#isResumed) await this.#resume(signal);
+        if (!this.#isResumed) await this.#resumeRemainder(signal);
         return this.#roles.recover(action, signal);
       case "restore":
         return this.#restoration.carryOut(() => this.#restore(action.request, action.epoch, signal));
@@ -291,6 +291,15 @@ export class KubernetesController {
   async #resume(signal: AbortSignal): Promise<void> {
     await this.#options.distribution.resume(this.#options.placement(), signal);
     this.#isResumed = true;
+  }
+
+  /** An interrupted role change can leave a node that is neither server nor worker. */
+  async #resumeRemainder(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#resume(signal);
+    } catch (error) {
+      if ((await this.#options.distribution.status(signal)).kind !== "none") throw error;
+    }
   }
 
   #tell(state: KubernetesState, epoch: number): void {

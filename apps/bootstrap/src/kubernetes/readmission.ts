@@ -67,7 +67,7 @@ export class Readmission {
     if (!(await this.#options.isClockRight(signal))) return;
     const credentials = kind === "worker" ? await this.#request(signal) : undefined;
     if (kind === "worker" && !credentials) return;
-    logger.warn("the kubelet's certificate has expired; requesting a new one", { kind });
+    logger.warn("the kubelet's certificate has expired or is rejected; requesting a new one", { kind });
     await distribution.readmit({ ...placement(), ...(credentials && { credentials }) }, signal);
     this.#askedAt = clock.now();
   }

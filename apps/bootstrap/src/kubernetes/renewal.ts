@@ -21,7 +21,10 @@ export interface RenewalSlot {
 }
 
 export interface RenewalOptions {
-  readonly distribution: Pick<Distribution, "certificates" | "renewCertificates">;
+  readonly distribution: Pick<
+    Distribution,
+    "certificates" | "renewCertificates" | "isRestartPending" | "restart"
+  >;
   readonly slot: RenewalSlot;
   /** Whether this clock is that of the servers that answer: by another one, certificates would be renewed that are not due. */
   readonly isClockRight: (signal: AbortSignal) => Promise<boolean>;
@@ -39,7 +42,7 @@ export interface Surroundings extends Pick<KubernetesStatus, "kind" | "etcdMembe
   readonly unready: readonly string[];
 }
 
-/** Has this machine's certificates renewed long before they end, on one server at a time. */
+/** Has this machine's certificates renewed long before they end, on one server at a time. Pending restarts take the same turns. */
 export class Renewal {
   readonly #options: RenewalOptions;
   #lookAt: Instant = Number.NEGATIVE_INFINITY;
@@ -61,7 +64,7 @@ export class Renewal {
     this.#lookAt = clock.now() + LOOK_MS * patience;
     const state = await distribution.certificates();
     const verdict = judgeRenewal(state, surroundings);
-    if (verdict.kind === "nothing") return;
+    if (verdict.kind === "nothing") return this.#restartIfPending(surroundings, signal);
     if (verdict.kind === "wait") return this.#wait(state, verdict.reason);
     const reason = await this.#reasonToWait(verdict, signal);
     if (reason !== undefined) return this.#wait(state, reason);
@@ -71,21 +74,39 @@ export class Renewal {
     await this.#carryOut(surroundings.kind === "server", signal);
   }
 
+  async #restartIfPending(surroundings: Surroundings, signal: AbortSignal): Promise<void> {
+    const { distribution, slot, logger } = this.#options;
+    if (!(await distribution.isRestartPending?.())) return;
+    const isServer = surroundings.kind === "server";
+    if (isServer) {
+      if (unwellControlPlane(surroundings.etcdMembers, surroundings.unready) !== undefined) return;
+      if ((await slot.take().catch(() => "unreachable")) !== "taken") return;
+    }
+    logger.info("restarting Kubernetes to apply its changed configuration");
+    await this.#holdingSlot(isServer, async () => distribution.restart?.(signal));
+    await this.#settle();
+  }
+
   async #carryOut(isServer: boolean, signal: AbortSignal): Promise<void> {
-    const { distribution, slot, clock, step } = this.#options;
+    const { distribution, clock, step } = this.#options;
+    await this.#holdingSlot(isServer, () => distribution.renewCertificates(signal));
+    step("certificates renewed");
+    if (!isServer) return;
+    this.#unrecorded = Math.round(clock.wallTime());
+    await this.#settle();
+  }
+
+  async #holdingSlot(isServer: boolean, run: () => Promise<void>): Promise<void> {
+    const { slot, clock } = this.#options;
     // On slow machines it may take longer than the slot lasts.
     const prolong = (): void => void slot.take().catch(() => undefined);
     const timer = isServer ? setInterval(prolong, (SLOT_SECONDS * 1000) / 3) : undefined;
     try {
-      await distribution.renewCertificates(signal);
-      step("certificates renewed");
+      await run();
     } finally {
       clearInterval(timer);
     }
-    if (!isServer) return;
-    this.#owedUntil = clock.now() + SLOT_SECONDS * 1000;
-    this.#unrecorded = Math.round(clock.wallTime());
-    await this.#settle();
+    if (isServer) this.#owedUntil = clock.now() + SLOT_SECONDS * 1000;
   }
 
   /** Undefined once nothing is in the way. */

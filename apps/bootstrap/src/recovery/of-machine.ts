@@ -35,7 +35,6 @@ export function recoveryOf({ machine, protocol, view, kubernetes }: Parts): Reco
       ]);
       return {
         self,
-        distribution: distribution.name,
         role: restoringFrom === undefined ? kubernetes.settledRole : "server",
         hasAuthorityKey: protocol.status.hasAuthorityKey,
         servers: view.servers.map(nodeName),

@@ -34,8 +34,6 @@ export function snapshotSources(
 /** How things stand when a person asks for a recovery. */
 export interface RecoveryObserved {
   readonly self: string;
-  /** "kubeadm" or "k3s". */
-  readonly distribution: string;
   /** What this machine's disk says it is in Kubernetes. */
   readonly role: "server" | "worker" | undefined;
   readonly hasAuthorityKey: boolean;
@@ -66,7 +64,7 @@ export type RecoveryPlan = {
  * voters had acknowledged and this machine never heard of is given up.
  */
 export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
-  const { self, servers, members, alive, role, hasAuthorityKey, sources, wanted, distribution } = observed;
+  const { self, servers, members, alive, role, hasAuthorityKey, sources, wanted } = observed;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const names = voters.length > 0 ? voters.map(({ name }) => name) : servers;
   const well = voters.filter(({ healthy }) => healthy).map(({ name }) => name);
@@ -74,7 +72,6 @@ export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   const majority = Math.floor(names.length / 2) + 1;
   const state = describe(names.length, well.length, majority, lost);
   const refuse = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
-  if (distribution === "k3s") return refuse("k3s is restored from its own snapshots; see docs/guides/k3s.md");
   if (role !== "server")
     return refuse(`this node is not a server; run the command on one of ${servers.join(", ")}`);
   if (!hasAuthorityKey)

@@ -23,7 +23,7 @@ export interface SnapshotKeeperOptions {
   readonly config: Pick<ClusterConfigFile, "patience">;
   readonly clusterSettings: Pick<ClusterSettings, "current">;
   readonly view: Pick<View, "members" | "isServer">;
-  readonly distribution: Pick<Distribution, "snapshot" | "name">;
+  readonly distribution: Pick<Distribution, "snapshot">;
   readonly controlPlane: () => Pick<ControlPlane, "leads">;
   readonly trust: Pick<Trust, "authoritySeed" | "genesis">;
   readonly peers: Pick<PeerApiClient, "ask">;
@@ -67,8 +67,7 @@ export class SnapshotKeeper {
     this.handlers = { [SNAPSHOT_TOPIC]: receive, ...snapshotSource({ store, isServer }) };
     this.#snapshots = new Snapshots({
       store,
-      // k3s takes its own.
-      leads: () => distribution.name !== "k3s" && controlPlane().leads,
+      leads: () => controlPlane().leads,
       key: () => this.key,
       intervalMs: () => (durationSeconds(clusterSettings.current.snapshotInterval) ?? 0) * 1000,
       save: (path, signal) => distribution.snapshot(path, signal),

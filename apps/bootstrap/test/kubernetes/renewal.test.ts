@@ -67,6 +67,7 @@ describe("a renewal", () => {
   let state: CertificateState;
   let turn: Awaited<ReturnType<RenewalSlot["take"]>>;
   let isClockRight: boolean;
+  let isRestartPending: boolean;
   let isHeard: boolean;
   let isRecorded: boolean;
   let failure: Error | undefined;
@@ -75,10 +76,15 @@ describe("a renewal", () => {
 
   beforeEach(() => {
     [now, state, turn, failure, done] = [0, "due", "taken", undefined, []];
-    [isClockRight, isHeard, isRecorded] = [true, true, true];
+    [isClockRight, isHeard, isRecorded, isRestartPending] = [true, true, true, false];
     renewal = new Renewal({
       distribution: {
         certificates: () => Promise.resolve(state),
+        isRestartPending: () => Promise.resolve(isRestartPending),
+        restart: async () => {
+          done.push("restarted");
+          isRestartPending = false;
+        },
         renewCertificates: async () => {
           done.push("renewed");
           if (failure) throw failure;
@@ -123,6 +129,21 @@ describe("a renewal", () => {
       "given back",
     ]);
     expect(await after(86_400_000)).to.deep.equal([]);
+  });
+
+  it("restarts a server for a changed configuration only in its turn, while the others are healthy", async () => {
+    [state, isRestartPending] = ["current", true];
+    expect(await after(0, { ...WELL, unready: ["n-c"] })).to.deep.equal([]);
+    turn = "another node is changing the control plane";
+    expect(await after(60_000)).to.deep.equal([]);
+    turn = "taken";
+    expect(await after(60_000)).to.deep.equal(["taken", "restarted", "given back"]);
+    expect(await after(60_000)).to.deep.equal([]);
+  });
+
+  it("restarts a worker for a changed configuration without a turn", async () => {
+    [state, isRestartPending] = ["current", true];
+    expect(await after(0, { kind: "worker", etcdMembers: [], unready: [] })).to.deep.equal(["restarted"]);
   });
 
   it("waits for its turn, and asks again in the next round", async () => {

@@ -97,7 +97,8 @@ class Scene {
 
   #distribution(): Distribution {
     return {
-      resume: () => this.#do("resume", () => {}),
+      resume: () =>
+        this.kind === "none" ? Promise.reject(new Error("nothing to resume")) : this.#do("resume", () => {}),
       flush: () => this.#do("flush", () => {}),
       registerAnew: () => this.#do("registered anew", () => {}),
       initServer: async () => {
@@ -219,6 +220,14 @@ describe("a change of role", () => {
     await scene.run();
     await scene.run();
     expect(scene.done.filter((what) => what === "registered anew")).to.have.length(1);
+  });
+
+  it("is recovered when the interruption left neither a server nor a worker, as it can with k3s", async () => {
+    const path = join(folder, "act.json");
+    await new ActRecordFile(path).write({ act: "demote", epoch: 0, rolesEpoch: 1, isComplete: false });
+    const scene = Object.assign(new Scene(path), { kind: "none", isVoter: false, isToServe: false } as const);
+    await scene.run();
+    expectDone(scene, false);
   });
 
   const changes = [

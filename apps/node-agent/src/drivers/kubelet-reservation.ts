@@ -19,15 +19,13 @@ export interface Kubelet {
 }
 
 /** This machine's. With k3s there is none that could be restarted. */
-export async function localKubelet(): Promise<Kubelet> {
-  const isK3s = await stat(FOLDER_OF_K3S).then(
+export async function localKubelet(folderOfK3s = FOLDER_OF_K3S): Promise<Kubelet> {
+  const isK3s = await stat(folderOfK3s).then(
     () => true,
     () => false,
   );
-  return {
-    folder: isK3s ? FOLDER_OF_K3S : FOLDER,
-    restart: (signal) => actUnit("try-restart", "kubelet.service", signal),
-  };
+  if (isK3s) return { folder: folderOfK3s, restart: () => Promise.resolve() };
+  return { folder: FOLDER, restart: (signal) => actUnit("try-restart", "kubelet.service", signal) };
 }
 
 /** What the kubelet was told. Undefined where it was told nothing; empty where it has yet to be started anew. */

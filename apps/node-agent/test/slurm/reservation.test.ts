@@ -2,7 +2,13 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { observeReservation, release, reserve, type Kubelet } from "../../src/drivers/kubelet-reservation.ts";
+import {
+  localKubelet,
+  observeReservation,
+  release,
+  reserve,
+  type Kubelet,
+} from "../../src/drivers/kubelet-reservation.ts";
 import { kubeletReservation } from "../../src/roles/slurm/reservation.ts";
 
 const SIGNAL = new AbortController().signal;
@@ -34,6 +40,13 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     await reserve(kubelet, "{}\n", SIGNAL);
     expect(starts).to.deep.equal([["50-slurm-jobs.conf"]]);
     expect(await observed()).to.equal("{}\n");
+  });
+
+  it("is recorded on k3s, which has no kubelet unit to restart", async () => {
+    const k3s = await localKubelet(root);
+    // No program can run with this signal.
+    await reserve(k3s, "{}\n", AbortSignal.abort());
+    expect([k3s.folder, await observeReservation(k3s)]).to.deep.equal([root, "{}\n"]);
   });
 
   it("is taken away before the kubelet starts", async () => {

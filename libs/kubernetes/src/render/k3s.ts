@@ -46,6 +46,7 @@ export function renderServerConfig(placement: MachinePlacement, start: ServerSta
     "kube-apiserver-arg": ["anonymous-auth=true", ...args(apiServerArgs(patience))],
     "kube-controller-manager-arg": args(controllerManagerArgs(patience)),
     "kube-scheduler-arg": args(leaderElectionArgs(patience)),
+    "kube-cloud-controller-manager-arg": args(leaderElectionArgs(patience)),
     "etcd-arg": args({
       ...etcdOptions(patience),
       // Members are asked and changed by HTTP. It needs a client certificate of etcd's own authority, which servers have.

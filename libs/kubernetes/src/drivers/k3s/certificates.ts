@@ -2,11 +2,9 @@ import { KubernetesError } from "../../errors.ts";
 import { K3S } from "../../k3s-settings.ts";
 import { endOfCertificate, judgeCertificates, type CertificateState } from "../../plan/certificates.ts";
 import type { Context } from "../context.ts";
-import { systemctl } from "../host/programs.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
-import { ownApiServer } from "../kubeadm/own-api-server.ts";
-import { adoptAccess, lookAtK3s } from "./machine.ts";
-import { START_TIMEOUT_MS } from "./unit.ts";
+import { hasValidCertificate } from "./agent-access.ts";
+import { lookAtK3s } from "./machine.ts";
+import { restart } from "./restart.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -20,7 +18,10 @@ const OF_SERVERS = [`${K3S.server}/tls/client-admin.crt`, `${K3S.server}/tls/ser
 const OF_ALL = [`${K3S.agent}/client-kubelet.crt`, `${K3S.agent}/serving-kubelet.crt`];
 
 /** How things stand with k3s' certificates on a server or a worker. */
-export async function certificateState({ host, clock }: Context): Promise<CertificateState> {
+export async function certificateState(context: Context): Promise<CertificateState> {
+  const { host, clock } = context;
+  // Such a worker needs readmission. A restart would not help.
+  if ((await lookAtK3s(context)).kind === "worker" && !(await hasValidCertificate(context))) return "current";
   const texts = await Promise.all([...OF_SERVERS, ...OF_ALL].map((path) => host.readFile(path)));
   const ends = texts.flatMap((text) => (text === undefined ? [] : [endOfCertificate(text)]));
   return judgeCertificates(ends, { wallTime: clock.wallTime(), lifeMs: 3 * RENEWED_WITHIN_MS });
@@ -28,13 +29,7 @@ export async function certificateState({ host, clock }: Context): Promise<Certif
 
 /** Has k3s start again: the pods go on. */
 export async function renewCertificates(context: Context, signal: AbortSignal): Promise<void> {
-  const { kind, unit } = await lookAtK3s(context);
-  if (kind === "none") return;
-  await systemctl(context, "restart", unit, signal, START_TIMEOUT_MS);
-  if (kind === "server") {
-    await ownApiServer(context, await knownPlacement(context), signal, K3S.serverCa);
-    await adoptAccess(context);
-  }
+  await restart(context, signal);
   const state = await certificateState(context);
   if (state !== "current")
     throw new KubernetesError(`k3s restarted, but its certificates are still ${state}`);

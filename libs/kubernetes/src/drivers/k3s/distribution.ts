@@ -1,10 +1,9 @@
-import type { Distribution, NodePlacement } from "../../distribution.ts";
-import { KubernetesError } from "../../errors.ts";
+import type { Distribution } from "../../distribution.ts";
 import { K3S } from "../../k3s-settings.ts";
 import { PROVIDERS } from "../../plan/choice.ts";
-import { renderAgentConfig, renderResolvConf, renderServerConfig } from "../../render/k3s.ts";
+import { renderResolvConf } from "../../render/k3s.ts";
 import { PATHS, UNITS } from "../../settings.ts";
-import type { Context } from "../context.ts";
+import { saveSnapshot } from "../etcd/etcd.ts";
 import { makeRoom } from "../etcd/make-room.ts";
 import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
@@ -12,18 +11,18 @@ import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
 import { ShutdownPods } from "../repair/shutdown-pods.ts";
 import { readStatus } from "../status.ts";
+import { endReadmission, kubeletAccess, readmit } from "./agent-access.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { issueKubeconfig, mintCredentials } from "./credentials.ts";
 import { initServer, joinServer, joinWorker, promote } from "./join.ts";
 import { buryLost, demote, removeMember, removeVoter } from "./leave.ts";
-import { adoptAccess, lookAtK3s, openEtcd, placeK3s, prepareK3s } from "./machine.ts";
+import { lookAtK3s, openEtcd, prepareK3s, refreshAccess } from "./machine.ts";
 import { halt, reset, withdraw } from "./reset.ts";
+import { registerAgain, restart, resume } from "./restart.ts";
+import { restore } from "./restore.ts";
 import { setAside } from "./set-aside.ts";
-import { startK3sUnattended } from "./unit.ts";
+import { isRestartPending } from "./unit.ts";
 import { readVersions, upgrade } from "./upgrade.ts";
-
-/** What this driver leaves to k3s. */
-const K3S_GUIDE = "see `k3s etcd-snapshot` and `k3s server --cluster-reset`, and docs/guides/k3s.md";
 
 /** k3s: one program that is server or agent, with a container runtime and etcd of its own. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
@@ -41,7 +40,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     initServer: (request, signal) => initServer(context, request, signal),
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
-    repair: (openPorts, signal) => repair.round(openPorts, signal),
+    repair: (openPorts, signal) => repair.round(openPorts, signal).then(() => refreshAccess(context)),
     nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
@@ -51,25 +50,22 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     setAside: (signal) => setAside(context, signal),
     makeRoom: async (signal) =>
       makeRoom(await openEtcd(context, await knownPlacement(context)), context.logger, signal),
-    snapshot: () => Promise.reject(new KubernetesError(`k3s manages its own snapshots: ${K3S_GUIDE}`)),
-    restore: () => Promise.reject(new KubernetesError(`k3s restores its etcd itself: ${K3S_GUIDE}`)),
+    snapshot: async (path, signal) => saveSnapshot(context, (await lookAtK3s(context)).etcd, path, signal),
+    restore: (request, signal) => restore(context, request, signal),
     setServers: (placement) =>
       context.balancer.point(placement, AbortSignal.timeout(30_000 * options.host.patience)),
     credentials: (role, signal) => mintCredentials(context, role, signal),
     certificates: () => certificateState(context),
     renewCertificates: (signal) => renewCertificates(context, signal),
-    // k3s makes its certificates anew whenever it starts, and has ended ones.
-    kubeletAccess: () => Promise.resolve("good"),
-    readmit: () => Promise.reject(new KubernetesError("k3s generates its own certificates when it starts")),
-    endReadmission: () => Promise.resolve(),
+    isRestartPending: () => isRestartPending(context),
+    restart: (signal) => restart(context, signal),
+    kubeletAccess: () => kubeletAccess(context),
+    readmit: (request, signal) => readmit(context, request, signal),
+    endReadmission: () => endReadmission(context),
     flush: () => flush(context),
     removeShutdownPods: (signal) => shutdownPods.round(signal),
-    registerAnew: async (signal) => {
-      const { kind } = await lookAtK3s(context);
-      await startK3sUnattended(context, kind === "server" ? "server" : "worker", "restart", signal);
-    },
-    // k3s takes its images in itself, when it starts.
-    loadImages: () => Promise.resolve(),
+    registerAnew: (signal) => registerAgain(context, signal),
+    loadImages: (signal) => prepareK3s(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),
     status: async (signal) => readStatus(context, await lookAtK3s(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
@@ -83,21 +79,4 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     issueKubeconfig: (request, signal) => issueKubeconfig(context, request, signal),
     resume: (placement, signal) => resume(context, placement, signal),
   };
-}
-
-async function resume(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
-  const { kind } = await lookAtK3s(context);
-  if (kind === "none") {
-    throw new KubernetesError("nothing to resume: Kubernetes was not set up on this node, or was reset");
-  }
-  await context.prepare(signal);
-  await placeK3s(context, placement, signal);
-  await context.balancer.point(placement, signal);
-  const config =
-    kind === "server"
-      ? renderServerConfig(placement, "join", context.host.patience)
-      : renderAgentConfig(placement);
-  const isChanged = await context.host.writeFile(K3S.config, config, 0o600);
-  if (kind === "server") await adoptAccess(context);
-  await startK3sUnattended(context, kind, isChanged ? "restart" : "start", signal);
 }

@@ -17,8 +17,8 @@ import type { Context } from "../context.ts";
 import { readOwn } from "../kubeadm/credentials.ts";
 import { KubeApi } from "../kube-api.ts";
 import { ownApiServer } from "../kubeadm/own-api-server.ts";
-import { adoptAccess, keepToken, newToken, openEtcd, placeK3s } from "./machine.ts";
-import { agentAdmitted, startK3s, stopK3s } from "./unit.ts";
+import { adoptAccess, keepToken, newToken, openEtcd, readyMachine } from "./machine.ts";
+import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
 
 /** k3s looks every 15 s whether a learner has caught up, and removes one that has not within minutes. */
 const VOTER_TIMEOUT_MS = 120_000;
@@ -43,8 +43,15 @@ export async function initServer(
   const ca = await readOwn(context, PATHS.caCertificate);
   await keepToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
   await host.writeFile(K3S.config, renderServerConfig(request, "join", host.patience), 0o600);
+  await markConfigurationApplied(context);
   const api = await KubeApi.open(host, PATHS.adminKubeconfig);
-  await applyClusterDns(context, api, request.addressPlan, signal);
+  // The balancer starts to listen only after its own health check has passed.
+  await waitFor(() => applyClusterDns(context, api, request.addressPlan, signal).then(() => true), {
+    what: "the API to accept the cluster DNS through the local balancer",
+    timeoutMs: 30_000 * host.patience,
+    everyMs: 200,
+    signal,
+  });
 }
 
 export async function joinServer(
@@ -91,7 +98,6 @@ export async function becomeWorker(
   await keepToken(context, K3S.joinToken, token);
   await context.host.writeFile(K3S.config, renderAgentConfig(placement), 0o600);
   await startK3s(context, "worker", signal);
-  await agentAdmitted(context, signal);
 }
 
 async function becomeServer(
@@ -126,12 +132,4 @@ async function becomeVoter(context: Context, placement: NodePlacement, signal: A
       signal,
     },
   );
-}
-
-/** Images and place are independent of each other. */
-async function readyMachine(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
-  await Promise.all([
-    context.prepare(signal),
-    placeK3s(context, placement, signal).then(() => context.balancer.point(placement, signal)),
-  ]);
 }

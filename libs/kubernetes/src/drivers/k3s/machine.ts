@@ -1,5 +1,5 @@
 import { toHex } from "@cluster-os/std";
-import type { MachinePlacement } from "../../distribution.ts";
+import type { MachinePlacement, NodePlacement } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_UNITS } from "../../k3s-settings.ts";
 import { memberUrl, seenAsNode } from "../../plan/k3s.ts";
@@ -33,6 +33,22 @@ export async function placeK3s(
   await placeMachine(context, placement, signal);
 }
 
+/** Images and place are independent of each other. */
+export async function readyMachine(
+  context: Context,
+  placement: NodePlacement,
+  signal: AbortSignal,
+): Promise<void> {
+  await Promise.all([
+    context.prepare(signal),
+    placeK3s(context, placement, signal).then(() => context.balancer.point(placement, signal)),
+  ]);
+}
+
+export async function hasEtcdData({ host }: Context): Promise<boolean> {
+  return (await host.list(`${K3S.server}/db/etcd`)).includes("member");
+}
+
 /** Keeps a token where only root, and k3s, reads it. */
 export async function keepToken({ host }: Context, path: string, token: string): Promise<void> {
   await host.makeFolder(K3S.tokens, 0o700);
@@ -60,6 +76,12 @@ export async function adoptAccess({ host }: Context): Promise<void> {
     0o600,
   );
   await host.writeFile(PATHS.caCertificate, ca, 0o644);
+}
+
+/** k3s can renew the administrator's certificate at any start. It rewrites its file in place, with the key last. */
+export async function refreshAccess(context: Context): Promise<void> {
+  const kubeconfig = await context.host.readFile(K3S.kubeconfig);
+  if (kubeconfig?.includes("client-key-data")) await adoptAccess(context);
 }
 
 /** How this server's own member of etcd is asked. */

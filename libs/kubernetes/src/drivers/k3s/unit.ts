@@ -1,66 +1,81 @@
+import { createHash } from "node:crypto";
 import { describeError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_UNITS } from "../../k3s-settings.ts";
-import type { Context } from "../context.ts";
+import { attempt, type Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
 
+type Kind = keyof typeof K3S_UNITS;
+
 /** k3s unpacks itself, imports images and makes certificates before it says that it is up. */
-export const START_TIMEOUT_MS = 180_000;
+const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 100_000;
 
-/** Starts k3s as one of its two kinds; the unit says so when it is up. */
-export async function startK3s(
-  context: Context,
-  kind: keyof typeof K3S_UNITS,
-  signal: AbortSignal,
-): Promise<void> {
-  const unit = K3S_UNITS[kind];
+/** The files that k3s reads only when it starts. */
+const START_FILES = [K3S.config, K3S.kubeletDropIn, K3S.proxyEnvironment];
+
+/** Starts k3s for a join or a role change, and stops it if it does not come up. */
+export async function startK3s(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
   try {
-    await systemctl(context, "start", unit, signal, START_TIMEOUT_MS);
+    await startAndWait(context, kind, signal);
   } catch (error) {
     signal.throwIfAborted();
-    // Left alone it would try on for ever, also while the machine is made something else.
+    // It would otherwise keep trying while the action is rolled back.
     await stopK3s(context, kind, signal).catch((cause: unknown) => {
-      context.logger.warn("k3s could not be stopped either", { unit, reason: describeError(cause) });
+      context.logger.warn("k3s could not be stopped either", { kind, reason: describeError(cause) });
     });
     throw error;
+  }
+}
+
+/** A blocking `systemctl start` would fail at the first exit, but k3s exits on transient errors and relies on systemd's restarts. */
+export async function startAndWait(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
+  const unit = K3S_UNITS[kind];
+  const { patience } = context.host;
+  await startK3sUnattended(context, kind, "start", signal);
+  try {
+    const wait = { what: unit, timeoutMs: START_TIMEOUT_MS * patience, everyMs: 500 * patience, signal };
+    await waitFor(() => isUp(context, kind, signal), wait);
+  } catch (cause) {
+    signal.throwIfAborted();
+    throw new KubernetesError(`k3s did not become ready; see "journalctl -u ${unit}"`, { cause });
   }
 }
 
 /** The same without waiting: after a loss of power, a server is up only once a majority of them is. */
 export async function startK3sUnattended(
   context: Context,
-  kind: keyof typeof K3S_UNITS,
+  kind: Kind,
   verb: "start" | "restart",
   signal: AbortSignal,
 ): Promise<void> {
+  const digest = await configurationDigest(context);
   await execute(context, "systemctl", ["--no-block", verb, K3S_UNITS[kind]], signal);
+  await context.host.writeFile(K3S.startedWith, digest, 0o600);
 }
 
 /** Stops k3s; the pods it started run on. */
-export async function stopK3s(
-  context: Context,
-  kind: keyof typeof K3S_UNITS,
-  signal: AbortSignal,
-): Promise<void> {
+export async function stopK3s(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
   await systemctl(context, "stop", K3S_UNITS[kind], signal, STOP_TIMEOUT_MS);
 }
 
-/** Waits until the agent has a certificate of the cluster for its kubelet. */
-export async function agentAdmitted({ host }: Context, signal: AbortSignal): Promise<void> {
-  const paths = [`${K3S.agent}/client-kubelet.crt`, `${K3S.agent}/kubelet.kubeconfig`];
-  try {
-    await waitFor(
-      async () =>
-        (await Promise.all(paths.map((path) => host.readFile(path)))).every((file) => file !== undefined),
-      { what: "the kubelet's certificate", timeoutMs: 120_000 * host.patience, everyMs: 200, signal },
-    );
-  } catch (cause) {
-    signal.throwIfAborted();
-    throw new KubernetesError(
-      `the k3s agent could not join the cluster; see "journalctl -u ${K3S_UNITS.worker}"`,
-      { cause },
-    );
-  }
+/** Unlike `context.isActive`, this never gives an answer from before a restart. */
+export function isUp(context: Context, kind: Kind, signal: AbortSignal): Promise<boolean> {
+  return attempt(context, "systemctl", ["is-active", "--quiet", K3S_UNITS[kind]], signal);
+}
+
+/** Whether the configuration has changed since this driver last started k3s. */
+export async function isRestartPending(context: Context): Promise<boolean> {
+  return (await context.host.readFile(K3S.startedWith)) !== (await configurationDigest(context));
+}
+
+/** Records that the running k3s needs no restart for the configuration on disk. */
+export async function markConfigurationApplied(context: Context): Promise<void> {
+  await context.host.writeFile(K3S.startedWith, await configurationDigest(context), 0o600);
+}
+
+async function configurationDigest({ host }: Context): Promise<string> {
+  const contents = await Promise.all(START_FILES.map((path) => host.readFile(path)));
+  return createHash("sha256").update(contents.join("\0")).digest("hex");
 }

@@ -48,6 +48,8 @@ kube-controller-manager-arg:
   - leader-elect-retry-period=1s
 kube-scheduler-arg:
   - leader-elect-retry-period=1s
+kube-cloud-controller-manager-arg:
+  - leader-elect-retry-period=1s
 etcd-arg:
   - heartbeat-interval=150
   - election-timeout=1500

@@ -1,0 +1,47 @@
+import { seededRng, silentLogger } from "@cluster-os/std";
+import { k3sDistribution } from "../src/drivers/index.ts";
+import type { Distribution } from "../src/index.ts";
+import { FakeCluster } from "./fake-cluster.ts";
+import { FakeK3sMachine } from "./fake-k3s-machine.ts";
+import { nodeName, NOW, server } from "./fixtures.ts";
+
+const clock = { now: () => 0, wallTime: () => NOW };
+const machines: FakeK3sMachine[] = [];
+
+export interface SetUp {
+  readonly cluster: FakeCluster;
+  readonly host: (index: number) => FakeK3sMachine;
+  readonly on: (index: number) => Distribution;
+}
+
+export function setUp(indexes: readonly number[]): SetUp {
+  const cluster = new FakeCluster();
+  const hosts = new Map(
+    indexes.map((index) => [index, new FakeK3sMachine(cluster, nodeName(index), server(index).address)]),
+  );
+  machines.push(...hosts.values());
+  const host = (index: number): FakeK3sMachine => hosts.get(index) as FakeK3sMachine;
+  const distributions = new Map<string, Distribution>();
+  // A power cut also ends the driver's process.
+  const on = (index: number): Distribution => {
+    const key = `${index} ${host(index).powerCuts}`;
+    const options = { clock, rng: seededRng(index), logger: silentLogger, meshInterface: "cos0" };
+    const distribution = distributions.get(key) ?? k3sDistribution({ host: host(index), ...options });
+    distributions.set(key, distribution);
+    return distribution;
+  };
+  return { cluster, host, on };
+}
+
+export function discardMachines(): void {
+  for (const machine of machines.splice(0)) machine.discard();
+}
+
+export async function failureOf(work: Promise<unknown>): Promise<Error> {
+  try {
+    await work;
+  } catch (error) {
+    return error as Error;
+  }
+  throw new Error("it did not fail");
+}
