@@ -244,11 +244,19 @@ export class Lab {
         ...(sharedFolder === undefined ? {} : { sharedFolder }),
       };
     }
-    const { tools, imageFolder: cacheFolder, memoryMib, processors, accelerator } = options;
+    const { tools, imageFolder: cacheFolder, memoryMib, processors, threads, accelerator } = options;
     const onMake = (): void => step("installed the packages");
     const image = await prepareImage({ tools, layers, cacheFolder, onMake });
     step("prepared the machines' disk");
-    return { driver: "qemu", tools, image, memoryMib, processors, accelerator };
+    return {
+      driver: "qemu",
+      tools,
+      image,
+      memoryMib,
+      processors,
+      ...(threads !== undefined && { threads }),
+      accelerator,
+    };
   }
 
   async #writeScripts(): Promise<void> {

@@ -66,13 +66,16 @@ export const EMULATOR = "tcg,thread=multi,tb-size=2000";
 /** How QEMU runs a machine. */
 export function qemuCommand(emulation: Emulation): readonly string[] {
   const { number, name, make, disk, seed, console, monitor, pidFile } = emulation;
+  const threads = make.threads === undefined ? "" : `,threads=${make.threads}`;
+  // The emulator can show hyper-threads only on an Intel processor.
+  const emulated = threads === "" ? EMULATED_PROCESSOR : `${EMULATED_PROCESSOR},vendor=GenuineIntel`;
   return [
     "qemu-system-x86_64",
     ...["-name", name],
     // Never what happens to open: a /dev/kvm may be one that boots no ordinary kernel.
     ...(make.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", EMULATOR]),
-    ...["-machine", "q35", "-cpu", make.accelerator === "kvm" ? "host" : EMULATED_PROCESSOR],
-    ...["-smp", String(make.processors), "-m", String(make.memoryMib)],
+    ...["-machine", "q35", "-cpu", make.accelerator === "kvm" ? "host" : emulated],
+    ...["-smp", `${make.processors}${threads}`, "-m", String(make.memoryMib)],
     ...["-nodefaults", "-no-user-config", "-device", "VGA"],
     ...["-display", "none", "-vnc", `127.0.0.1:${vncPort(number) - 5900}`],
     ...["-monitor", `unix:${monitor},server=on,wait=off`, "-serial", `file:${console}`, "-pidfile", pidFile],

@@ -37,6 +37,8 @@ export const QemuMake = z.object({
   memoryMib: z.int().positive(),
   /** Each machine's processors. */
   processors: z.int().positive(),
+  /** How many of them form one core. Default: 1. */
+  threads: z.int().positive().optional(),
   /** "tcg" emulates and works anywhere; "kvm" only by the user's express wish. */
   accelerator: z.enum(["tcg", "kvm"]),
 });
