@@ -11,20 +11,24 @@ MINUTES ?= 30
 # Only from the command line: CONFIG is a common name in the environment.
 CONFIG =
 export CONFIG
+# kubeadm (default) or k3s. The build tools and the lab read it from the environment.
+ifeq ($(origin KUBERNETES),command line)
+$(if $(filter-out kubeadm k3s,$(KUBERNETES)),$(error KUBERNETES must be kubeadm or k3s, not "$(KUBERNETES)"))
+endif
 
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
-	go test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
-	image usb check-config test-usb test-vm-all test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
+	go k3s-program test-k3s bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	image usb check-config test-usb test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 deps: debian-packages node_modules go ## Install missing dependencies: Debian packages and npm (as root), the workspace's tools, Go
 
-node: deps ## Build a node's Debian packages
+node: deps $(if $(filter k3s,$(KUBERNETES)),k3s-program) ## Build a node's Debian packages; KUBERNETES=k3s selects k3s, also for image, usb and cluster
 	@tools/deps/build.sh
 
 node-image: node ## Build the container image of a node, for docker and podman (as root)
@@ -78,6 +82,9 @@ test-cluster: deps ## Run the cluster scenarios, or with ONLY=<subject> those of
 test-slurm: deps ## Run the SLURM scenarios
 	node tools/run-tests/main.ts builds scenarios:slurm
 
+test-k3s: deps k3s-program ## Run the smoke scenario on k3s, which is downloaded or given as K3S_BINARY=<file>
+	KUBERNETES=k3s node tools/run-tests/main.ts builds smoke
+
 test-compat: deps ## Upgrade a cluster of the last release to this checkout, node by node
 	node tools/run-tests/main.ts builds scenarios:compat
 
@@ -98,6 +105,9 @@ test-vm: deps ## Run the machine scenario on 3 virtual machines
 test-vm-5: deps ## Run the machine scenario on 5 virtual machines, until the mesh is up
 	CLUSTER_OS_LAB=vm CLUSTER_OS_VM_NODES=5 CLUSTER_OS_VM_PART=machines \
 	  node tools/run-tests/main.ts builds scenarios:vm/machines
+
+test-vm-jobs: deps ## Test the jobs' memory, core and device limits in one virtual machine with cgroup v2
+	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/job-limits
 
 test-vm-integration: image ## Boot dist/cluster-os-node.qcow2 in QEMU and check the node, up to a SLURM job
 	node tools/run-tests/main.ts scenarios:image/node
@@ -162,6 +172,9 @@ bench-control-plane: node ## Compare formation, server failure and power loss wi
 bench-storage: node ## Measure the shared /home: time to mount, stall after a power cut, memory and speed (as root)
 	node --conditions=@cluster-os/source bench/src/storage.ts
 
+bench-mpi: node ## Measure MPI latency and bandwidth on the bare LAN, with mpiNetwork Direct and over the mesh (as root)
+	node --conditions=@cluster-os/source bench/src/mpi.ts
+
 bench-jupyter: node ## Measure JupyterHub: time to the first cell beside kubectl run and sbatch, and memory (as root)
 	node --conditions=@cluster-os/source bench/src/jupyter.ts
 
@@ -177,6 +190,10 @@ clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 # Reports a mistake in CONFIG before the long builds start.
 check-config: node_modules
 	@[ -z "$$CONFIG" ] || node --conditions=@cluster-os/source tools/disk-image/check-config.ts "$$CONFIG" >/dev/null
+
+# Reports a missing k3s before the long builds start.
+k3s-program: node_modules
+	@node tools/k3s/program.ts >/dev/null
 
 debian-packages:
 	@tools/deps/install.sh

@@ -1,4 +1,5 @@
 import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
 import { kubectlJson, labMachine, must } from "./cluster-os.ts";
 
 export type { ClusterNodeObject };
@@ -36,25 +37,30 @@ interface EtcdMembers {
   readonly members: readonly { readonly name: string; readonly isLearner?: boolean }[];
 }
 
-/** Names of the members whose votes count, as etcd itself says on a server. */
+/** curl's arguments for the member list of a server's own etcd. */
+async function memberListRequest(server: Machine): Promise<readonly string[]> {
+  const request = (ca: string, client: string, address: string): readonly string[] => [
+    ...["--cacert", ca, "--cert", `${client}.crt`, "--key", `${client}.key`],
+    ...["--data", "{}", `https://${address}/v3/cluster/member/list`],
+  ];
+  if (process.env["KUBERNETES"] !== "k3s") {
+    const keys = "/etc/kubernetes/pki/etcd";
+    return request(`${keys}/ca.crt`, `${keys}/healthcheck-client`, "127.0.0.1:2379");
+  }
+  const keys = "/var/lib/rancher/k3s/server/tls/etcd";
+  const address = await server.run(["sed", "-n", "s/^node-ip: //p", "/etc/rancher/k3s/config.yaml"]);
+  return request(`${keys}/server-ca.crt`, `${keys}/client`, `${address.trim()}:2382`);
+}
+
+/** Node names of the members whose votes count, as etcd itself says on a server. */
 export async function etcdVoters(machine: number): Promise<readonly string[]> {
-  const keys = "/etc/kubernetes/pki/etcd";
   const server = await labMachine(machine);
-  const { members } = JSON.parse(
-    await server.run([
-      ...["curl", "--silent", "--fail", "--max-time", "5"],
-      ...[
-        "--cacert",
-        `${keys}/ca.crt`,
-        "--cert",
-        `${keys}/healthcheck-client.crt`,
-        "--key",
-        `${keys}/healthcheck-client.key`,
-      ],
-      ...["--data", "{}", "https://127.0.0.1:2379/v3/cluster/member/list"],
-    ]),
-  ) as EtcdMembers;
-  return members.filter(({ isLearner }) => isLearner !== true).map(({ name }) => name);
+  const curl = ["curl", "--silent", "--fail", "--max-time", "5", ...(await memberListRequest(server))];
+  const { members } = JSON.parse(await server.run(curl)) as EtcdMembers;
+  // k3s appends eight random digits to the node name.
+  return members
+    .filter(({ isLearner }) => isLearner !== true)
+    .map(({ name }) => name.replace(/-[0-9a-f]{8}$/, ""));
 }
 
 /** WireGuard's own account of a machine: seconds since the epoch of each peer's last handshake, 0 for never. */

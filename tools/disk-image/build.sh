@@ -84,13 +84,15 @@ build_tree() {
   packages=$(node tools/deb/packages.ts core feature)
   local node_debs=()
   for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_amd64.deb"); done
-  for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node"; done
+  for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${KUBERNETES:+ KUBERNETES=$KUBERNETES}"; done
   step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
   step image-tools "Building the tools tree" tools/vm-image/build.sh tools
   TOOLS=$(tools/vm-image/build.sh --path tools)
 
   debian_sources >"$DRAFT/sources.list"
-  packages=$(sed -e '/^#/d' -e '/^$/d' "$recipe"/packages/{common,debian,kubeadm,slurm} | LC_ALL=C sort -u | paste -s -d ,)
+  local lists=("$recipe"/packages/{common,debian,slurm})
+  [ "${KUBERNETES:-}" = k3s ] || lists+=("$recipe/packages/kubeadm")
+  packages=$(sed -e '/^#/d' -e '/^$/d' "${lists[@]}" | LC_ALL=C sort -u | paste -s -d ,)
   # The week is an input, so that new images get Debian's security updates.
   cached debian "Installing Debian (several minutes)" "$packages $(date -u +%G-%V) $(hash_files "$here/debian-layer.sh")" \
     "$here/debian-layer.sh" "$packages" "$DRAFT/sources.list"

@@ -37,9 +37,9 @@ DPkg::Options:: "--force-unsafe-io";
 DPkg::Use-Pty "false";
 END
 
-# containerd cannot unpack images on an overlay file system.
+# containerd cannot unpack images on an overlay file system. k3s imports its images when it starts.
 data=var/lib/containerd
-if [ ! -d "$tree/$data/cluster-os-images" ]; then
+if [ "${KUBERNETES:-}" != k3s ] && [ ! -d "$tree/$data/cluster-os-images" ]; then
   mkdir -p "$tree/$data"
   mkdir -m 711 "$work/containerd"
   mount --bind "$work/containerd" "$tree/$data"

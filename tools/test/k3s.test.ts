@@ -1,14 +1,30 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import {
+  chmod,
+  cp,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  writeFile,
+} from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
+import { execa } from "execa";
 import { REPOSITORY } from "../deb/args.ts";
 import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
 
 const LIBEXEC = join(REPOSITORY, "infra/systemd/libexec");
+const CHECKSUMS = "sha256sum-amd64.txt";
+const sha256Of = (content: string) => createHash("sha256").update(content).digest("hex");
 let folder: string;
 beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "k3s-test-"))));
 afterEach(() => rm(folder, { recursive: true }));
@@ -18,7 +34,7 @@ describe("k3s: the program to pack", () => {
     const path = join(folder, "k3s");
     const content = `#!/bin/sh\necho "k3s version ${version} (0123456)"\n`;
     await writeFile(path, content, { mode: 0o755 });
-    return { path, sha256: createHash("sha256").update(content).digest("hex") };
+    return { path, sha256: sha256Of(content) };
   }
   const refusal = (source: Parameters<typeof k3sProgram>[0]): Promise<string> =>
     k3sProgram(source).then(
@@ -36,12 +52,12 @@ describe("k3s: the program to pack", () => {
     expect(settings).to.include(`K3S_VERSION = "${K3S_VERSION}"`);
   });
 
-  it("is not guessed: without one, or without its checksum, the error says where both come from", async () => {
-    const { path } = await program(K3S_VERSION);
-    expect(await refusal({ path: undefined, sha256: undefined })).to.include("set K3S_BINARY");
-    expect(await refusal({ path, sha256: undefined }))
-      .to.include("set K3S_SHA256")
-      .and.include("sha256sum-amd64.txt");
+  it("is checked against the checksum file beside it", async () => {
+    const { path, sha256 } = await program(K3S_VERSION);
+    await writeFile(join(folder, CHECKSUMS), `${sha256}  k3s\n`);
+    expect(await k3sProgram({ path, mirror: "none" })).to.equal(path);
+    expect(await refusal({ path, sha256: "abc" })).to.include("set K3S_SHA256");
+    expect(await refusal({ path: `${path}-missing`, sha256 })).to.include("(K3S_BINARY) does not exist");
   });
 
   it("is refused if it is another", async () => {
@@ -53,7 +69,78 @@ describe("k3s: the program to pack", () => {
   });
 });
 
+describe("k3s: the download", () => {
+  const PROGRAM = `#!/bin/sh\necho "k3s version ${K3S_VERSION}"\n`;
+  const files = new Map<string, string>();
+  // Like the release page, it redirects to the files.
+  const server = createServer(({ url = "" }, response) => {
+    const [, directory, name = ""] = url.split("/");
+    if (directory === encodeURIComponent(K3S_VERSION))
+      response.writeHead(302, { location: `/files/${name}` }).end();
+    else response.writeHead(directory === "files" && files.has(name) ? 200 : 404).end(files.get(name));
+  });
+  before(() => once(server.listen(0, "127.0.0.1"), "listening"));
+  after(() => void server.close());
+  beforeEach(() => {
+    files.set("k3s", PROGRAM);
+    files.set(CHECKSUMS, `${"0".repeat(64)}  k3s-airgap-images-amd64.tar\n${sha256Of(PROGRAM)}  k3s\n`);
+  });
+
+  const download = () =>
+    execa(process.execPath, [join(REPOSITORY, "tools/k3s/program.ts")], {
+      reject: false,
+      extendEnv: false,
+      env: {
+        PATH: "/usr/bin:/bin",
+        CLUSTER_OS_CACHE: folder,
+        K3S_MIRROR: `http://user:hunter2@127.0.0.1:${(server.address() as AddressInfo).port}`,
+      },
+    });
+
+  it("is verified and cached, and the cached copy is verified again", async () => {
+    const { stdout: path } = await download();
+    expect(await readFile(path, "utf8")).to.equal(PROGRAM);
+    files.clear();
+    expect((await download()).stdout).to.equal(path);
+    await writeFile(path, "damaged");
+    expect((await download()).stderr).to.include(`${path} has the SHA-256`);
+  });
+
+  for (const [what, spoil, message, kept] of [
+    ["a changed program", () => files.set("k3s", `${PROGRAM}#`), "It is damaged", [CHECKSUMS]],
+    ["a login page", () => files.set(CHECKSUMS, "<html>"), "has no checksum", []],
+    ["a missing release", () => files.clear(), "set K3S_BINARY", []],
+  ] as const) {
+    it(`stops at ${what}, and does not cache it`, async () => {
+      spoil();
+      const { exitCode, stderr } = await download();
+      expect(stderr).to.include(message).and.not.include("hunter2");
+      expect([exitCode, await readdir(join(folder, "k3s", K3S_VERSION))]).to.deep.equal([2, kept]);
+    });
+  }
+});
+
+describe("k3s: the package", () => {
+  it("replaces kubeadm's in builds with KUBERNETES=k3s", async () => {
+    const args = [join(REPOSITORY, "tools/deb/packages.ts"), "core"];
+    const { stdout } = await execa(process.execPath, args, { env: { KUBERNETES: "k3s" }, lines: true });
+    expect(stdout).to.deep.equal(["cluster-os-k3s", "cluster-os", "cluster-os-slurm"]);
+  });
+
+  it("links the CNI plugins when it is installed", async () => {
+    const sources = join(REPOSITORY, "infra/deb/cluster-os-k3s");
+    await cp(join(sources, "tmpfiles.conf"), join(folder, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"));
+    // The script finds only this program, which works below the test's directory.
+    const wrapper = `#!/bin/sh\nexec /bin/systemd-tmpfiles --root=${folder} "$@"\n`;
+    await writeFile(join(folder, "systemd-tmpfiles"), wrapper, { mode: 0o755 });
+    await execa("/bin/sh", [join(sources, "postinst"), "configure"], { env: { PATH: folder } });
+    expect(await readlink(join(folder, "opt/cni/bin"))).to.equal("/usr/lib/cni");
+  });
+});
+
 describe("k3s: images for it", () => {
+  const linked = (name: string, content: string) =>
+    `cluster-os-${name}-${sha256Of(content).slice(0, 16)}.tar`;
   const link = (...sources: readonly string[]): void => {
     const { status, stderr } = spawnSync(
       join(LIBEXEC, "k3s-link-images"),
@@ -65,23 +152,23 @@ describe("k3s: images for it", () => {
     expect(status, stderr).to.equal(0);
   };
 
-  it("are those of the package, new ones too, and no old ones", async () => {
+  it("are those of the package, under a new name when the content changes at the same size", async () => {
     await mkdir(join(folder, "a"));
     await writeFile(join(folder, "a/pause.tar"), "one");
     await writeFile(join(folder, "a/old.tar"), "old");
     link(join(folder, "a"), join(folder, "none"));
     expect(await readdir(join(folder, "images"))).to.deep.equal([
-      "cluster-os-old.tar",
-      "cluster-os-pause.tar",
+      linked("old", "old"),
+      linked("pause", "one"),
     ]);
     await rm(join(folder, "a/old.tar"));
     await rm(join(folder, "a/pause.tar"));
     await writeFile(join(folder, "a/pause.tar"), "two");
     await writeFile(join(folder, "images/of-somebody-else.tar"), "mine");
     link(join(folder, "a"));
-    expect(await readFile(join(folder, "images/cluster-os-pause.tar"), "utf8")).to.equal("two");
+    expect(await readFile(join(folder, "images", linked("pause", "two")), "utf8")).to.equal("two");
     expect(await readdir(join(folder, "images"))).to.deep.equal([
-      "cluster-os-pause.tar",
+      linked("pause", "two"),
       "of-somebody-else.tar",
     ]);
   });
@@ -90,9 +177,9 @@ describe("k3s: images for it", () => {
     await mkdir(join(folder, "a"));
     await writeFile(join(folder, "a/pause.tar"), "one");
     link(join(folder, "a"));
-    const before = await stat(join(folder, "images/cluster-os-pause.tar"));
+    const before = await stat(join(folder, "images", linked("pause", "one")));
     link(join(folder, "a"));
-    const after = await stat(join(folder, "images/cluster-os-pause.tar"));
+    const after = await stat(join(folder, "images", linked("pause", "one")));
     expect([after.ino, after.nlink]).to.deep.equal([before.ino, 2]);
   });
 });

@@ -13,7 +13,8 @@ import { statusOf } from "../../support/well.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 /** The units that bootstrap and node-agent manage. */
-const MANAGED = /^(containerd|kubelet|munge|slurmd|cluster-os-(balancer|slurmctld|wireguard))\.service$/;
+const MANAGED =
+  /^(containerd|kubelet|k3s|k3s-agent|munge|slurmd|cluster-os-(balancer|slurmctld|wireguard))\.service$/;
 
 /** Spans more than the Lease of SLURM's controller, which would have moved by then. */
 const RENEWALS = 3;
@@ -24,7 +25,8 @@ export function restart(cluster: SmokeCluster): void {
     await timed("all Ready", () => allReady(NODES));
     const { machine, name } = cluster.node((await slurmCluster()).status?.activeController?.node);
     const before = await observe(machine);
-    expect(Object.keys(before.units)).to.include.members(["kubelet.service", "slurmd.service"]);
+    expect(Object.keys(before.units)).to.include("slurmd.service");
+    expect(before.units).to.have.any.keys("kubelet.service", "k3s.service", "k3s-agent.service");
     const since = Number(await machine.run(["date", "+%s.%N"]));
 
     await machine.run(["systemctl", "restart", "cluster-os-bootstrap"]);

@@ -34,7 +34,7 @@ export interface QemuArtifacts extends CommonArtifacts, MachineSize {
 }
 
 /** How large an emulated machine is, and who is its processor. */
-export type MachineSize = Pick<QemuMake, "memoryMib" | "processors" | "accelerator">;
+export type MachineSize = Pick<QemuMake, "memoryMib" | "processors" | "threads" | "accelerator">;
 
 /** The trees and the packages as this checkout builds them. Throws LabError with the command that makes what is missing. */
 export async function findArtifacts(
@@ -46,7 +46,13 @@ export async function findArtifacts(
   const cache =
     env["CLUSTER_OS_CACHE"] ?? join(env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
   const withSlurm = driver === "nspawn" || hasSlurm(env);
-  const debs = await findDebs(join(repository, "dist"), withSlurm, features);
+  const kubernetes = env["KUBERNETES"] === "k3s" ? "k3s" : "kubeadm";
+  if (kubernetes === "k3s" && driver === "qemu") {
+    throw new LabError("the lab's virtual machines do not support k3s", {
+      hint: "use --driver nspawn, or boot the disk image from: make image KUBERNETES=k3s",
+    });
+  }
+  const debs = await findDebs(join(repository, "dist"), withSlurm, features, kubernetes);
   const [baseTree = "", tools = ""] = await Promise.all(
     treeBuilds(driver, env).map((build) => findTree(repository, ...build)),
   );
@@ -82,7 +88,8 @@ function hasSlurm(env: NodeJS.ProcessEnv): boolean {
 }
 
 /**
- * How large the environment wants emulated machines: CLUSTER_OS_VM_MEMORY (MiB each) and CLUSTER_OS_VM_CPUS. KVM only by
+ * How large the environment wants emulated machines: CLUSTER_OS_VM_MEMORY (MiB each), CLUSTER_OS_VM_CPUS and
+ * CLUSTER_OS_VM_THREADS (per core). KVM only by
  * CLUSTER_OS_VM_ACCEL=kvm: that /dev/kvm opens does not say that it boots an ordinary kernel.
  */
 export function machineSizeFrom(env: NodeJS.ProcessEnv): MachineSize {
@@ -92,6 +99,7 @@ export function machineSizeFrom(env: NodeJS.ProcessEnv): MachineSize {
   return {
     memoryMib: whole(env, "CLUSTER_OS_VM_MEMORY", 2048),
     processors: whole(env, "CLUSTER_OS_VM_CPUS", 2),
+    ...("CLUSTER_OS_VM_THREADS" in env && { threads: whole(env, "CLUSTER_OS_VM_THREADS", 1) }),
     accelerator,
   };
 }

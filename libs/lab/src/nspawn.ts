@@ -23,6 +23,7 @@ export const REAL_FOLDERS = [
   { name: "containerd", machine: "/var/lib/containerd", mode: 0o711 },
   { name: "kubelet", machine: "/var/lib/kubelet", mode: 0o755 },
   { name: "etcd", machine: "/var/lib/etcd", mode: 0o700 },
+  { name: "rancher", machine: "/var/lib/rancher", mode: 0o755 },
   { name: "cluster-os", machine: "/var/lib/cluster-os", mode: 0o700 },
   { name: "storage", machine: "/var/lib/cluster-os-storage", mode: 0o711 },
   { name: "environments", machine: "/var/lib/cluster-os-environments", mode: 0o755 },

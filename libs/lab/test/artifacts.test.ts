@@ -100,6 +100,14 @@ describe("findDebs", () => {
     expect(await found(true, "storage")).to.deep.equal([files[2], files[1], files[3], files[4]]);
   });
 
+  it("gives k3s instead of kubeadm on request", async () => {
+    const files = ["cluster-os-k3s", "cluster-os", "cluster-os-kubernetes"].map((name) =>
+      join(folder, `${name}_0.1.0_amd64.deb`),
+    );
+    for (const file of files) await writeFile(file, "");
+    expect(await findDebs(folder, false, [], "k3s")).to.deep.equal(files.slice(0, 2));
+  });
+
   it("says how to build what is missing", async () => {
     const error = await findDebs(folder, false).catch((caught: unknown) => caught);
     expect(String(error)).to.include("there is no cluster-os-kubernetes package").and.include("make node");

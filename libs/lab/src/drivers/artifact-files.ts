@@ -26,7 +26,7 @@ export async function findTree(
 }
 
 /** Kubernetes first: it changes seldom, so its layer is used again. */
-const PACKAGES = ["cluster-os-kubernetes", "cluster-os"];
+const PACKAGES = { kubeadm: ["cluster-os-kubernetes", "cluster-os"], k3s: ["cluster-os-k3s", "cluster-os"] };
 /** What stands on Debian packages that only the lab's tree has. */
 const SLURM_PACKAGE = "cluster-os-slurm";
 
@@ -44,13 +44,14 @@ export async function findDebs(
   folder: string,
   withSlurm: boolean,
   features: readonly string[] = [],
+  kubernetes: keyof typeof PACKAGES = "kubeadm",
 ): Promise<string[]> {
   const names = (await readdir(folder).catch(() => []))
     .filter((name) => name.endsWith(".deb"))
     .sort(compareText);
   return Promise.all(
     [
-      ...PACKAGES,
+      ...PACKAGES[kubernetes],
       ...(withSlurm ? [SLURM_PACKAGE] : []),
       ...features.map((name) => FEATURE_PREFIX + name),
     ].map(async (packageName) => {
@@ -64,7 +65,7 @@ export async function findDebs(
       const newest = aged.sort((left, right) => right.mtimeMs - left.mtimeMs)[0];
       if (newest === undefined) {
         throw new LabError(`there is no ${packageName} package in ${folder}`, {
-          hint: "build the packages: make node",
+          hint: `build the packages: make node${kubernetes === "k3s" ? " KUBERNETES=k3s" : ""}`,
         });
       }
       return newest.path;
