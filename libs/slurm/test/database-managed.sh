@@ -50,9 +50,13 @@ signal_mariadb KILL
 slowly has_record 3
 flock --nonblock "$root$data/lock" echo free >"$seen/lock" || echo held >"$seen/lock"
 
+knows() { inside sshare --all | grep "$1"; }
+slowly knows ada
+
+# A user is added while slurmdbd is down.
+kill -KILL "$(cat "$root/run/slurmdbd/slurmdbd.pid")"
 inside useradd --groups cluster-os-users bob
-knows_bob() { inside sshare --all | grep bob; }
-slowly knows_bob
+slowly knows bob
 run_job bob 4 2>"$seen/without-mail"
 slowly has_record 4
 
@@ -70,4 +74,11 @@ inside scontrol reconfigure
 patiently answers
 records >"$seen/records"
 as bob seff 2 >"$seen/seff"
+
+# Usage is reported only for hours that have ended, so the records are moved into the past.
+as slurm mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-database/socket slurm_acct_db --execute="
+  UPDATE cluster_event_table SET time_start = time_start - 9000;
+  UPDATE cluster_job_table SET time_eligible = time_eligible - 7200, time_start = time_start - 7200, time_end = time_start + 60"
+inside sacctmgr --immediate rollup "$(inside date --date='-3 hours' +%FT%H:00)" "$(inside date +%FT%H:00)"
+as bob sreport --noheader --parsable2 cluster UserUtilizationByAccount start=now-4hours end=now format=login,used >"$seen/sreport"
 exit 0

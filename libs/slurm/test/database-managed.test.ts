@@ -59,6 +59,10 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
     expect(await seen("records")).to.include("ada|users|FAILED|5:0\nada|users|FAILED|6:0\n");
   });
 
+  it("reports each user's CPU minutes", async () => {
+    expect(await seen("sreport")).to.equal("ada|2\nbob|1\n");
+  });
+
   it("answers seff", async () => {
     expect(await seen("seff"))
       .to.include("User/Group: bob/bob\nState: FAILED (exit code 4)\n")

@@ -1,0 +1,62 @@
+import { SlurmClusterSpecSchema, type SlurmConfig } from "@cluster-os/api";
+import { hashOfFiles, managedClusterOf, renderConfig } from "@cluster-os/slurm";
+import { expect } from "chai";
+import { judgeAccounting } from "../src/plan/accounting.ts";
+import { withServices } from "../src/plan/config.ts";
+import type { Machine } from "../src/plan/machine.ts";
+import { machine } from "./fixtures.ts";
+
+const UPGRADED = machine("a", { accounting: "Stopped" }, { hasStorage: true });
+const OLD = machine("b");
+
+function plan(written: object, machines: readonly Machine[], present?: SlurmConfig) {
+  const spec = SlurmClusterSpecSchema.parse(written);
+  return withServices(renderConfig("default", spec, []), { spec, machines }, present);
+}
+
+describe("the managed database", () => {
+  it("is the default with shared storage", () => {
+    const { config } = plan({ clusterName: "lab" }, [UPGRADED]);
+    expect(managedClusterOf(config.files)).to.equal("lab");
+    expect(config.hash).to.equal(hashOfFiles(config.files));
+  });
+
+  for (const [mode, spec, machines] of [
+    ["External", { database: { host: "db.example.org" } }, [UPGRADED]],
+    ["Disabled", { accounting: "None" }, [UPGRADED]],
+    ["NoStorage", {}, [{ ...UPGRADED, hasStorage: false }]],
+    ["Upgrading", {}, [UPGRADED, OLD]],
+  ] as const)
+    it(`is off in the mode ${mode}`, () => {
+      const { config, accounting } = plan(spec, machines);
+      expect([accounting, managedClusterOf(config.files)]).to.deep.equal([mode, undefined]);
+    });
+
+  it("does not wait for an older node that is off, and stays on when that returns", () => {
+    const { config } = plan({}, [UPGRADED, { ...OLD, isReady: false }]);
+    expect(plan({}, [UPGRADED, OLD], config).accounting).to.equal("Managed");
+  });
+
+  it("has a condition that names what is missing", () => {
+    const controllers = [undefined, OLD, UPGRADED, machine("a", { accounting: "Running" })];
+    const reasons = controllers.map((controller) => judgeAccounting("Managed", controller)?.reason);
+    expect(reasons).to.deep.equal(["NoController", "NotInstalled", "DatabaseDown", "Running"]);
+    expect(judgeAccounting("NoStorage", UPGRADED)).to.equal(undefined);
+  });
+});
+
+describe("mail in the configuration", () => {
+  const mail = { host: "smtp.example.org", sender: "slurm@example.org" };
+
+  it("warns only about a missing address once there is a relay", () => {
+    const { files } = plan({ mail }, []).config;
+    expect(files["slurm.conf"]).to.match(/^MailProg=.*slurm-mail$/m);
+    expect(files["job_submit.lua"]).to.include("--mail-user").and.not.include("no mail relay");
+  });
+
+  for (const name of ["mailprog", "JobSubmitPlugins"])
+    it(`leaves a site's own ${name} alone`, () => {
+      const spec = { extraConfiguration: [{ name, value: "own" }] };
+      expect(plan(spec, []).config).to.deep.equal(renderConfig("default", spec, []));
+    });
+});
