@@ -52,6 +52,7 @@ function unitsIn(text: string): Traces {
 /** Kinds whose objects tell that somebody lives, or what happened; ClusterNodes have `differencesOfNodes`. */
 const LEFT_OUT = [
   ...["leases.coordination.k8s.io", "events", "events.events.k8s.io", "componentstatuses"],
+  ...["nodes.metrics.k8s.io", "pods.metrics.k8s.io"],
   "clusternodes.cluster-os.dev",
 ];
 

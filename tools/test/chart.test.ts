@@ -144,7 +144,23 @@ describe("the Helm chart cluster-os", function () {
 
   /** Every right of the operators, one line each: a new one has to be written here, and is seen in a review. */
   const rights: Readonly<Record<string, readonly string[]>> = {
+    "metrics-reader": each("cluster", "get list", "nodes pods"),
+    "metrics-server": [
+      ...each("cluster", "get", "nodes/metrics"),
+      ...each("cluster", "get list watch", "nodes pods"),
+      ...each("cluster", "get list watch", "configmaps", "extension-apiserver-authentication"),
+      ...each("cluster", "create", "tokenreviews subjectaccessreviews"),
+    ],
+    "network-policy": [
+      ...each("cluster", "list watch", "namespaces pods networkpolicies clusterconfigurations"),
+      ...each("cluster", "get", "nodes servicecidrs"),
+    ],
     "clusternode-operator": [
+      ...each("cluster", "list watch", "clusterconfigurations services endpointslices"),
+      ...each("cluster", "patch", "clusterconfigurations/status services/status"),
+      ...each("cluster", "list watch", "deployments", "cluster-os-metrics-server"),
+      ...each("cluster", "list watch", "daemonsets", "cluster-os-network-policy"),
+      ...each("cluster", "list watch create patch delete", "apiservices", "v1beta1.metrics.k8s.io"),
       "cluster: get clusternodes *",
       "cluster: list clusternodes *",
       "cluster: watch clusternodes *",
@@ -210,6 +226,10 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os: watch configmaps *",
     ],
     "workspace-operator": [
+      ...each("cluster", "list watch create", "namespaces"),
+      ...each("cluster", "list watch delete", "serviceaccounts"),
+      ...each("cluster", "list watch create delete", "rolebindings clusterrolebindings"),
+      ...each("cluster", "bind", "clusterroles", "cluster-admin,edit"),
       "cluster: get clusternodes *",
       "cluster: list clusternodes *",
       "cluster: watch clusternodes *",
@@ -288,13 +308,14 @@ describe("the Helm chart cluster-os", function () {
       ...each("cluster-os", "get patch", "secrets", "jupyter-ca,jupyter-front-door"),
       ...each("cluster-os", "delete", "secrets", "jupyter-front-door"),
       ...each("cluster-os", "get create patch", "configmaps", "jupyterhub-users,jupyterhub-created"),
+      ...each("cluster-os", "get", "configmaps", "address-plan"),
     ],
     // Bound in the namespace jupyterhub only.
     "jupyterhub-release": [
       ...each(
         "cluster",
         "get list watch create update patch delete",
-        "configmaps pods secrets serviceaccounts services deployments roles rolebindings",
+        "configmaps pods secrets serviceaccounts services deployments roles rolebindings networkpolicies",
       ),
       ...each("cluster", "get list watch", "replicasets events"),
     ],
@@ -331,6 +352,8 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os-slurm-operator",
       "cluster-os-revoked-nodes",
       "cluster-os-records",
+      "cluster-os-reserved-ports",
+      "cluster-os-network-policy",
       "cluster-os-dissolving",
       "cluster-os-workspace-operator",
       "cluster-os-storage-recovery",

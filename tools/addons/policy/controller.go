@@ -43,12 +43,8 @@ func enforce(ctx context.Context, client kubernetes.Interface) (stop func(), err
 	if ctx.Err() != nil {
 		return cancel, nil
 	}
-	// The controller blocks unless its heartbeats are read.
 	heartbeats := make(chan *healthcheck.ControllerHeartbeat)
-	go func() {
-		for range heartbeats {
-		}
-	}()
+	go failures.follow(heartbeats)
 	var running sync.WaitGroup
 	running.Add(1)
 	go controller.Run(heartbeats, ctx.Done(), &running)

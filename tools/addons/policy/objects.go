@@ -6,6 +6,7 @@ import (
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/net"
 )
 
 // trim drops the fields of a pod that no policy can refer to, because every node caches all pods.
@@ -34,7 +35,13 @@ func (informer splitInformer) GetIndexer() cache.Indexer {
 func (indexer splitIndexer) List() []any {
 	var parts []any
 	for _, object := range indexer.Indexer.List() {
-		policy := object.(*networking.NetworkPolicy)
+		policy := object.(*networking.NetworkPolicy).DeepCopy()
+		for _, rule := range policy.Spec.Ingress {
+			normalize(rule.From)
+		}
+		for _, rule := range policy.Spec.Egress {
+			normalize(rule.To)
+		}
 		for _, direction := range []networking.PolicyType{networking.PolicyTypeIngress, networking.PolicyTypeEgress} {
 			if !slices.Contains(policy.Spec.PolicyTypes, direction) {
 				continue
@@ -47,4 +54,23 @@ func (indexer splitIndexer) List() []any {
 		}
 	}
 	return parts
+}
+
+// normalize rewrites CIDRs such as 010.099.0.0/16. Kubernetes accepts them, but ipset fails, and with it all other policies.
+func normalize(peers []networking.NetworkPolicyPeer) {
+	for _, peer := range peers {
+		if block := peer.IPBlock; block != nil {
+			block.CIDR = canonical(block.CIDR)
+			for index, cidr := range block.Except {
+				block.Except[index] = canonical(cidr)
+			}
+		}
+	}
+}
+
+func canonical(cidr string) string {
+	if _, network, err := net.ParseCIDRSloppy(cidr); err == nil {
+		return network.String()
+	}
+	return cidr
 }

@@ -19,6 +19,7 @@ var configurations = schema.GroupVersionResource{Group: "cluster-os.dev", Versio
 // Run follows spec.networkPolicies of the ClusterConfiguration until ctx ends. The rules stay in the kernel afterwards,
 // so a restart opens no gap.
 func Run(ctx context.Context) error {
+	klog.SetLogFilter(&failures)
 	config, err := rest.InClusterConfig()
 	if err != nil {
 		return err

@@ -53,6 +53,30 @@ spec:
       app.kubernetes.io/name: workspace-operator
       app.kubernetes.io/part-of: cluster-os
 ---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: cluster-os-metrics-server
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+---
+# Source: cluster-os/templates/addons/network-policy.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: cluster-os-network-policy
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
 apiVersion: v1
@@ -109,6 +133,78 @@ metadata:
 # Only pods that say so get its token.
 automountServiceAccountToken: false
 ---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:metrics-server
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [""]
+    resources: [nodes/metrics]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [nodes, pods]
+    verbs: [get, list, watch]
+  # The API server authenticates and authorizes its clients.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [extension-apiserver-authentication]
+    verbs: [get, list, watch]
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:metrics-reader
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [metrics.k8s.io]
+    resources: [nodes, pods]
+    verbs: [get, list]
+---
+# Source: cluster-os/templates/addons/network-policy.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:network-policy
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [""]
+    resources: [namespaces, pods]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [servicecidrs]
+    verbs: [get]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterconfigurations]
+    verbs: [list, watch]
+---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 # What clusternode-operator may do. Roles cannot say "named after a node": admission-policies.yaml does.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -136,6 +232,34 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  # LoadBalancer Services, the metrics API and the condition NetworkPoliciesEnforced.
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterconfigurations]
+    verbs: [list, watch]
+  - apiGroups: [cluster-os.dev]
+    resources: [clusterconfigurations/status]
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [services/status]
+    verbs: [patch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [cluster-os-metrics-server]
+    verbs: [list, watch]
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    resourceNames: [cluster-os-network-policy]
+    verbs: [list, watch]
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    resourceNames: [v1beta1.metrics.k8s.io]
+    verbs: [list, watch, create, patch, delete]
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # admission-policies.yaml limits the names of what it creates.
@@ -211,6 +335,9 @@ rules:
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [apps]
     resources: [replicasets]
@@ -310,10 +437,52 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list, watch, create]
+  # The access of users who have a kubeconfig.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [list, watch, create]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    verbs: [list, watch, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings, clusterrolebindings]
+    verbs: [list, watch, create, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: [cluster-admin, edit]
+    verbs: [bind]
   # The events of a claim are in the claim's namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:metrics-server
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:metrics-server" }
+subjects:
+  - { kind: ServiceAccount, name: cluster-os-metrics-server, namespace: kube-system }
+---
+# Source: cluster-os/templates/addons/network-policy.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:network-policy
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:network-policy" }
+subjects:
+  - { kind: ServiceAccount, name: cluster-os-network-policy, namespace: kube-system }
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -459,6 +628,10 @@ rules:
     resources: [configmaps]
     resourceNames: [jupyterhub-users, jupyterhub-created]
     verbs: [get, create, patch]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [address-plan]
+    verbs: [get]
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -658,6 +831,25 @@ subjects:
     name: workspace-operator
     namespace: cluster-os
 ---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+# clusternode-operator registers this Service as the metrics API while the pod is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: cluster-os-metrics-server
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  selector:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+  ports:
+    - { name: https, port: 443, targetPort: https }
+---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: v1
 kind: Service
@@ -750,6 +942,144 @@ spec:
   ports:
     - name: http
       port: 6820
+---
+# Source: cluster-os/templates/addons/network-policy.yaml
+# It is idle unless spec.networkPolicies of the ClusterConfiguration is Enabled.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: cluster-os-network-policy
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  revisionHistoryLimit: 3
+  # The program exits on a kernel that cannot enforce policies, so its pod never counts as available.
+  minReadySeconds: 15
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: cluster-os-network-policy
+      app.kubernetes.io/part-of: cluster-os
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: cluster-os-network-policy
+        app.kubernetes.io/part-of: cluster-os
+        app.kubernetes.io/managed-by: cluster-os
+        app.kubernetes.io/version: "0.1.0"
+    spec:
+      serviceAccountName: cluster-os-network-policy
+      priorityClassName: system-node-critical
+      terminationGracePeriodSeconds: 5
+      hostNetwork: true
+      tolerations:
+        - operator: Exists
+      containers:
+        - name: controller
+          image: registry.local/cluster-os/addons
+          imagePullPolicy: IfNotPresent
+          args: [network-policy]
+          terminationMessagePolicy: FallbackToLogsOnError
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            # The node's own balancer, as for the operators.
+            - { name: KUBERNETES_SERVICE_HOST, value: 127.0.0.1 }
+            - { name: KUBERNETES_SERVICE_PORT, value: "7443" }
+          # No requests: at this priority they could evict a user's pod from a full node.
+          resources:
+            requests: { memory: "0" }
+            limits: { memory: 512Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            seccompProfile: { type: RuntimeDefault }
+            capabilities:
+              drop: [ALL]
+              add: [NET_ADMIN, NET_RAW]
+---
+# Source: cluster-os/templates/addons/metrics-server.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: cluster-os-metrics-server
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-metrics-server
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  # No `replicas`, so that an administrator's `kubectl scale` outlasts an upgrade.
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: cluster-os-metrics-server
+      app.kubernetes.io/part-of: cluster-os
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: cluster-os-metrics-server
+        app.kubernetes.io/part-of: cluster-os
+        app.kubernetes.io/managed-by: cluster-os
+        app.kubernetes.io/version: "0.1.0"
+    spec:
+      serviceAccountName: cluster-os-metrics-server
+      priorityClassName: system-cluster-critical
+      terminationGracePeriodSeconds: 5
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      # A node's name must resolve to its mesh address, not through the LAN's search domain.
+      dnsConfig:
+        options:
+          - { name: ndots, value: "0" }
+      tolerations:
+        - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
+      containers:
+        - name: metrics-server
+          image: registry.local/cluster-os/addons
+          imagePullPolicy: IfNotPresent
+          args:
+            - metrics-server
+            - --secure-port=10250
+            - --cert-dir=/tmp
+            - --metric-resolution=15s
+            # A kubelet presents a reloaded certificate only to clients that connect by name.
+            - --kubelet-preferred-address-types=Hostname
+          env:
+            # Gives up a connection to a dead API server after 15 s instead of 45 s.
+            - { name: HTTP2_READ_IDLE_TIMEOUT_SECONDS, value: "5" }
+            - { name: HTTP2_PING_TIMEOUT_SECONDS, value: "10" }
+          ports:
+            - { name: https, containerPort: 10250 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: https, scheme: HTTPS }
+            periodSeconds: 10
+            timeoutSeconds: 5
+          # No requests: at this priority they could evict a user's pod from a full node.
+          resources:
+            requests: { memory: "0" }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        # In memory, so that a power cut leaves no damaged certificate.
+        - { name: tmp, emptyDir: { medium: Memory } }
 ---
 # Source: cluster-os/templates/deployment.yaml
 apiVersion: apps/v1
@@ -1138,6 +1468,33 @@ spec:
 # Source: cluster-os/templates/service.yaml
 # Health and metrics of each operator.
 ---
+# Source: cluster-os/templates/addons/network-policy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-network-policy
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  failurePolicy: Ignore
+  paramKind: { apiVersion: cluster-os.dev/v1alpha1, kind: ClusterConfiguration }
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [networking.k8s.io]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [networkpolicies]
+  variables:
+    - name: conditions
+      expression: params.?status.?conditions.orValue([]).filter(c, c.type == "NetworkPoliciesEnforced")
+  validations:
+    - expression: variables.conditions.exists(c, c.status == "True")
+      messageExpression: string(variables.conditions[0].message)
+      message: NetworkPolicies are not enforced yet, because the cluster is starting.
+---
 # Source: cluster-os/templates/admission-policies.yaml
 # Generated from libs/api by tools/generate/main.ts; a change here is lost.
 apiVersion: admissionregistration.k8s.io/v1
@@ -1403,6 +1760,50 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: cluster-os-reserved-ports
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - services
+  matchConditions:
+    - name: who
+      expression: object.spec.type == "LoadBalancer" && oldObject.?status.?conditions.orValue([]).exists(c, c.type == "LanPortsAssigned" && c.status == "True")
+  validations:
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22)'
+      message: port 22/tcp is reserved for SSH; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68)'
+      message: port 68/udp is reserved for DHCP; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80)'
+      message: port 80/tcp is reserved for JupyterHub; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
+      message: port 443/tcp is reserved for JupyterHub; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353)'
+      message: port 5353/udp is reserved for mDNS; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686)'
+      message: port 8686/tcp is reserved for gossip; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686)'
+      message: port 8686/udp is reserved for gossip; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820)'
+      message: port 51820/udp is reserved for WireGuard; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443)'
+      message: port 16443/tcp is reserved for the Kubernetes API; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999)'
+      message: port 61000-61999/tcp is reserved for MPI; choose another port
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: cluster-os-workspace-operator
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -1454,6 +1855,111 @@ spec:
       message: workspace-operator creates and deletes only volumes in the shared file system or of environments
     - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
       message: workspace-operator does not set the labels of the servers' objects
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-services
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - services
+  matchConditions:
+    - name: who
+      expression: "true"
+  validations:
+    - expression: "!has(object.spec.externalIPs) || size(object.spec.externalIPs) == 0"
+      message: externalIPs are not allowed in a user's namespace, because they divert other traffic; use type LoadBalancer
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: "true"
+  validations:
+    - expression: "!has(object.spec.volumes) || object.spec.volumes.all(v, has(v.configMap) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) || has(v.image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))"
+      message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, image, persistentVolumeClaim, projected, secret"
+    - expression: '!object.spec.?priorityClassName.orValue("").startsWith("system-")'
+      message: system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-access
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - namespaces
+          - serviceaccounts
+      - apiGroups:
+          - rbac.authorization.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - rolebindings
+          - clusterrolebindings
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: '"cluster-os.dev/user" in (object == null ? oldObject : object).metadata.?labels.orValue({})'
+      message: workspace-operator manages only the access of users
+    - expression: request.resource.resource != "namespaces" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
+      message: workspace-operator creates only users' namespaces, at the baseline level
+    - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
+      message: workspace-operator grants roles only to users
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1605,6 +2111,21 @@ spec:
     - expression: request.resource.resource != "secrets" || (request.namespace == "jupyterhub" || (request.name in ["user-passwords","password-links","jupyterhub-setup","jupyter-ca","jupyter-front-door"] && object.type in ["Opaque", "kubernetes.io/tls"]))
       message: jupyterhub-operator creates only the Secrets of passwords and certificates
 ---
+# Source: cluster-os/templates/addons/network-policy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-network-policy
+  labels:
+    app.kubernetes.io/name: cluster-os-network-policy
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  policyName: cluster-os-network-policy
+  validationActions: [Warn]
+  paramRef: { name: cluster, parameterNotFoundAction: Allow }
+---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1695,11 +2216,59 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: cluster-os-reserved-ports
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-reserved-ports
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: cluster-os-workspace-operator
   labels:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-workspace-operator
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-services
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-services
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-pods
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-access
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-access
   validationActions:
     - Deny
 ---

@@ -1,5 +1,6 @@
-{{/* An add-on's service account, bound to the ClusterRole of the same name. */}}
+{{/* An add-on's service account, bound to its ClusterRole. */}}
 {{- define "cluster-os.addonAccount" -}}
+{{- $role := replace "cluster-os-" "cluster-os:" .name -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -10,9 +11,9 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .name }}
+  name: {{ $role }}
   labels: {{- include "cluster-os.labels" . | nindent 4 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ .name }} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $role }} }
 subjects:
   - { kind: ServiceAccount, name: {{ .name }}, namespace: kube-system }
 {{- end }}

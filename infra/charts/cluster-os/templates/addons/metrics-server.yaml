@@ -4,7 +4,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $it.name }}
+  name: cluster-os:metrics-server
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
 rules:
   - apiGroups: [""]
@@ -28,7 +28,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: cluster-os-metrics-reader
+  name: cluster-os:metrics-reader
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:

@@ -4,7 +4,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $it.name }}
+  name: cluster-os:network-policy
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
 rules:
   - apiGroups: [""]

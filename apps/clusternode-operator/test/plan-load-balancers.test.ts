@@ -1,0 +1,84 @@
+import { NODE_LAN_ANNOTATION, PORTS_ASSIGNED_CONDITION, setCondition } from "@cluster-os/api";
+import type { Node } from "@cluster-os/kube";
+import { expect } from "chai";
+import { planLoadBalancers, type Service } from "../src/addons/plan-load-balancers.ts";
+
+function node(
+  index: number,
+  status = "True",
+  lan = JSON.stringify({
+    addresses: [`192.0.2.${index}`],
+    reservedPorts: { [`${2220 + index}/tcp`]: "SSH" },
+  }),
+): Node {
+  const metadata = { name: `n${index}`, annotations: { [NODE_LAN_ANNOTATION]: lan } };
+  return { apiVersion: "v1", kind: "Node", metadata, status: { conditions: [{ type: "Ready", status }] } };
+}
+
+const NODES = [node(1), node(2), node(3, "False"), node(4, "True", "{")];
+const tcp = (...ports: readonly number[]) => ports.map((port) => ({ port, protocol: "TCP" }));
+
+function service(year: number, spec: Service["spec"]): Service {
+  const metadata = {
+    namespace: "default",
+    name: `s${3000 - year}`,
+    creationTimestamp: `${year}-01-01T00:00:00Z`,
+  };
+  return { apiVersion: "v1", kind: "Service", metadata, spec: { type: "LoadBalancer", ...spec } };
+}
+
+/** Of each Service: its addresses, or why it has none. */
+function outcomes(...services: readonly Service[]): readonly (string | undefined)[] {
+  const plan = planLoadBalancers({ services, nodes: NODES, endpointNodes: () => ["n2", "n3"] });
+  return services
+    .map((one) => plan.get(one))
+    .map((one) => (one?.addresses.length ? one.addresses.join() : one?.verdict.reason));
+}
+
+describe("planLoadBalancers", () => {
+  const BOTH = "192.0.2.1,192.0.2.2";
+  const rows: readonly (readonly [string, Service["spec"], string | undefined])[] = [
+    ["gives out the addresses of Ready nodes", { ports: tcp(8080) }, BOTH],
+    [
+      "uses only nodes with a pod for local traffic",
+      { ports: tcp(8080), externalTrafficPolicy: "Local" },
+      "192.0.2.2",
+    ],
+    ["refuses all ports if one is the hub's", { ports: tcp(8080, 443) }, "PortReserved"],
+    ["refuses the SSH port of a node that is down", { ports: tcp(2223) }, "PortReserved"],
+    ["refuses a port within a reserved range", { ports: tcp(61_500) }, "PortReserved"],
+    ["refuses WireGuard's port", { ports: [{ port: 51_820, protocol: "UDP" }] }, "PortReserved"],
+    ["gives out the same number over TCP", { ports: tcp(51_820) }, BOTH],
+    ["refuses SCTP", { ports: [{ port: 9000, protocol: "SCTP" }] }, "UnsupportedProtocol"],
+    [
+      "refuses 65 ports",
+      { ports: tcp(...Array.from({ length: 65 }, (_, index) => 9000 + index)) },
+      "TooManyPorts",
+    ],
+    ["ignores another class", { ports: tcp(8080), loadBalancerClass: "example.org/other" }, undefined],
+    ["ignores another type", { ports: tcp(8080), type: "NodePort" }, undefined],
+  ];
+  for (const [name, spec, expected] of rows) {
+    it(name, () => {
+      expect(outcomes(service(2020, spec))).to.deep.equal([expected]);
+    });
+  }
+
+  it("gives a free port to the older Service, but does not take it from the younger", () => {
+    const ports = tcp(8080);
+    const [younger, older] = [service(2021, { ports }), service(2020, { ports })];
+    expect(outcomes(younger, older)).to.deep.equal(["PortInUse", BOTH]);
+    const assigned = {
+      type: PORTS_ASSIGNED_CONDITION,
+      status: "True",
+      reason: "Assigned",
+      message: "",
+      observedGeneration: 0,
+    } as const;
+    const status = {
+      conditions: setCondition([], assigned, "2021-01-01T00:00:00Z"),
+      loadBalancer: { ingress: [{ ports }] },
+    };
+    expect(outcomes({ ...younger, status }, older)).to.deep.equal([BOTH, "PortInUse"]);
+  });
+});
