@@ -1052,7 +1052,8 @@ spec:
           args:
             - metrics-server
             - --secure-port=10250
-            - --cert-dir=/tmp
+            # With an emptyDir, `kubectl drain` would refuse to evict the pod.
+            - --cert-dir=/dev/shm
             - --metric-resolution=15s
             # A kubelet presents a reloaded certificate only to clients that connect by name.
             - --kubelet-preferred-address-types=Hostname
@@ -1075,11 +1076,6 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          volumeMounts:
-            - { name: tmp, mountPath: /tmp }
-      volumes:
-        # In memory, so that a power cut leaves no damaged certificate.
-        - { name: tmp, emptyDir: { medium: Memory } }
 ---
 # Source: cluster-os/templates/deployment.yaml
 apiVersion: apps/v1

@@ -80,7 +80,8 @@ spec:
           args:
             - metrics-server
             - --secure-port=10250
-            - --cert-dir=/tmp
+            # With an emptyDir, `kubectl drain` would refuse to evict the pod.
+            - --cert-dir=/dev/shm
             - --metric-resolution=15s
             # A kubelet presents a reloaded certificate only to clients that connect by name.
             - --kubelet-preferred-address-types=Hostname
@@ -99,8 +100,3 @@ spec:
             requests: { memory: "0" }
             limits: { memory: 1Gi }
           securityContext: {{- include "cluster-os.containerSecurity" $ | nindent 12 }}
-          volumeMounts:
-            - { name: tmp, mountPath: /tmp }
-      volumes:
-        # In memory, so that a power cut leaves no damaged certificate.
-        - { name: tmp, emptyDir: { medium: Memory } }
