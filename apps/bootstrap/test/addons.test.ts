@@ -20,12 +20,14 @@ describe("describeLan", () => {
   it("lists routable IPv4 addresses, and reserves the ports that the node is configured with", () => {
     const facts = {
       addresses: ["fe80::1", "169.254.1.1", "192.0.2.1"],
+      hasHub: false,
       sshPorts: [2222],
       clusterPorts: ["9100/tcp"],
     };
     const lan = describeLan({ gossipPort: 7000, wireguardPort: 7001 }, facts);
     expect(lan.addresses).to.deep.equal(["192.0.2.1"]);
     expect(lan.reservedPorts).to.have.all.keys("2222/tcp", "9100/tcp", "7000/tcp", "7000/udp", "7001/udp");
+    expect(describeLan({}, { ...facts, hasHub: true }).reservedPorts).to.include.keys("80/tcp", "443/tcp");
   });
 });
 

@@ -44,7 +44,7 @@ describe("planLoadBalancers", () => {
       { ports: tcp(8080), externalTrafficPolicy: "Local" },
       "192.0.2.2",
     ],
-    ["refuses all ports if one is the hub's", { ports: tcp(8080, 443) }, "PortReserved"],
+    ["refuses all ports if one is gossip's", { ports: tcp(8080, 8686) }, "PortReserved"],
     ["refuses the SSH port of a node that is down", { ports: tcp(2223) }, "PortReserved"],
     ["refuses a port within a reserved range", { ports: tcp(61_500) }, "PortReserved"],
     ["refuses WireGuard's port", { ports: [{ port: 51_820, protocol: "UDP" }] }, "PortReserved"],

@@ -2,6 +2,7 @@
 import { isIPv4 } from "node:net";
 import {
   assignedPorts,
+  HUB_PORTS,
   MAX_OPEN_PORTS,
   NODE_LAN_ANNOTATION,
   type ClusterConfigFile,
@@ -13,6 +14,7 @@ import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../protocol/descrip
 
 export interface LanFacts {
   readonly addresses: readonly string[];
+  readonly hasHub: boolean;
   readonly sshPorts: readonly number[];
   /** `spec.openPorts` of the ClusterConfiguration. */
   readonly clusterPorts: readonly string[];
@@ -20,7 +22,7 @@ export interface LanFacts {
 
 export function describeLan(
   config: ClusterConfigFile,
-  { addresses, sshPorts, clusterPorts }: LanFacts,
+  { addresses, hasHub, sshPorts, clusterPorts }: LanFacts,
 ): NodeLan {
   const { gossipPort = DEFAULT_GOSSIP_PORT, wireguardPort = DEFAULT_WIREGUARD_PORT, openPorts = [] } = config;
   const ipv4 = addresses.filter((address) => isIPv4(address)).sort();
@@ -30,6 +32,7 @@ export function describeLan(
     reservedPorts: {
       ...Object.fromEntries([...openPorts, ...clusterPorts].map((port) => [port, "an entry of openPorts"])),
       ...Object.fromEntries(sshPorts.map((port) => [`${port}/tcp`, "SSH"])),
+      ...(hasHub && HUB_PORTS),
       [`${gossipPort}/tcp`]: "gossip",
       [`${gossipPort}/udp`]: "gossip",
       [`${wireguardPort}/udp`]: "WireGuard",

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { JUPYTER_PACKAGE_PATH } from "@cluster-os/api";
 import { nodeName } from "@cluster-os/identity";
 import type { KubeClient } from "@cluster-os/kube";
 import type { DaemonOptions } from "../daemon-options.ts";
@@ -63,6 +64,7 @@ export class NodeAddons {
     try {
       const lan = describeLan(config, {
         addresses: underlayAddresses(),
+        hasHub: existsSync(JUPYTER_PACKAGE_PATH),
         ...(await firewall.controller.hostPorts()),
       });
       await publishLan(kube, name, lan, signal);

@@ -99,7 +99,7 @@ function refusalOf(
     if (use !== undefined)
       return refused(
         "PortReserved",
-        `Port ${text} is reserved for ${use}. Choose another port; targetPort can stay.`,
+        `Port ${text} is reserved for ${use}. Use another port, such as 8080, with the same targetPort.`,
       );
     const owner = owners.get(text) ?? service;
     if (owner !== service)

@@ -20,8 +20,6 @@ export type NodeLan = z.infer<typeof NodeLan>;
 export const RESERVED_PORTS: Readonly<Record<string, string>> = {
   "22/tcp": "SSH",
   "68/udp": "DHCP",
-  "80/tcp": "JupyterHub",
-  "443/tcp": "JupyterHub",
   "5353/udp": "mDNS",
   "8686/tcp": "gossip",
   "8686/udp": "gossip",
@@ -29,6 +27,9 @@ export const RESERVED_PORTS: Readonly<Record<string, string>> = {
   [`${API_LAN_PORT}/tcp`]: "the Kubernetes API",
   [`${MPI_PORTS.first}-${MPI_PORTS.last}/tcp`]: "MPI",
 };
+
+/** Reserved once any node has the package cluster-os-jupyter. */
+export const HUB_PORTS = { "80/tcp": "JupyterHub", "443/tcp": "JupyterHub" } as const;
 
 /** On the Services that clusternode-operator handles. */
 export const PORTS_ASSIGNED_CONDITION = "LanPortsAssigned";
@@ -63,12 +64,14 @@ export function loadBalancerPolicyObjects(): readonly PlainObject[] {
     name: "cluster-os-reserved-ports",
     who: `object.spec.type == "LoadBalancer" && ${isAssigned}`,
     rules: [{ apiGroups: [""], resources: ["services"], operations: ["UPDATE"] }],
-    validations: Object.entries(RESERVED_PORTS).map(([ports, use]) => {
+    validations: Object.entries({ ...RESERVED_PORTS, ...HUB_PORTS }).map(([ports, use]) => {
       const [range = "", protocol = ""] = ports.split("/");
       const [first, last = first] = range.split("-");
+      const hasPort = `spec.ports.exists(p, p.protocol == "${protocol.toUpperCase()}" && p.port >= ${first} && p.port <= ${last})`;
+      const alternative = ports in HUB_PORTS ? ", or recreate the Service if no node has JupyterHub" : "";
       return {
-        expression: `!object.spec.ports.exists(p, p.protocol == "${protocol.toUpperCase()}" && p.port >= ${first} && p.port <= ${last})`,
-        message: `port ${ports} is reserved for ${use}; choose another port`,
+        expression: `!object.${hasPort} || oldObject.${hasPort}`,
+        message: `port ${ports} is reserved for ${use}; choose another port${alternative}`,
       };
     }),
   });
