@@ -181,16 +181,16 @@ spec:
                     - Enabled
                     - Disabled
                 proxy:
-                  description: The proxy for downloads from outside the cluster. Builds of software environments use it.
+                  description: The proxy for downloads from outside the cluster. Image pulls and builds of software environments use it. A change restarts the container runtime; pods keep running.
                   type: object
                   properties:
                     url:
                       type: string
                       minLength: 1
-                      maxLength: 512
+                      maxLength: 256
                       x-kubernetes-validations:
-                        - rule: self.matches(r"^https?:\/\/[\w.:[\]-]+(\/[\w.~%+=,:@/-]*)?$")
-                          message: must be an http or https URL without a user name, password or query
+                        - rule: self.matches(r"^https?:\/\/([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[0-9a-fA-F:]{2,39}\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?\/?$")
+                          message: must be an http or https URL without a user name, password or path, for example http://proxy.example.org:3128
                       description: The proxy for HTTP and HTTPS, for example http://proxy.example.org:3128.
                     noProxy:
                       description: Hosts, domains and IP addresses that are contacted directly.
@@ -205,6 +205,91 @@ spec:
                             message: must be one host name, domain or IP address
                   required:
                     - url
+                registries:
+                  description: How nodes reach container registries.
+                  type: object
+                  properties:
+                    mirrors:
+                      description: Mirrors of registries.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - registry
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          registry:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r"^([*]|([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[0-9a-fA-F:]{2,39}\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?)$")
+                                message: must be * or a host with an optional port, for example registry.example.org:5000
+                            description: The registry as image names write it, or `*` for all that have no entry.
+                          urls:
+                            minItems: 1
+                            maxItems: 4
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                              x-kubernetes-validations:
+                                - rule: self.matches(r"^https?:\/\/([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[0-9a-fA-F:]{2,39}\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?(\/[a-zA-Z0-9._/-]*)?$")
+                                  message: must be an http or https URL without a user name, password or query, for example https://mirror.example.org:5000
+                            description: Tried in order, before the registry itself. `/v2` is appended unless the path contains it.
+                        required:
+                          - registry
+                          - urls
+                    certificateAuthorities:
+                      description: PEM certificates of CAs that all image pulls trust, in addition to the system's.
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 16384
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^\s*(-----BEGIN CERTIFICATE-----\s+MI[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$")
+                            message: must be certificates in PEM format, without a private key or other text
+                importedImages:
+                  description: The container images that every node keeps. `cluster-os image` maintains this list.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 255
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^[a-z0-9]+(([.]|-+)[a-z0-9]+)*(:[0-9]+)?(\/[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*)+:\w[\w.-]{0,127}$")
+                            message: must be a lower-case image name with a tag, for example registry.example.org/lab/app:1
+                          - rule: "!self.startsWith('registry.local/')"
+                            message: must not start with registry.local/, which is reserved for the cluster's own images
+                        description: The full name, with registry and tag.
+                      digest:
+                        type: string
+                        minLength: 1
+                        maxLength: 71
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^sha256:[0-9a-f]{64}$")
+                            message: "must be sha256: and 64 hexadecimal digits"
+                        description: The digest of the image's manifest.
+                      sizeBytes:
+                        type: integer
+                        minimum: 0
+                        maximum: 68719476736
+                        description: The disk space that it takes on each node.
+                        format: int64
+                    required:
+                      - name
+                      - digest
+                      - sizeBytes
                 environments:
                   description: How software environments are built and kept.
                   type: object

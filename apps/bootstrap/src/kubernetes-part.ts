@@ -6,6 +6,7 @@ import type { Distribution, KubernetesStatus, RestoreSource } from "@cluster-os/
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { certificateOfAgent } from "./local-api/agent-certificate.ts";
 import type { ClusterSettings } from "./cluster-settings.ts";
+import { ImagesPart } from "./images/images-part.ts";
 import { PeerApiClient } from "./peer-api/client.ts";
 import { servePeerApi } from "./peer-api/server.ts";
 import type { AutopilotOptions } from "./server/autopilot/autopilot.ts";
@@ -88,6 +89,7 @@ export class KubernetesPart implements AsyncDisposable {
   readonly clocks: ClockWatch;
   readonly snapshots: SnapshotKeeper;
   readonly upgrade: UpgradePart;
+  readonly images: ImagesPart;
   #peerApi: AsyncDisposable | undefined;
 
   constructor(options: KubernetesPartOptions) {
@@ -161,6 +163,13 @@ export class KubernetesPart implements AsyncDisposable {
       manager: dpkg(distribution.package, patience),
       step: (name) => options.steps.reach(name),
       logger: logger.child({ part: "upgrade" }),
+    });
+    this.images = new ImagesPart({
+      ...options,
+      self: this.#self,
+      peers: this.#peers,
+      isSettled: () => this.state === "ready" && !!this.settledRole && !this.upgrade.machine.isPending,
+      logger: logger.child({ part: "images" }),
     });
     this.controlPlane = new ControlPlane({
       distribution,
@@ -339,17 +348,20 @@ export class KubernetesPart implements AsyncDisposable {
     this.#peerApi = await servePeerApi({
       self: this.#self,
       address,
-      handlers: peerHandlers({
-        view,
-        distribution,
-        controlPlane: this.controlPlane,
-        snapshots: this.snapshots,
-        upgrade: this.upgrade,
-        registration: this.#registration,
-        trust: this.#options.trust,
-        clock: this.#options.clock,
-        rng,
-      }),
+      handlers: {
+        ...this.images.handlers,
+        ...peerHandlers({
+          view,
+          distribution,
+          controlPlane: this.controlPlane,
+          snapshots: this.snapshots,
+          upgrade: this.upgrade,
+          registration: this.#registration,
+          trust: this.#options.trust,
+          clock: this.#options.clock,
+          rng,
+        }),
+      },
       memberOf: (nodeId) => {
         const found = view.find(nodeId);
         const sealingKey = found?.member.description?.sealingKey;

@@ -41,6 +41,8 @@ export class Loops implements AsyncDisposable {
   readonly upgrade: Loop;
   readonly time: Loop;
   readonly #apiAccess: Loop;
+  readonly #registries: Loop;
+  readonly #images: Loop;
   readonly #names: Loop;
   readonly #peers: Loop;
   readonly #pathWatch: PathWatch;
@@ -92,6 +94,8 @@ export class Loops implements AsyncDisposable {
     this.controlPlane = loop("control-plane", 2_000, (signal) => kubernetes.controlPlane.round(signal));
     const apiAccess = new ApiAccessController({ ...machine, patience });
     this.#apiAccess = loop("api-access", 2_000, (signal) => apiAccess.round(signal));
+    this.#registries = loop("registries", 10_000, (signal) => kubernetes.images.configure(signal));
+    this.#images = loop("images", 3_000, (signal) => kubernetes.images.import(signal));
     this.snapshots = loop("snapshots", 60_000, (signal) => kubernetes.snapshots.round(signal));
     this.upgrade = loop("upgrade", 5_000, (signal) => kubernetes.upgrade.lead(signal));
     this.time = loop("time", 60_000, async (signal) => {
@@ -119,6 +123,8 @@ export class Loops implements AsyncDisposable {
     const { kubernetes, controlPlane, snapshots, upgrade } = this;
     const all = [
       this.#apiAccess,
+      this.#registries,
+      this.#images,
       this.#names,
       this.#peers,
       mesh,

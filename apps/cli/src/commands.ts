@@ -9,6 +9,7 @@ import { down } from "./commands/down.ts";
 import { drain, uncordon } from "./commands/drain.ts";
 import { env } from "./commands/env.ts";
 import { firewall } from "./commands/firewall.ts";
+import { image } from "./commands/image.ts";
 import { info } from "./commands/info.ts";
 import { joinKey } from "./commands/join-key.ts";
 import { heal } from "./commands/heal.ts";
@@ -77,7 +78,7 @@ const LAB: CommandGroup = {
 };
 
 export const GROUPS: readonly CommandGroup[] = [
-  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl, kubeconfig] },
+  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl, kubeconfig, image] },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
   { title: "Manage users and software", commands: [user, env] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },

@@ -19,6 +19,7 @@ export * from "./environments/index.ts";
 export * from "./features/feature.ts";
 export * from "./features/features.ts";
 export * from "./firewall.ts";
+export * from "./images/index.ts";
 export * from "./jupyter/index.ts";
 export * from "./local-acts.ts";
 export * from "./local-api.ts";

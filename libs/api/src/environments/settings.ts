@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { ProxyUrl } from "../images/registries.ts";
 import { boundedDuration } from "../resources/duration.ts";
 import { listMap } from "../resources/lists.ts";
 import { shaped } from "../resources/rules.ts";
@@ -17,7 +18,7 @@ const Channel = shaped(
 );
 
 export const ProxySettings = z.object({
-  url: WebAddress.describe("The proxy for HTTP and HTTPS, for example http://proxy.example.org:3128."),
+  url: ProxyUrl.describe("The proxy for HTTP and HTTPS, for example http://proxy.example.org:3128."),
   noProxy: z
     .array(shaped(/^[A-Za-z0-9_.:/*-]+$/, 253, "must be one host name, domain or IP address"))
     .max(64)

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
+import { ImportedImages, RegistrySettings } from "../images/index.ts";
 import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
 import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "./condition.ts";
@@ -128,8 +129,10 @@ export const ClusterConfigurationSpecSchema = z.object({
       "Whether NetworkPolicies are enforced. New clusters start with `Enabled`. Absent means `Disabled`.",
     ),
   proxy: ProxySettings.optional().describe(
-    "The proxy for downloads from outside the cluster. Builds of software environments use it.",
+    "The proxy for downloads from outside the cluster. Image pulls and builds of software environments use it. A change restarts the container runtime; pods keep running.",
   ),
+  registries: RegistrySettings.optional().describe("How nodes reach container registries."),
+  importedImages: ImportedImages,
   environments: EnvironmentSettings.optional().describe("How software environments are built and kept."),
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;
