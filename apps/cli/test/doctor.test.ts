@@ -654,6 +654,9 @@ describe("doctor finds", () => {
     proven.add("machine-off");
     // Advice is not a diagnosis: see storage.test.ts.
     proven.add("fixed-job-share");
+    // These have test files of their own.
+    proven.add("gpu-without-driver").add("jobs-not-confined");
+    proven.add("load-balancers-off").add("network-policies-off").add("network-policies-not-enforced");
     expect([...proven].sort()).to.deep.equal(Object.keys(CATALOGUE).sort());
   });
 

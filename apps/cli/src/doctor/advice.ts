@@ -1,4 +1,5 @@
 import { finding, type Finding } from "./catalogue.ts";
+import { adviseAddons } from "./checks/addons.ts";
 import { adviseConfinement } from "./checks/confinement.ts";
 import { adviseGpus } from "./checks/gpus.ts";
 import type { MachineFacts } from "./facts.ts";
@@ -8,7 +9,7 @@ const FIXED_SHARE = 75;
 
 /** Better defaults that an upgraded cluster can opt in to. They are not faults, and do not change doctor's exit code. */
 export function advise(facts: MachineFacts): readonly Finding[] {
-  return [adviseJobShare, adviseConfinement, adviseGpus].flatMap((check) => check(facts));
+  return [adviseJobShare, adviseConfinement, adviseGpus, adviseAddons].flatMap((check) => check(facts));
 }
 
 function adviseJobShare({ jobShare }: MachineFacts): readonly Finding[] {

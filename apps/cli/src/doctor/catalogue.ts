@@ -294,6 +294,21 @@ export const CATALOGUE = {
     means: "MPI uses the mesh although `spec.mpiNetwork` is Direct",
     remedy: "follow the advice in the message, or set it to Mesh",
   },
+  "network-policies-not-enforced": {
+    severity: "warning",
+    means: "pods on some nodes accept traffic that a NetworkPolicy forbids",
+    remedy: "upgrade all nodes, and read the log that the message names",
+  },
+  "network-policies-off": {
+    severity: "warning",
+    means: "NetworkPolicies are accepted but have no effect",
+    remedy: `\`cluster-os kubectl patch clusterconfiguration cluster --type=merge --patch '{"spec":{"networkPolicies":"Enabled"}}'\`; existing policies then take effect`,
+  },
+  "load-balancers-off": {
+    severity: "warning",
+    means: "Services of type LoadBalancer get no address from Cluster-OS",
+    remedy: `\`cluster-os kubectl patch clusterconfiguration cluster --type=merge --patch '{"spec":{"loadBalancers":"Enabled"}}'\`; existing Services then open their ports to the LAN`,
+  },
   "fixed-job-share": {
     severity: "warning",
     means:

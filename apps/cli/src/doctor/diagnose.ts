@@ -1,4 +1,5 @@
 import type { Finding } from "./catalogue.ts";
+import { checkNetworkPolicies } from "./checks/addons.ts";
 import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
@@ -31,6 +32,7 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
   checkCertificates,
   checkKubernetes,
   checkStorage,
+  checkNetworkPolicies,
   checkSlurmHealth,
   checkAccounts,
   checkEnvironments,

@@ -1,5 +1,6 @@
 import type { NodeGpu } from "./checks/gpus.ts";
 import type {
+  ClusterConfigurationObject,
   ClusterStatus,
   JupyterHubObject,
   SlurmHealthReport,
@@ -153,6 +154,8 @@ export interface MachineFacts {
   readonly environments?: EnvironmentFacts | undefined;
   /** Of all nodes. Only a server can read them. */
   readonly frontDoorProblems?: readonly { readonly node: string; readonly message: string }[];
+  /** Only a server can read it. */
+  readonly configuration?: Pick<ClusterConfigurationObject, "spec" | "status"> | undefined;
   /** GPUs of all nodes. Only a server can read them. */
   readonly gpus?: readonly NodeGpu[];
   /** The requested mode and the one in effect. Only a server can read them. */

@@ -1,11 +1,15 @@
 /** Gathers the facts about shared storage, users, environments, JupyterHub and the split of resources. */
 import {
+  CLUSTER_CONFIGURATION_NAME,
+  ClusterConfiguration,
   ClusterNode,
   SLURM_CLUSTER_NAME,
   SlurmCluster,
+  type ClusterConfigurationObject,
   type ClusterNodeObject,
   type NodeStatus,
   type SlurmClusterObject,
+  type SlurmClusterSpec,
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
 import { readEnvironments } from "../environments/read.ts";
@@ -20,6 +24,7 @@ type WorkspaceFacts = Pick<
   | "storage"
   | "environments"
   | "accountProblems"
+  | "configuration"
   | "gpus"
   | "jobConfinement"
   | "jobShare"
@@ -51,11 +56,15 @@ async function gatherStorage(machine: Machine, role: string | undefined): Promis
 
 /** A failure of the API has a finding of its own. */
 async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> {
-  const [nodes, slurm] = await Promise.all([
+  const [nodes, slurm, configuration] = await Promise.all([
     readObject<{ readonly items: readonly ClusterNodeObject[] }>(machine, { resource: ClusterNode }),
-    readObject<SlurmClusterObject>(machine, {
+    readObject<SlurmClusterObject & { readonly spec?: Partial<SlurmClusterSpec> }>(machine, {
       resource: SlurmCluster,
       name: SLURM_CLUSTER_NAME,
+    }),
+    readObject<ClusterConfigurationObject>(machine, {
+      resource: ClusterConfiguration,
+      name: CLUSTER_CONFIGURATION_NAME,
     }),
   ]).catch(() => []);
   const accountProblems = (nodes?.items ?? []).flatMap(({ metadata: { name }, status }) => {
@@ -72,6 +81,7 @@ async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> 
   const jupyterHub = doors.length > 0 ? await readJupyterHub(machine) : undefined;
   return {
     accountProblems,
+    configuration,
     jobShare: slurm?.spec?.resources,
     gpus: gpusOf(nodes?.items),
     jobConfinement: slurm && { desired: slurm.spec?.jobConfinement, ...slurm.status?.jobConfinement },

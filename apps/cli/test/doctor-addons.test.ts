@@ -1,0 +1,30 @@
+import { POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
+import { expect } from "chai";
+import { adviseAddons, checkNetworkPolicies } from "../src/doctor/checks/addons.ts";
+
+describe("doctor, on load balancers and network policies", () => {
+  it("offers only the settings that have not been chosen", () => {
+    const advice = (spec: unknown) => adviseAddons({ configuration: { spec } }).map(({ code }) => code);
+    expect(advice({})).to.deep.equal(["load-balancers-off", "network-policies-off"]);
+    expect(advice({ loadBalancers: "Disabled", networkPolicies: "Enabled" })).to.deep.equal([]);
+    expect(adviseAddons({})).to.deep.equal([]);
+  });
+
+  it("reports a policy controller that stays unavailable", () => {
+    const after = (minutes: number, reason: string) => {
+      const condition = {
+        type: POLICIES_ENFORCED_CONDITION,
+        status: "False",
+        reason,
+        message: "on 2 of 3 nodes",
+        observedGeneration: 1,
+        lastTransitionTime: new Date(0).toISOString(),
+      } as const;
+      const configuration = { status: { conditions: [condition] } };
+      return checkNetworkPolicies({ configuration, nowMs: minutes * 60_000 }).map(({ code }) => code);
+    };
+    expect(after(6, "ControllerUnavailable")).to.deep.equal(["network-policies-not-enforced"]);
+    expect(after(1, "ControllerUnavailable")).to.deep.equal([]);
+    expect(after(6, "Disabled")).to.deep.equal([]);
+  });
+});
