@@ -1775,26 +1775,26 @@ spec:
     - name: who
       expression: object.spec.type == "LoadBalancer" && oldObject.?status.?conditions.orValue([]).exists(c, c.type == "LanPortsAssigned" && c.status == "True")
   validations:
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22)'
       message: port 22/tcp is reserved for SSH; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68)'
       message: port 68/udp is reserved for DHCP; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80)'
-      message: port 80/tcp is reserved for JupyterHub; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
-      message: port 443/tcp is reserved for JupyterHub; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353)'
       message: port 5353/udp is reserved for mDNS; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686)'
       message: port 8686/tcp is reserved for gossip; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686)'
       message: port 8686/udp is reserved for gossip; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820)'
       message: port 51820/udp is reserved for WireGuard; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443)'
       message: port 16443/tcp is reserved for the Kubernetes API; choose another port
-    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999)'
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999)'
       message: port 61000-61999/tcp is reserved for MPI; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80)'
+      message: port 80/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
+      message: port 443/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
