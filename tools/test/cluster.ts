@@ -38,8 +38,7 @@ export async function startCluster(
   const api = await startApiServer(found.path);
   try {
     const { objects } = await renderManifests({ version: "0.0.0", image: "registry.local/operators:test" });
-    for (const input of [...baseObjects(), ...objects])
-      done(await api.kubectl(["apply", "--server-side", "-f", "-"], { input }));
+    done(await api.kubectl(["apply", "--server-side", "-f", "-"], { input: [...baseObjects(), ...objects] }));
     await waitFor(
       async () => (await api.kubectl(["get", "clusternodes,slurmclusters,clusterconfigurations"])).isDone,
       {

@@ -4,7 +4,7 @@ import { adviseAddons, checkNetworkPolicies } from "../src/doctor/checks/addons.
 
 describe("doctor, on load balancers and network policies", () => {
   it("offers only the settings that have not been chosen", () => {
-    const advice = (spec: unknown) => adviseAddons({ configuration: { spec } }).map(({ code }) => code);
+    const advice = (spec: unknown) => adviseAddons({ configuration: { spec } }).map(({ kind }) => kind);
     expect(advice({})).to.deep.equal(["load-balancers-off", "network-policies-off"]);
     expect(advice({ loadBalancers: "Disabled", networkPolicies: "Enabled" })).to.deep.equal([]);
     expect(adviseAddons({})).to.deep.equal([]);
@@ -21,7 +21,7 @@ describe("doctor, on load balancers and network policies", () => {
         lastTransitionTime: new Date(0).toISOString(),
       } as const;
       const configuration = { status: { conditions: [condition] } };
-      return checkNetworkPolicies({ configuration, nowMs: minutes * 60_000 }).map(({ code }) => code);
+      return checkNetworkPolicies({ configuration, nowMs: minutes * 60_000 }).map(({ kind }) => kind);
     };
     expect(after(6, "ControllerUnavailable")).to.deep.equal(["network-policies-not-enforced"]);
     expect(after(1, "ControllerUnavailable")).to.deep.equal([]);
