@@ -47,6 +47,7 @@ export * from "./objects/slurm/lease.ts";
 export * from "./objects/slurm/names.ts";
 export * from "./objects/slurm/rest.ts";
 export * from "./peer-api.ts";
+export * from "./release-upgrade.ts";
 export * from "./resources/cluster-configuration.ts";
 export * from "./resources/cluster-node.ts";
 export * from "./resources/condition.ts";

@@ -18,6 +18,7 @@ import {
   UpgradeReport,
   UpgradeRequest,
 } from "./local-acts.ts";
+import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
 import { RingKeyReport } from "./ring-keys.ts";
 
@@ -149,6 +150,7 @@ export const LOCAL_API = {
     request: UpgradeRequest,
     answer: UpgradeReport,
   },
+  ...RELEASE_ROUTES,
   revoke: {
     method: "POST",
     path: "/v1/revoke",

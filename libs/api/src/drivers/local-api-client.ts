@@ -19,6 +19,7 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "../local-acts.ts";
+import type { ReleaseReport, ReleaseRequest } from "../release-upgrade.ts";
 import {
   LOCAL_API,
   LOCAL_API_GROUP,
@@ -129,6 +130,19 @@ export class LocalApiClient {
       signal,
       timeoutMs: Math.max(120_000, this.#timeoutMs),
     });
+  }
+
+  release(signal?: AbortSignal): Promise<ReleaseReport> {
+    return this.#call(LOCAL_API.release, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
+  }
+
+  upgradeRelease(request: ReleaseRequest, signal?: AbortSignal): Promise<ReleaseReport> {
+    // Gigabytes may be verified and copied.
+    return this.#call(LOCAL_API.upgradeRelease, { body: request, signal, timeoutMs: 1_800_000 });
+  }
+
+  cancelRelease(signal?: AbortSignal): Promise<ReleaseReport> {
+    return this.#call(LOCAL_API.cancelRelease, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
   }
 
   revoke(node: string, signal?: AbortSignal): Promise<RevokeAnswer> {
