@@ -168,6 +168,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r"^([0-9a-f]{2}){2,32}$")
                           message: must be 2 to 32 bytes in lowercase hexadecimal
+                monitoring:
+                  description: Whether every server runs Prometheus with the cluster's alert rules. Absent means false.
+                  type: boolean
                 loadBalancers:
                   description: Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.
                   type: string

@@ -72,11 +72,11 @@ install_packages() {
 configure_services() {
   local unit
   systemctl enable systemd-networkd.service systemd-resolved.service iwd.service ssh.service
-  # Cluster-OS starts SLURM, munge, Ceph and its load balancer, and owns the firewall. An administrator decides when to update.
+  # Cluster-OS starts SLURM, munge, Ceph, monitoring and its load balancer, and owns the firewall. An administrator decides when to update.
   for unit in {haproxy,munge,nftables,rsync,sackd,slurmctld,slurmd,slurmdbd,slurmrestd,unattended-upgrades}.service \
     {ceph-crash,rbdmap}.service ceph{,-fuse,-mds,-mgr,-mon,-osd}.target \
     {blk-availability,lvm2-monitor,nvmefc-boot-connections,nvmf-autoconnect,smartmontools}.service xfs_scrub_all.timer \
-    apt-daily.timer apt-daily-upgrade.timer; do
+    prometheus{,-node-exporter}.service apt-daily.timer apt-daily-upgrade.timer; do
     if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
   done
   install -D -m 600 "$here/cluster-os.yaml" /etc/cluster-os/cluster-os.yaml

@@ -107,7 +107,10 @@ async function ownKey(name: PackageName): Promise<string> {
     import.meta.dirname,
     join(REPOSITORY, "LICENSE"),
   ];
-  return keyOfFiles(...sources, ...(name === "cluster-os" ? [runtime] : []));
+  return keyOfFiles(
+    ...sources,
+    ...(name === "cluster-os" ? [runtime, join(REPOSITORY, "infra/monitoring")] : []),
+  );
 }
 
 /** The programs in a package, but for those that the environment gives. */

@@ -49,6 +49,10 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
     const source = join(REPOSITORY, `infra/deb/cluster-os/${kind}.conf`);
     await place(source, join(root, `usr/lib/${kind}.d/cluster-os.conf`), 0o644);
   }
+  const monitoring = join(REPOSITORY, "infra/monitoring");
+  const dashboards = (await readdir(join(monitoring, "dashboards"))).map((name) => `dashboards/${name}`);
+  for (const file of ["alerts.yaml", ...dashboards])
+    await place(join(monitoring, file), join(root, "usr/share/cluster-os/monitoring", file), 0o644);
   await mkdir(join(root, "etc/cluster-os"), { recursive: true });
   const image = await parts.operatorsImage(bundled.pod, version);
   await place(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);

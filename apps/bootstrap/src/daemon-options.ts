@@ -47,6 +47,8 @@ export interface DaemonOptions {
   readonly onDissolution: () => void;
   readonly distribution: Distribution;
   readonly agent: { start(signal: AbortSignal): Promise<void>; stop(signal: AbortSignal): Promise<void> };
+  /** Whether to run exporters and write the overview. Daemons that share a host, as in tests, must not. */
+  readonly hasMonitoring?: boolean;
   readonly steps: Steps;
   readonly clock: Clock;
   readonly rng: Rng;

@@ -42,6 +42,7 @@ import { SelfPortrait } from "./protocol/self-portrait.ts";
 import { StateFile } from "./protocol/state-file.ts";
 import { SubnetWatch } from "./protocol/subnet-watch.ts";
 import { otherClustersOf, trustOf } from "./protocol/trust.ts";
+import { Monitoring } from "./monitoring/monitoring.ts";
 import { View } from "./view.ts";
 
 /** Each is said once of a member; the counters of `status` have how often. */
@@ -215,6 +216,11 @@ export class Daemon implements AsyncDisposable {
     const parts = { firewall: this.#firewall, kubernetes: this.#kubernetes, view: this.#view };
     const addons = new NodeAddons({ machine: this.#options, ...parts });
     start("addons", 10_000 * (config.patience ?? 1), (signal) => addons.round(signal));
+    if (this.#options.hasMonitoring) {
+      const isMeshUp = () => this.#meshMtu !== undefined;
+      const monitoring = this.#resources.use(new Monitoring({ machine: this.#options, ...parts, isMeshUp }));
+      start("monitoring", 30_000, (signal) => monitoring.round(signal));
+    }
     start("open-ports", 1_000, () => this.#firewall.syncPorts());
     start("mpi-peers", 2_000, () => this.#firewall.syncMpiPeers());
     start("front-door-ports", 2_000, () => this.#firewall.syncFrontDoor());

@@ -88,6 +88,7 @@ async function main(): Promise<void> {
       readMpiPeers,
     },
     readConfig,
+    hasMonitoring: true,
     // After its answer is out.
     onDeparture: (hasLeft) =>
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),

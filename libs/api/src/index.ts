@@ -71,3 +71,4 @@ export * from "./users/index.ts";
 export * from "./addons/load-balancer.ts";
 export * from "./addons/names.ts";
 export { MAX_OPEN_PORTS } from "./open-port.ts";
+export * from "./monitoring.ts";

@@ -32,7 +32,9 @@ export function serverAccessObjects(): readonly PlainObject[] {
           verbs: ["get", "list", "watch", "create"],
         },
         { apiGroups: [group], resources: [`${ClusterConfiguration.plural}/status`], verbs: ["patch"] },
-        // Not that it looked at it: who grants agents a right must have it.
+        // For the overview and Prometheus's service discovery.
+        { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["list"] },
+        { apiGroups: [group], resources: ["jupyterhubs", "sharedfilesystems"], verbs: ["get"] },
         { apiGroups: [group], resources: [SlurmCluster.plural], verbs: ["get", "list", "watch"] },
         { apiGroups: [""], resources: ["nodes"], verbs: ["get", "list", "watch", "patch"] },
         { apiGroups: ["certificates.k8s.io"], resources: ["certificatesigningrequests"], verbs: MAKE },

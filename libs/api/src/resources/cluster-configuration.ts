@@ -116,6 +116,10 @@ export const ClusterConfigurationSpecSchema = z.object({
   apiAccess: ApiAccess.optional().describe(
     "If present, the servers offer the Kubernetes API to the LAN on port 16443. `cluster-os kubeconfig` sets it, and adds the port to `openPorts`.",
   ),
+  monitoring: z
+    .boolean()
+    .optional()
+    .describe("Whether every server runs Prometheus with the cluster's alert rules. Absent means false."),
   loadBalancers: z
     .enum(["Enabled", "Disabled"])
     .optional()
