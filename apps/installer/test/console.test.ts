@@ -140,3 +140,26 @@ describe("console: network problems", () => {
     it(`${failure} after "${log.at(-1)}"`, () => expect(wifiFailureOf(log)).to.equal(failure));
   }
 });
+
+describe("the cluster at a glance", () => {
+  const overview = {
+    at: 0,
+    storage: "ready, 1Gi of 9Gi used",
+    slurm: "ready",
+    hub: "ready",
+    alerts: ["NodeDown: n-b"],
+  };
+  const jupyter = { url: "https://cluster-os.local", caFingerprint: "AB:".repeat(32), setupCode: "1234" };
+  const screen = (change: Partial<Facts>) =>
+    renderScreen(reportOf(factsOf(SERVING, { overview, jupyter, cards: [CABLE, CABLE, CABLE], ...change })));
+
+  it("fits on the fullest screen", () => {
+    expect(screen({})).to.have.length(25);
+    expect(screen({}).join("\n")).to.include("1Gi of 9Gi used").and.include("NodeDown: n-b");
+  });
+
+  it("makes room for the node's own problems", () => {
+    const text = screen({ configProblems: [{ message: "bad key" }] }).join("\n");
+    expect(text).to.include("bad key").and.include("NodeDown").and.not.include("1Gi");
+  });
+});

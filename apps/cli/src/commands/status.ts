@@ -3,10 +3,12 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
 import { describeEnvironments } from "../environments/summary.ts";
 import { describeJupyter } from "../jupyter/summary.ts";
+import { describeOverview } from "../overview.ts";
 import { findSite, observe, type Site } from "../site.ts";
 import { describeStorage } from "../storage/summary.ts";
 import { renderStatus, type Seen } from "../views.ts";
 import { pickWitness } from "../witness.ts";
+import { describeRelease } from "./upgrade-release.ts";
 
 export const status: Command = {
   name: "status",
@@ -33,12 +35,16 @@ export const status: Command = {
     context.stdout.write(
       renderStatus(seen, cluster, { nowMs: context.clock.wallTime(), program: context.program }),
     );
+    const release = await describeRelease(pickWitness(site.machines, seen));
+    if (release !== "") context.stdout.write(`\n${release}`);
     const storage = await describeStorage(site.machines, seen);
     if (storage !== "") context.stdout.write(`\n${storage}`);
     const environments = await describeEnvironments(pickWitness(site.machines, seen));
     if (environments !== "") context.stdout.write(`\n${environments}`);
     const jupyter = await describeJupyter(pickWitness(site.machines, seen));
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
+    const overview = await describeOverview(pickWitness(site.machines, seen), context.clock.wallTime());
+    if (overview !== "") context.stdout.write(`\n${overview}`);
     return 0;
   },
 };

@@ -1,5 +1,5 @@
 /** What the status screen knows about its node. Its only secret is the setup code. */
-import type { ConfigProblem, JupyterConsole, NodeStatus } from "@cluster-os/api";
+import type { ClusterOverview, ConfigProblem, JupyterConsole, NodeStatus } from "@cluster-os/api";
 
 /** A physical network card. */
 export interface Card {
@@ -43,5 +43,6 @@ export interface Facts {
   readonly isRescueShellOpen: boolean;
   /** Absent while the cluster has no JupyterHub. */
   readonly jupyter?: JupyterConsole;
+  readonly overview?: ClusterOverview;
   readonly patience: number;
 }

@@ -9,12 +9,14 @@ import {
   JUPYTER_CONSOLE_PATH,
   JupyterConsole,
   LOCAL_API_SOCKET,
+  OVERVIEW_PATH,
+  parseOverview,
   type ClusterConfigFile,
   type ConfigProblem,
 } from "@cluster-os/api";
 import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { describeError } from "@cluster-os/std";
-import { readFileIfExists } from "@cluster-os/std/drivers";
+import { readFileIfExists, systemClock } from "@cluster-os/std/drivers";
 import { parseInstalledConfig } from "../setup/config.ts";
 import type { Bootstrap, Card, Facts, WifiFailure } from "./facts.ts";
 import { isNetworkStarting, wifiFailureOf } from "./network.ts";
@@ -52,6 +54,7 @@ export class Observer {
       exists: (path) => existsSync(join(this.#root, path)),
     };
     const sharedHome = readSharedHome(files);
+    const overview = parseOverview(this.#read(OVERVIEW_PATH), systemClock.wallTime());
     return {
       hostName: this.#read("proc/sys/kernel/hostname"),
       bootstrap: await this.#bootstrap(patience),
@@ -64,6 +67,7 @@ export class Observer {
       configProblems: this.#configProblems,
       isRescueShellOpen: (await run(join(this.#root, HAS_LOGIN), [this.#root])).status === NOBODY,
       ...this.#jupyter(),
+      ...(overview && { overview }),
       patience,
     };
   }

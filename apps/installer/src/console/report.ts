@@ -37,13 +37,17 @@ export function reportOf(facts: Facts): Report {
     ["Members", status && membersOf(status)],
     waiting === undefined ? ["Status", "Ready"] : ["Waiting for", waiting],
   ];
+  const problems = problemsOf(facts, status);
   return {
     title: status === undefined ? "Cluster-OS" : `Cluster-OS ${status.version}`,
     summary: [
       ...rows.flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }])),
+      // The screen is small, and this node's own trouble comes first.
+      ...(waiting === undefined && problems.length === 0 ? serviceEntries(facts) : []),
+      ...alertEntries(facts),
       ...jupyterEntries(facts),
     ],
-    problems: problemsOf(facts, status),
+    problems,
     login: facts.isRescueShellOpen
       ? "No SSH key or administrator is set: Alt+F2 opens a root shell, no password."
       : "Log in with SSH, or press Alt+F2 for a login prompt.",
@@ -52,6 +56,21 @@ export function reportOf(facts: Facts): Report {
 }
 
 const ROLES = { server: "server (runs the control plane)", worker: "worker" };
+
+function serviceEntries({ overview }: Facts): readonly Entry[] {
+  const services = { Storage: overview?.storage, SLURM: overview?.slurm, Notebooks: overview?.hub };
+  // The serial port gets a line for each change, so it gets no figures.
+  return Object.entries(services).flatMap(([label, text]) =>
+    text === undefined ? [] : { label, text, serialText: text.replace(/,.*/, "") },
+  );
+}
+
+function alertEntries({ overview }: Facts): readonly Entry[] {
+  if (!overview?.alerts) return [];
+  const [first = "none", ...others] = overview.alerts;
+  const names = [...new Set(overview.alerts.map((alert) => alert.split(":")[0]))].join(", ");
+  return [{ label: "Alerts", text: others.length === 0 ? first : `${names}; see cluster-os status` }];
+}
 
 function jupyterEntries({ jupyter }: Facts): readonly Entry[] {
   if (!jupyter) return [];

@@ -1,0 +1,29 @@
+import { findCondition, type JupyterHubStatus } from "@cluster-os/api";
+import type { PeerState } from "@cluster-os/mesh";
+
+/** WireGuard discards a session at this age. */
+const SESSION_MS = 180_000;
+
+export function meshMetrics(all: readonly PeerState[], nowMs: number): string {
+  // A key that is only announced has no addresses yet.
+  const peers = all.filter(({ allowedIps }) => allowedIps.length > 0);
+  const connected = peers.filter(({ latestHandshakeMs = 0 }) => nowMs - latestHandshakeMs < SESSION_MS);
+  return (
+    gauge("cluster_os_mesh_peers", "WireGuard peers of this node.", peers.length) +
+    gauge("cluster_os_mesh_peers_connected", "Peers with a current handshake.", connected.length)
+  );
+}
+
+/** Empty without a JupyterHub. */
+export function hubMetrics(hub: JupyterHubStatus | undefined): string {
+  if (!hub) return "";
+  const isReady = findCondition(hub.conditions, "Ready")?.status === "True";
+  return (
+    gauge("cluster_os_hub_ready", "Whether JupyterHub responds.", Number(isReady)) +
+    gauge("cluster_os_hub_servers", "Notebook servers that are running or starting.", hub.servers ?? 0)
+  );
+}
+
+function gauge(name: string, help: string, value: number): string {
+  return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${name} ${value}\n`;
+}

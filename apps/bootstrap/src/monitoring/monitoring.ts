@@ -1,0 +1,145 @@
+import type { Server } from "node:http";
+import { MONITORING_PORTS, OVERVIEW_PATH, parseOverview, type ClusterOverview } from "@cluster-os/api";
+import { nodeName } from "@cluster-os/identity";
+import { writeFileAtomic } from "@cluster-os/std/drivers";
+import type { DaemonOptions } from "../daemon-options.ts";
+import type { KubernetesPart } from "../kubernetes-part.ts";
+import { MESH_INTERFACE } from "../mesh/interface.ts";
+import type { View } from "../view.ts";
+import { getText, serve, type Routes } from "./http.ts";
+import { hubMetrics, meshMetrics } from "./metrics.ts";
+import { describeAlerts, describeServices, type Services } from "./overview.ts";
+import { readPodTargets, readServices } from "./read-cluster.ts";
+import { nodeTargets, type TargetGroup } from "./targets.ts";
+import { applyUnits, hasPrometheus } from "./units.ts";
+
+/** kubeadm and k3s both serve etcd's metrics here. */
+const ETCD_METRICS = "http://127.0.0.1:2381/metrics";
+const TIMEOUT_MS = 10_000;
+/** After a start, Kubernetes has the CPU to itself for at most this long. */
+const HEAD_START_MS = 120_000;
+/** Any pod can ask for the targets, and must not load the API that way. */
+const TARGETS_LIFE_MS = 10_000;
+
+export interface MonitoringOptions {
+  readonly machine: DaemonOptions;
+  readonly kubernetes: KubernetesPart;
+  readonly view: View;
+  readonly isMeshUp: () => boolean;
+}
+
+/** Runs this node's exporters and Prometheus, serves the list of all exporters, and keeps the overview for `status`. */
+export class Monitoring implements Disposable {
+  readonly #options: MonitoringOptions;
+  readonly #startedAt: number;
+  #server: Server | undefined;
+  #services: Services = {};
+  #overview: ClusterOverview | undefined;
+  #pods: readonly TargetGroup[] = [];
+  #podsReadAt = -Infinity;
+  #silentRounds = 0;
+
+  constructor(options: MonitoringOptions) {
+    this.#options = options;
+    this.#startedAt = options.machine.clock.now();
+  }
+
+  async round(signal: AbortSignal): Promise<number | void> {
+    const { machine, kubernetes, view, isMeshUp } = this.#options;
+    const address = view.selfAddress;
+    const isEarly = kubernetes.state !== "ready" && machine.clock.now() - this.#startedAt < HEAD_START_MS;
+    if (address === undefined || !isMeshUp() || isEarly) return 5000;
+    this.#server ??= await serve(address, MONITORING_PORTS.discovery, this.#routes());
+    const hasAlerts = this.#isServer && machine.clusterSettings.current.monitoring === true;
+    this.#overview = this.#isServer
+      ? await this.#observe(hasAlerts ? address : undefined, signal)
+      : parseOverview(
+          await this.#askServer("/overview", signal).catch(() => undefined),
+          machine.clock.wallTime(),
+        );
+    if (this.#overview) await writeFileAtomic(OVERVIEW_PATH, JSON.stringify(this.#overview), { mode: 0o644 });
+    await applyUnits(address, hasAlerts, signal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#server?.close().closeAllConnections();
+  }
+
+  get #isServer(): boolean {
+    return this.#options.view.isServer(this.#options.machine.keys.identity.nodeId);
+  }
+
+  #routes(): Routes {
+    const { mesh, clock } = this.#options.machine;
+    return new Map<string, () => Promise<string | object>>([
+      ["/targets", () => this.#targets()],
+      ["/overview", async () => this.#overview ?? {}],
+      [
+        "/metrics/mesh",
+        async () => meshMetrics((await mesh.device.get(MESH_INTERFACE)).peers, clock.wallTime()),
+      ],
+      ["/metrics/etcd", () => getText(ETCD_METRICS, limited())],
+      ["/metrics/hub", async () => hubMetrics(this.#services.hub)],
+    ]);
+  }
+
+  /** While the API is down, the nodes are still listed, with the pods that were last known. */
+  async #targets(): Promise<readonly TargetGroup[]> {
+    const { view, kubernetes, machine } = this.#options;
+    if (!this.#isServer)
+      throw new Error("this node is a worker; ask a server, which `cluster-os members` lists");
+    const { kube } = kubernetes.controlPlane;
+    if (kube && machine.clock.now() - this.#podsReadAt > TARGETS_LIFE_MS) {
+      this.#podsReadAt = machine.clock.now();
+      this.#pods = await readPodTargets(kube, limited()).catch(() => this.#pods);
+    }
+    const addresses = new Map(view.nodeAddresses().map((node) => [node.nodeName, node.address]));
+    const nodes = view.roster().flatMap(({ nodeId, hasLeft }) => {
+      const name = nodeName(nodeId);
+      const address = addresses.get(name);
+      return hasLeft || address === undefined ? [] : { name, address, isServer: view.isServer(nodeId) };
+    });
+    return [...nodeTargets(nodes), ...this.#pods];
+  }
+
+  async #observe(prometheus: string | undefined, signal: AbortSignal): Promise<ClusterOverview> {
+    const { kubernetes, machine } = this.#options;
+    const { kube } = kubernetes.controlPlane;
+    // `status` and the alerts report an API that is down.
+    this.#services = (kube && (await readServices(kube, limited(signal)).catch(() => undefined))) ?? {};
+    const alerts = prometheus === undefined ? undefined : await this.#alerts(prometheus, signal);
+    return { at: machine.clock.wallTime(), ...describeServices(this.#services), alerts };
+  }
+
+  async #alerts(address: string, signal: AbortSignal): Promise<string[] | undefined> {
+    const name = nodeName(this.#options.machine.keys.identity.nodeId);
+    if (!hasPrometheus()) return [`PrometheusMissing: run \`apt-get install prometheus\` on ${name}`];
+    try {
+      const response = await getText(
+        `http://${address}:${MONITORING_PORTS.prometheus}/api/v1/alerts`,
+        limited(signal),
+      );
+      this.#silentRounds = 0;
+      return describeAlerts(response);
+    } catch {
+      // It may be starting.
+      if (++this.#silentRounds < 3) return this.#overview?.alerts;
+      return [`PrometheusDown: see \`journalctl --unit=cluster-os-prometheus\` on ${name}`];
+    }
+  }
+
+  async #askServer(path: string, signal: AbortSignal): Promise<string | undefined> {
+    const { view, machine } = this.#options;
+    const servers = view
+      .members()
+      .filter(({ member }) => member.status === "alive" && view.isServer(member.nodeId));
+    const server = servers[Math.floor(machine.rng.fraction() * servers.length)];
+    return (
+      server && getText(`http://${server.meshAddress}:${MONITORING_PORTS.discovery}${path}`, limited(signal))
+    );
+  }
+}
+
+function limited(...signals: readonly AbortSignal[]): AbortSignal {
+  return AbortSignal.any([...signals, AbortSignal.timeout(TIMEOUT_MS)]);
+}

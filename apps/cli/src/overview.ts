@@ -1,0 +1,14 @@
+import { OVERVIEW_PATH, parseOverview } from "@cluster-os/api";
+import { readFrom } from "./doctor/read.ts";
+import type { Machine } from "./machines.ts";
+
+/** The lines of `cluster-os status` about SLURM and alerts. Storage and JupyterHub have sections of their own. */
+export async function describeOverview(machine: Machine | undefined, nowMs: number): Promise<string> {
+  const text = machine && (await readFrom(machine, ["cat", OVERVIEW_PATH]));
+  const { slurm, alerts } = parseOverview(text, nowMs) ?? {};
+  return [
+    slurm === undefined ? "" : `SLURM: ${slurm}\n`,
+    alerts === undefined ? "" : `Alerts:${alerts.length === 0 ? " none" : ""}\n`,
+    ...(alerts ?? []).map((alert) => `  ${alert}\n`),
+  ].join("");
+}

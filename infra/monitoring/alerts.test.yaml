@@ -1,0 +1,55 @@
+# For `promtool test rules`. A single node is healthy for 20 minutes. Then it is one of three, and everything fails.
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="node",instance="dead"}', values: _x21 0x20 }
+      - { series: 'up{job="bootstrap",instance="dead"}', values: _x21 0x20 }
+      - { series: 'up{job="node",instance="a"}', values: 1x20 0x20 }
+      - { series: 'up{job="bootstrap",instance="a"}', values: 1x20 1x20 }
+      - { series: 'up{job="slurm-operator"}', values: 1x20 1x20 }
+      - { series: "cluster_os_problems", values: 0x20 1x20 }
+      - { series: "node_filesystem_avail_bytes", values: 50x20 5x20 }
+      - { series: "node_filesystem_size_bytes", values: 100x20 100x20 }
+      - { series: "node_memory_MemAvailable_bytes", values: 50x20 1x20 }
+      - { series: "node_memory_MemTotal_bytes", values: 100x20 100x20 }
+      - { series: 'cluster_os_mesh_peers_connected{job="mesh"}', values: 0x20 1x20 }
+      - { series: 'cluster_os_members{status="alive"}', values: 1x20 3x20 }
+      - { series: "etcd_server_has_leader", values: 1x20 0x20 }
+      - { series: "etcd_mvcc_db_total_size_in_use_in_bytes", values: 10x20 90x20 }
+      - { series: "etcd_server_quota_backend_bytes", values: 100x20 100x20 }
+      - { series: "cluster_os_kubernetes_ready", values: 1x20 0x20 }
+      - { series: 'leader_election_master_status{job="slurm-operator"}', values: 1x20 0x20 }
+      - { series: 'cluster_os_slurm_condition{condition="Ready"}', values: 1x20 0x20 }
+      - { series: 'cluster_os_slurm_condition{condition="FailoverReady"}', values: 0x20 0x20 }
+      - { series: "cluster_os_slurm_nodes_known", values: 1x20 3x20 }
+      - { series: 'cluster_os_slurm_nodes{state="down"}', values: 0x20 1x20 }
+      - { series: "cluster_os_storage_capacity_bytes", values: 100x20 100x20 }
+      - { series: 'cluster_os_storage_condition{condition="Ready"}', values: 1x20 0x20 }
+      - { series: 'cluster_os_storage_condition{condition="Redundant"}', values: 0x20 0x20 }
+      - { series: 'cluster_os_storage_condition{condition="NearFull"}', values: 0x20 1x20 }
+      - { series: 'cluster_os_storage_osd_up{node="a"}', values: 1x20 1x20 }
+      - { series: "cluster_os_hub_ready", values: 1x20 0x20 }
+      - { series: 'cluster_os_storage_osd_up{node="dead"}', values: _x21 0x20 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="NodeDown"}', value: 1 }
+          - { labels: '{alertname="ExporterDown"}', value: 1 }
+          - { labels: '{alertname="NodeProblem"}', value: 1 }
+          - { labels: '{alertname="DiskAlmostFull"}', value: 1 }
+          - { labels: '{alertname="MemoryAlmostFull"}', value: 1 }
+          - { labels: '{alertname="MeshPeersUnreachable"}', value: 1 }
+          - { labels: '{alertname="EtcdNoLeader"}', value: 1 }
+          - { labels: '{alertname="EtcdAlmostFull"}', value: 1 }
+          - { labels: '{alertname="KubernetesNotReady"}', value: 1 }
+          - { labels: '{alertname="OperatorDown"}', value: 1 }
+          - { labels: '{alertname="SlurmNotReady"}', value: 1 }
+          - { labels: '{alertname="SlurmNoFailover"}', value: 1 }
+          - { labels: '{alertname="SlurmNodesDown"}', value: 1 }
+          - { labels: '{alertname="StorageUnavailable"}', value: 1 }
+          - { labels: '{alertname="StorageDegraded"}', value: 1 }
+          - { labels: '{alertname="StorageAlmostFull"}', value: 1 }
+          - { labels: '{alertname="HubNotReady"}', value: 1 }

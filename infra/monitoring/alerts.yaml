@@ -1,0 +1,110 @@
+# Alert rules for the targets that the cluster lists. `cluster-os status` shows the summary of each firing alert.
+groups:
+  - name: nodes
+    rules:
+      - alert: NodeDown
+        expr: max by (instance) (up{job=~"node|bootstrap"}) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not respond; check its power and network"
+      - alert: ExporterDown
+        expr: up == 0 unless on (instance) max by (instance) (up{job=~"node|bootstrap"}) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "cannot scrape {{ $labels.job }} on {{ $labels.instance }}; check that it is installed and running"
+      - alert: NodeProblem
+        expr: cluster_os_problems > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem; run cluster-os doctor there"
+      - alert: DiskAlmostFull
+        expr: min by (instance, device) (node_filesystem_avail_bytes / node_filesystem_size_bytes) < 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.device }} on {{ $labels.instance }} is over 90% full; free some space"
+      - alert: MemoryAlmostFull
+        expr: node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has under 5% of its memory left; stop or move workloads"
+      - alert: MeshPeersUnreachable
+        expr: cluster_os_mesh_peers_connected + 1 < on (instance) cluster_os_members{status="alive"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no tunnel to some live nodes; run cluster-os doctor there"
+  - name: control-plane
+    rules:
+      - alert: EtcdNoLeader
+        expr: max(etcd_server_has_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd has no leader; bring back a majority of the servers"
+      - alert: EtcdAlmostFull
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd on {{ $labels.instance }} is over 80% full; delete unused objects"
+      - alert: KubernetesNotReady
+        expr: cluster_os_kubernetes_ready == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Kubernetes is not ready on {{ $labels.instance }}; run cluster-os doctor there"
+      - alert: OperatorDown
+        expr: count by (job) (last_over_time(up{job=~"(clusternode|slurm|workspace)-operator"}[1d])) unless on (job) leader_election_master_status == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has no leader; see kubectl get pods --namespace=cluster-os"
+  - name: services
+    rules:
+      - alert: SlurmNotReady
+        expr: max(cluster_os_slurm_condition{condition="Ready"}) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "SLURM is not ready; see kubectl describe slurmcluster"
+      - alert: SlurmNoFailover
+        expr: max(cluster_os_slurm_condition{condition="FailoverReady"}) == 0 and max(cluster_os_slurm_nodes_known) >= 3
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "the SLURM controller cannot fail over; see kubectl describe slurmcluster"
+      - alert: SlurmNodesDown
+        expr: max(cluster_os_slurm_nodes{state="down"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "SLURM nodes are down; see sinfo -R"
+      - alert: StorageUnavailable
+        expr: max(cluster_os_storage_condition{condition="Ready"}) == 0 and max(max_over_time(cluster_os_storage_capacity_bytes[1d])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "the shared file system is not available; run cluster-os doctor"
+      - alert: StorageDegraded
+        expr: max(cluster_os_storage_condition{condition="Redundant"}) == 0 and count(max by (node) (cluster_os_storage_osd_up)) > 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "shared files lack copies; bring back or replace the missing node"
+      - alert: StorageAlmostFull
+        expr: max(cluster_os_storage_condition{condition="NearFull"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the shared file system is nearly full; delete files or add a node"
+      - alert: HubNotReady
+        expr: max(cluster_os_hub_ready) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "JupyterHub is not ready; see kubectl describe jupyterhub"

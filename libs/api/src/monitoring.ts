@@ -1,0 +1,33 @@
+import { z } from "zod";
+
+/** On the mesh address. They differ from the usual ports, which an administrator's own Prometheus and exporter may have. */
+export const MONITORING_PORTS = { discovery: 8690, nodeExporter: 8691, prometheus: 8692 } as const;
+
+/** Where bootstrap keeps the {@link ClusterOverview} on every node. */
+export const OVERVIEW_PATH = "/run/cluster-os/overview.json";
+const OVERVIEW_LIFE_MS = 120_000;
+
+/** It comes from another node and goes to a terminal. */
+const Line = z.string().transform((text) => text.replaceAll(/\p{Cc}/gu, " ").slice(0, 200));
+
+/** The cluster at a glance, for `status` and the status screen. A service that the cluster does not have is absent. */
+export const ClusterOverview = z.object({
+  /** Unix milliseconds. */
+  at: z.number(),
+  storage: Line.optional(),
+  slurm: Line.optional(),
+  hub: Line.optional(),
+  /** The firing alerts, critical ones first. Absent while monitoring is off. */
+  alerts: z.array(Line).optional(),
+});
+export type ClusterOverview = z.infer<typeof ClusterOverview>;
+
+/** Undefined if the text is unreadable or outdated. */
+export function parseOverview(text: string | undefined, nowMs: number): ClusterOverview | undefined {
+  try {
+    const overview = ClusterOverview.parse(JSON.parse(text ?? ""));
+    return Math.abs(nowMs - overview.at) < OVERVIEW_LIFE_MS ? overview : undefined;
+  } catch {
+    return undefined;
+  }
+}
