@@ -1,7 +1,7 @@
 import { z } from "zod";
 
 /** On the mesh address. They differ from the usual ports, which an administrator's own Prometheus and exporter may have. */
-export const MONITORING_PORTS = { discovery: 8690, nodeExporter: 8691, prometheus: 8692 } as const;
+export const MONITORING_PORTS = { discovery: 8693, nodeExporter: 8691, prometheus: 8692 } as const;
 
 /** Where bootstrap keeps the {@link ClusterOverview} on every node. */
 export const OVERVIEW_PATH = "/run/cluster-os/overview.json";
