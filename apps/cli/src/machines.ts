@@ -11,6 +11,8 @@ import type {
   MemberList,
   NodeStatus,
   PendingNodeEntry,
+  ReleaseReport,
+  ReleaseRequest,
   RevokeAnswer,
   RingKeyReport,
   UpgradeReport,
@@ -30,6 +32,9 @@ export interface LocalApi {
   recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverAnswer>;
   upgrade(signal?: AbortSignal): Promise<UpgradeReport>;
   upgradeKubernetes(request: UpgradeRequest, signal?: AbortSignal): Promise<UpgradeReport>;
+  release(signal?: AbortSignal): Promise<ReleaseReport>;
+  upgradeRelease(request: ReleaseRequest, signal?: AbortSignal): Promise<ReleaseReport>;
+  cancelRelease(signal?: AbortSignal): Promise<ReleaseReport>;
   revoke(node: string, signal?: AbortSignal): Promise<RevokeAnswer>;
   pending(signal?: AbortSignal): Promise<readonly PendingNodeEntry[]>;
   approve(node: string, signal?: AbortSignal): Promise<PendingNodeEntry>;

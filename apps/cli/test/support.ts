@@ -14,6 +14,8 @@ import type {
   PendingNodeEntry,
   RevokeAnswer,
   RingKeyReport,
+  ReleaseReport,
+  ReleaseRequest,
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
@@ -50,6 +52,8 @@ export class FakeMachine implements LabMachine {
   recovery: RecoverAnswer = { state: "3 of 3 voters are healthy", lost: [], isDone: false };
   /** What it says of an upgrade, one look after the other. */
   upgrades: UpgradeReport[] = [];
+  /** Its answers about an upgrade of Cluster-OS, in order. Undefined is no answer. */
+  releases: (ReleaseReport | undefined)[] = [];
   /** How a departure goes, until it is through. */
   leaving: () => Promise<void> = () => Promise.resolve();
   captured: Captured = { exitCode: 1, stdout: "", stderr: "" };
@@ -99,6 +103,9 @@ export class FakeMachine implements LabMachine {
         this.ran.push(`recover ${JSON.stringify(request)}`);
         return Promise.resolve(this.recovery);
       },
+      release: () => this.#release(),
+      upgradeRelease: (request: ReleaseRequest) => this.#release(JSON.stringify(request)),
+      cancelRelease: () => this.#release("cancel"),
       upgrade: () => this.#upgrade(),
       upgradeKubernetes: (request: UpgradeRequest) => {
         this.ran.push(`upgrade ${JSON.stringify(request)}`);
@@ -162,6 +169,12 @@ export class FakeMachine implements LabMachine {
     const next = this.filesystems.length > 1 ? this.filesystems.shift() : this.filesystems[0];
     if (next instanceof Error) return answer(undefined, next.message);
     return answer(JSON.stringify(next), "Error from server (NotFound): not found");
+  }
+
+  #release(...ran: readonly string[]): Promise<ReleaseReport> {
+    this.ran.push(...ran);
+    const report = this.releases.shift();
+    return report ? Promise.resolve(report) : Promise.reject(new Error("bootstrap is restarting"));
   }
 
   /** The next look; the last one again and again. */

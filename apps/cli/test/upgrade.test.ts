@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { UpgradeReport } from "@cluster-os/api";
+import type { ReleaseReport, UpgradeReport } from "@cluster-os/api";
 import { expect } from "chai";
 import { FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
 
@@ -104,5 +104,56 @@ describe("cluster-os upgrade", () => {
   it("is not understood with other words", async () => {
     for (const words of ["upgrade", "upgrade everything", "upgrade kubernetes", "upgrade status now"])
       expect((await type(words, { lab: none })).exitCode, words).to.equal(2);
+  });
+});
+
+describe("cluster-os upgrade BUNDLE", () => {
+  const release = (state: ReleaseReport["state"], what: string): ReleaseReport => ({
+    version: "0.3.0",
+    state,
+    what,
+    nodes: [{ name: "n-a", role: "server", version: "0.2.0", state: "pending" }],
+  });
+  const run = async (words: string, ...releases: (ReleaseReport | undefined)[]) => {
+    const thisMachine = Object.assign(serverWith(report({ state: "none" })), { releases });
+    return { ...(await type(`upgrade ${words}`, { lab: new FakeLab(), thisMachine })), ran: thisMachine.ran };
+  };
+
+  it("only shows the plan with --dry-run, even with --yes", async () => {
+    const { stdout, ran } = await run("/new.tar --dry-run --debian --yes", release("planned", "no reboot"));
+    expect(JSON.parse(ran.join())).to.deep.equal({
+      bundle: "/new.tar",
+      confirmed: false,
+      debian: true,
+      acceptStall: true,
+    });
+    expect(stdout).to.include("Upgrade to 0.3.0 (planned, 0 of 1 nodes): no reboot\nNODE");
+  });
+
+  for (const [state, exitCode] of [
+    ["done", 0],
+    ["stopped", 1],
+    ["none", 1],
+  ] as const) {
+    it(`waits through a restart of its server, and exits with ${exitCode} in the state ${state}`, async () => {
+      const result = await run(
+        "/new.tar",
+        release("upgrading", "installing"),
+        undefined,
+        release(state, "end"),
+      );
+      expect(result.stdout).to.match(/installing\n.*end\n/);
+      expect(result.exitCode).to.equal(exitCode);
+    });
+  }
+
+  it("shows why it stopped, and can be cancelled", async () => {
+    expect((await run("status", release("stopped", "rolled back"))).stdout).to.include("rolled back");
+    expect((await run("cancel", release("none", "cancelled"))).ran).to.deep.equal(["cancel"]);
+  });
+
+  it("refuses a bad timeout before it contacts the server", async () => {
+    for (const timeout of ["5", "10m", "1e3", "999999"])
+      expect(await run(`/new.tar --timeout ${timeout}`)).to.deep.include({ exitCode: 2, ran: [] });
   });
 });

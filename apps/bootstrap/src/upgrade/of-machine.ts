@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import type { AuditEvent } from "@cluster-os/admission";
 import { UpgradeProgress, type UpgradeOrder, type UpgradeReport, type UpgradeRequest } from "@cluster-os/api";
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
@@ -10,6 +11,8 @@ import { ownTurn } from "../kubernetes/own-turn.ts";
 import { unwellControlPlane } from "../kubernetes/renewal.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
+import { releaseInstaller } from "../release/dpkg-installer.ts";
+import { ReleasePart } from "../release/release-part.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
 import { MachineUpgrade, UPGRADE_TOPIC } from "./machine-upgrade.ts";
@@ -43,6 +46,8 @@ export interface UpgradePartOptions {
 /** Everything of Kubernetes upgrades on one machine: upgrading itself, and, on the server that leads, having all upgraded. */
 export class UpgradePart {
   readonly machine: MachineUpgrade;
+  /** Upgrades of Cluster-OS itself. */
+  readonly release: ReleasePart;
   /** By topic. */
   readonly handlers: Readonly<Record<string, PeerHandler>>;
   readonly #options: UpgradePartOptions;
@@ -61,7 +66,13 @@ export class UpgradePart {
       holders: (names) => this.#holders(names),
       isServer: (nodeId) => view.isServer(nodeId),
     });
-    this.handlers = { ...this.machine.handlers, ...this.#packages.handlers };
+    this.release = new ReleasePart({
+      ...options,
+      folder: join(folder, "../releases"),
+      installer: releaseInstaller(options.patience),
+      holders: (names) => this.#holders(names),
+    });
+    this.handlers = { ...this.release.handlers, ...this.machine.handlers, ...this.#packages.handlers };
     this.#rollout = new Rollout({
       self,
       nodes: () => this.#nodes(this.#kube),
@@ -80,9 +91,11 @@ export class UpgradePart {
   }
 
   /** One round of the server that leads; nothing elsewhere. */
-  async lead(signal: AbortSignal): Promise<void> {
+  async lead(signal: AbortSignal): Promise<number | undefined> {
     const { leads, kube } = this.#options.controlPlane();
-    if (leads && kube) await this.#rollout.round(new WishObject(kube), signal);
+    if (!leads || !kube) return undefined;
+    await this.#rollout.round(new WishObject(kube), signal);
+    return this.release.lead();
   }
 
   /** How far an upgrade is. Throws a PeerApiError where this machine is no server that answers. */

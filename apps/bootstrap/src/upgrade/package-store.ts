@@ -7,10 +7,12 @@ import { hashOfFile, PIECE_BYTES, readPiece } from "../files/pieces.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { openBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 
-const READ_TOPIC = "package-read";
+const PACKAGES = { topic: "package-read", extension: "deb", pieceBytes: PIECE_BYTES };
 
 export interface PackageStoreOptions {
   readonly folder: string;
+  /** What the files are. Default: Debian packages. */
+  readonly kind?: typeof PACKAGES;
   readonly peers: Pick<PeerApiClient, "ask">;
   /** For one piece. */
   readonly signal: () => AbortSignal;
@@ -19,28 +21,30 @@ export interface PackageStoreOptions {
 /** The package of an upgrade on this machine: under the name of its SHA-256. */
 export class PackageStore {
   readonly #options: PackageStoreOptions;
+  readonly #kind: typeof PACKAGES;
 
   constructor(options: PackageStoreOptions) {
     this.#options = options;
+    this.#kind = options.kind ?? PACKAGES;
   }
 
   /** Gives members what lies here, piece by piece. It is no secret: it is what a person downloaded. */
   get handlers(): Readonly<Record<string, PeerHandler>> {
     return {
-      [READ_TOPIC]: async (_from, body) => {
-        const { sha256, offset } = openBody(READ_TOPIC, PackageRead, body);
+      [this.#kind.topic]: async (_from, body) => {
+        const { sha256, offset } = openBody(this.#kind.topic, PackageRead, body);
         const path = this.path(sha256);
         const { size } = await stat(path).catch(() => {
           throw new PeerApiError(404, `this node has no package ${sha256}`);
         });
-        const bytes = new Uint8Array(await readPiece(path, offset, PIECE_BYTES));
+        const bytes = new Uint8Array(await readPiece(path, offset, this.#kind.pieceBytes));
         return encodeCbor({ size, bytes } satisfies FilePiece);
       },
     };
   }
 
   path(sha256: string): string {
-    return join(this.#options.folder, `${sha256}.deb`);
+    return join(this.#options.folder, `${sha256}.${this.#kind.extension}`);
   }
 
   /** Takes a file in beside others; it may be gone afterwards. Gives its SHA-256, under which it lies here. */
@@ -75,7 +79,7 @@ export class PackageStore {
 
   async #ask({ nodeId: to, address }: Holder, read: PackageRead): Promise<FilePiece> {
     const { peers, signal } = this.#options;
-    const call = { to, address, topic: READ_TOPIC, body: encodeCbor(read), signal: signal() };
+    const call = { to, address, topic: this.#kind.topic, body: encodeCbor(read), signal: signal() };
     return FilePiece.parse(decodeCbor(await peers.ask(call)));
   }
 
@@ -83,7 +87,7 @@ export class PackageStore {
   async keepOnly(sha256: string): Promise<void> {
     const { folder } = this.#options;
     for (const name of await readdir(folder))
-      if (name !== `${sha256}.deb`) await rm(join(folder, name), { force: true });
+      if (name !== `${sha256}.${this.#kind.extension}`) await rm(join(folder, name), { force: true });
   }
 }
 

@@ -5,48 +5,95 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import { UsageError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import { findServer } from "../site.ts";
+import { parseTimeout, showRelease, upgradeRelease } from "./upgrade-release.ts";
+
+const OPTIONS = {
+  "dry-run": { type: "boolean" },
+  debian: { type: "boolean" },
+  timeout: { type: "string" },
+  release: { type: "boolean" },
+  yes: { type: "boolean" },
+  output: { type: "string", short: "o" },
+} as const;
 
 export const upgrade: Command = {
   name: "upgrade",
-  usage: "kubernetes FILE.deb [--yes] | status [-o json]",
-  summary: "upgrade Kubernetes, one node at a time",
+  usage:
+    "BUNDLE [--dry-run] [--debian] [--timeout SECONDS] | kubernetes FILE.deb [--yes] | status [--release] [-o json] | cancel",
+  summary: "upgrade Cluster-OS or Kubernetes, one node at a time",
   details: [
-    "Run it on a server. Nodes fetch the package from each other and are upgraded one at a time, servers first, while all",
-    "others are healthy. Pods and jobs keep running. The upgrade continues if you interrupt this command, and an offline node",
-    "is upgraded when it returns. Upgrade by one minor version at a time; downgrades are not supported. `pause` holds back",
-    "the remaining nodes.",
+    "Run it on a server. Nodes fetch the file from each other and are upgraded one at a time, while all others are healthy.",
+    "The upgrade continues if you interrupt this command, and an offline worker is upgraded when it returns. Downgrades are",
+    "not supported. `pause` holds back the remaining nodes.",
     "",
-    "kubernetes FILE.deb   upgrade to the cluster-os-kubernetes package FILE.deb, a path on that server",
+    "BUNDLE is the path of a release bundle on that server. Its upgrade starts at once, with the workers. A node is drained",
+    "only if it needs a reboot. A node that does not become healthy rolls back, and the upgrade stops.",
+    "",
+    "kubernetes FILE.deb   upgrade by one minor version to the cluster-os-kubernetes package FILE.deb, servers first",
     "status                show the progress",
-    "--yes                 start the upgrade and wait until it finishes or fails; without it, only show the plan",
+    "cancel                end the upgrade to a bundle; upgraded nodes stay upgraded",
+    "--dry-run             check the file and show the plan",
+    "--debian              also install the bundle's Debian updates and kernel",
+    "--timeout SECONDS     how long a node has to become healthy with the bundle (default 600)",
+    "--release             with status: show only the upgrade to a bundle; needed to get it as JSON",
+    "--yes                 with kubernetes: start the upgrade; with a bundle: accept that a reboot stalls shared storage",
     "-o, --output json     print JSON",
   ],
   async run(args, context) {
-    const { values, positionals } = parseWords(
-      args,
-      { yes: { type: "boolean" }, output: { type: "string", short: "o" } },
-      { names: ["kubernetes or status", "FILE.deb"], optional: 1 },
-    );
+    const names = ["BUNDLE, kubernetes, status or cancel", "FILE.deb"];
+    const { values, positionals } = parseWords(args, OPTIONS, { names, optional: 1 });
     const format = parseFormat(values.output);
-    const [word, file] = positionals;
-    if (word === "status" && file === undefined)
-      return show(await (await findServer(context)).upgrade(), format, context);
-    if (word !== "kubernetes")
-      throw new UsageError(`expected "kubernetes FILE.deb" or "status", not "${args.join(" ")}"`);
-    if (file === undefined)
-      throw new UsageError("FILE.deb is missing: name the cluster-os-kubernetes package to upgrade to");
-    const confirmed = values.yes === true;
-    const server = await findServer(context);
-    const report = await server.upgradeKubernetes({ package: resolve(file), confirmed });
-    if (confirmed) return watch(format, context);
-    const code = show(report, format, context);
-    if (format !== "json" && report.state === "planned")
-      context.stdout.write(
-        `To start the upgrade, add --yes and run it on the server that has ${basename(file)}\n`,
+    const [word = "", file] = positionals;
+    const confirmed = values["dry-run"] !== true;
+    const yes = values.yes === true;
+    if (word === "kubernetes") return upgradeKubernetes(file, confirmed && yes, format, context);
+    if (file !== undefined || !/^status$|^cancel$|[./]/.test(word))
+      throw new UsageError(
+        `expected a bundle's path, "kubernetes FILE.deb", "status" or "cancel", not "${args.join(" ")}"`,
       );
-    return code;
+    if (word === "status") return showStatus(values.release === true, format, context);
+    if (word === "cancel") {
+      if (!confirmed) throw new UsageError("cancel has no --dry-run");
+      return showRelease(await (await findServer(context)).cancelRelease(), format, context);
+    }
+    const request = { bundle: resolve(word), confirmed, debian: values.debian === true, acceptStall: yes };
+    return upgradeRelease({ ...request, ...parseTimeout(values.timeout) }, format, context);
   },
 };
+
+async function showStatus(
+  isReleaseOnly: boolean,
+  format: "text" | "json",
+  context: Context,
+): Promise<number> {
+  const server = await findServer(context);
+  if (isReleaseOnly) return showRelease(await server.release(), format, context);
+  const kubernetes = await server.upgrade();
+  // An older bootstrap does not have this route.
+  const release = format === "text" ? await server.release().catch(() => undefined) : undefined;
+  if (!release || release.state === "none") return show(kubernetes, format, context);
+  const exitCode = showRelease(release, format, context);
+  return kubernetes.state === "none" ? exitCode : Math.max(exitCode, show(kubernetes, format, context));
+}
+
+async function upgradeKubernetes(
+  file: string | undefined,
+  confirmed: boolean,
+  format: "text" | "json",
+  context: Context,
+): Promise<number> {
+  if (file === undefined)
+    throw new UsageError("FILE.deb is missing: name the cluster-os-kubernetes package to upgrade to");
+  const server = await findServer(context);
+  const report = await server.upgradeKubernetes({ package: resolve(file), confirmed });
+  if (confirmed) return watch(format, context);
+  const code = show(report, format, context);
+  if (format !== "json" && report.state === "planned")
+    context.stdout.write(
+      `To start the upgrade, add --yes and run it on the server that has ${basename(file)}\n`,
+    );
+  return code;
+}
 
 /**
  * Until all is through or stopped; writes what changes, for programs only how it ended. What it was told by is upgraded, too: silence

@@ -1,0 +1,44 @@
+/** What the rollout needs from a node's package management. Every error says what failed and what to do. */
+export interface ReleaseInstaller {
+  /** The installed version of the package cluster-os. */
+  version(): Promise<string>;
+  /**
+   * Changes nothing. Throws for a damaged bundle, a bad signature, a downgrade, the other Kubernetes distribution, too little disk
+   * space, or missing packages to roll back to.
+   */
+  check(bundle: string, options: { readonly debian: boolean }): Promise<BundleCheck>;
+  /**
+   * Arms the rollback, then installs outside bootstrap's process, and reboots if `check` said so. Resolves once `attempt` returns
+   * this ID.
+   */
+  start(bundle: string, options: InstallOptions): Promise<void>;
+  /** The latest attempt. It is stored on disk, and cheap to read. */
+  attempt(): Promise<InstallAttempt | undefined>;
+  /** Ends a trial: disarms the rollback, and makes a new kernel the default. Throws if a rollback has begun. */
+  confirm(): Promise<void>;
+}
+
+export interface BundleCheck {
+  /** The bundle's version of Cluster-OS. */
+  readonly version: string;
+  /** Whether the bundle has nothing to install on this node. */
+  readonly isCurrent: boolean;
+  readonly needsReboot: boolean;
+}
+
+export interface InstallOptions {
+  /** Digits only. */
+  readonly id: string;
+  /** Whether to install the bundle's Debian updates and kernel too. */
+  readonly debian: boolean;
+  /** How long the trial may last before the node rolls back. */
+  readonly timeoutSeconds: number;
+}
+
+export interface InstallAttempt {
+  readonly id: string;
+  /** `trial` begins after the installation and any reboot. `failed`: the rollback has ended, or could not be done. */
+  readonly phase: "installing" | "trial" | "confirmed" | "rolling-back" | "failed";
+  /** With `failed`: why, and whether the node has its previous packages again. */
+  readonly reason?: string | undefined;
+}

@@ -1,0 +1,63 @@
+/** The messages and the stored state of a rollout. Two releases always share them, so only optional fields may be added. */
+import { PackageDigest, ReleaseReport } from "@cluster-os/api";
+import { z } from "zod";
+
+export const RELEASE_TOPIC = "release-upgrade";
+export const ROLLOUT_FORMAT = 1;
+
+const Release = z.looseObject({
+  /** Identifies the request. A node that failed tries again only for a new one. */
+  id: z.string().regex(/^\d{1,20}$/),
+  version: z.string().max(100),
+  sha256: PackageDigest,
+  bytes: z.int().min(0),
+  debian: z.boolean(),
+  timeoutSeconds: z.int().positive(),
+});
+export type Release = z.infer<typeof Release>;
+
+/** From the leader to a node. Repeating an order only asks for the progress. */
+export const ReleaseOrder = z.object({
+  action: z.enum(["prepare", "install", "confirm"]),
+  release: Release,
+  /** Names of nodes that have the bundle. */
+  holders: z.array(z.string().max(64)).max(128),
+  isDrained: z.boolean(),
+});
+export type ReleaseOrder = z.infer<typeof ReleaseOrder>;
+
+export const NodeProgress = z.discriminatedUnion("state", [
+  z.object({ state: z.literal("working"), what: z.string() }),
+  z.object({ state: z.literal("failed"), what: z.string() }),
+  z.object({ state: z.literal("prepared"), needsReboot: z.boolean() }),
+  /** `startedAt` changes when bootstrap restarts. */
+  z.object({ state: z.literal("trial"), startedAt: z.number() }),
+  z.object({ state: z.literal("current") }),
+]);
+export type NodeProgress = z.infer<typeof NodeProgress>;
+
+const Turn = z.looseObject({
+  node: z.string(),
+  needsReboot: z.boolean(),
+  /** The conditions that must be true again after the installation. Absent until the installation may begin. */
+  conditions: z.array(z.string()).optional(),
+  /** The last reason why the node was not healthy. */
+  problem: z.string().optional(),
+});
+export type Turn = z.infer<typeof Turn>;
+
+/** Everything that the next leader needs to continue. */
+export const RolloutState = z.looseObject({
+  format: z.literal(ROLLOUT_FORMAT),
+  release: Release,
+  /** The server that was given the bundle. */
+  from: z.string(),
+  acceptStall: z.boolean(),
+  upgraded: z.array(z.string()),
+  turn: Turn.optional(),
+  /** Set once the rollout has been done. It then only serves nodes that return or join. */
+  wasDone: z.boolean().optional(),
+  state: ReleaseReport.shape.state,
+  what: z.string(),
+});
+export type RolloutState = z.infer<typeof RolloutState>;

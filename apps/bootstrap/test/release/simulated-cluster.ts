@@ -1,0 +1,169 @@
+import { setImmediate } from "node:timers/promises";
+import type { StorageVerdict } from "@cluster-os/api";
+import type { NodeId } from "@cluster-os/identity";
+import type { InstallAttempt, ReleaseInstaller } from "../../src/release/installer.ts";
+import { NodeUpgrade } from "../../src/release/node-upgrade.ts";
+import type { ReleaseNode } from "../../src/release/plan.ts";
+import { RolloutState } from "../../src/release/protocol.ts";
+import { ReleaseRollout, type RolloutCluster } from "../../src/release/rollout.ts";
+
+const RELEASE = {
+  id: "1",
+  version: "0.3.0",
+  sha256: "a".repeat(64),
+  bytes: 1,
+  debian: false,
+  timeoutSeconds: 120,
+};
+
+/** A node with the real NodeUpgrade and a simulated installer. */
+class SimulatedNode implements ReleaseNode {
+  readonly nodeId: NodeId;
+  readonly name: string;
+  readonly role: "server" | "worker";
+  readonly index: number;
+  version = "0.2.0";
+  isAlive = true;
+  hasJobs = false;
+  needsReboot = false;
+  refusal: string | undefined;
+  /** What is wrong with the new release on this node. */
+  defect: "silent" | "crashing" | "no SLURM" | undefined;
+  attempt: InstallAttempt | undefined;
+  bootstrap: NodeUpgrade;
+  #deadline = 0;
+  readonly #cluster: SimulatedCluster;
+
+  constructor(name: string, cluster: SimulatedCluster) {
+    this.nodeId = name as NodeId;
+    this.name = name;
+    this.role = name.startsWith("s") ? "server" : "worker";
+    this.index = Number(name.slice(1));
+    this.#cluster = cluster;
+    this.bootstrap = this.#boot();
+  }
+
+  get symptom(): SimulatedNode["defect"] {
+    return this.attempt?.phase === "trial" ? this.defect : undefined;
+  }
+
+  get conditions(): readonly string[] {
+    return this.symptom === "no SLURM" ? ["Ready"] : ["Ready", "SlurmRegistered"];
+  }
+
+  tick(): void {
+    const { attempt } = this;
+    if (attempt?.phase === "installing") this.attempt = { ...attempt, phase: "trial" };
+    if (attempt?.phase === "trial" && this.#cluster.now() > this.#deadline)
+      this.attempt = { ...attempt, phase: "failed", reason: "rolled back" };
+    if (attempt === this.attempt && this.symptom !== "crashing") return;
+    this.bootstrap = this.#boot();
+    if (this.#cluster.leader === this.name) this.#cluster.elect("s2");
+  }
+
+  #boot(): NodeUpgrade {
+    const cluster = this.#cluster;
+    const installer: ReleaseInstaller = {
+      version: async () => this.version,
+      attempt: async () => this.attempt,
+      check: async () => {
+        if (this.refusal !== undefined) throw new Error(this.refusal);
+        return {
+          version: RELEASE.version,
+          isCurrent: this.version === RELEASE.version,
+          needsReboot: this.needsReboot,
+        };
+      },
+      start: async (_, { id, timeoutSeconds }) => {
+        cluster.events.push(`install ${this.name}`);
+        this.attempt = { id, phase: "installing" };
+        this.#deadline = cluster.now() + timeoutSeconds * 1000;
+      },
+      confirm: async () => {
+        cluster.events.push(`confirm ${this.name}`);
+        this.attempt &&= { ...this.attempt, phase: "confirmed" };
+        this.version = RELEASE.version;
+      },
+    };
+    return new NodeUpgrade({ installer, fetch: async () => "/bundle", clock: cluster });
+  }
+}
+
+/** The servers s1 to s3 and the workers w4 and w5, with an upgrade just requested. */
+export class SimulatedCluster {
+  readonly events: string[] = [];
+  readonly cordoned = new Set<string>();
+  rollout: RolloutState = {
+    format: 1,
+    release: RELEASE,
+    from: "s1",
+    acceptStall: false,
+    upgraded: [],
+    state: "upgrading",
+    what: "",
+  };
+  leader = "s1";
+  pause: string | undefined;
+  etcdProblem: string | undefined;
+  pods: string | undefined;
+  lockHolder: string | undefined;
+  storage: StorageVerdict["verdict"] = "yes";
+  #now = 0;
+  #leading = this.#lead();
+  readonly #nodes = new Map<string, SimulatedNode>();
+
+  constructor() {
+    for (const name of ["s1", "s2", "s3", "w4", "w5"]) this.node(name);
+  }
+
+  now(): number {
+    return this.#now;
+  }
+
+  wallTime(): number {
+    return this.#now;
+  }
+
+  /** A new name joins the cluster. */
+  node(name: string): SimulatedNode {
+    const node = this.#nodes.get(name) ?? new SimulatedNode(name, this);
+    this.#nodes.set(name, node);
+    return node;
+  }
+
+  elect(name: string): void {
+    this.leader = name;
+    this.#leading = this.#lead();
+  }
+
+  /** Each round takes ten seconds. */
+  async run(rounds = 80): Promise<void> {
+    for (let round = 0; round < rounds; round += 1) {
+      this.rollout = RolloutState.parse(JSON.parse(JSON.stringify(await this.#leading.step(this.rollout))));
+      await setImmediate();
+      this.#now += 10_000;
+      for (const node of this.#nodes.values()) node.tick();
+    }
+  }
+
+  #lead(): ReleaseRollout {
+    const cluster: RolloutCluster = {
+      nodes: async () => [...this.#nodes.values()],
+      controlPlaneProblem: async () => this.etcdProblem,
+      pause: () => this.pause,
+      order: async ({ name }, order) => {
+        const { isAlive, symptom, bootstrap } = this.node(name);
+        return isAlive && symptom !== "silent" ? bootstrap.order(order) : undefined;
+      },
+      storage: async () => () => ({ verdict: this.storage, reason: "storage needs it" }),
+      cordon: async (name) => void this.cordoned.add(name),
+      uncordon: async (name) => void this.cordoned.delete(name),
+      evict: async () => this.pods,
+      lock: async ({ name }) => (this.lockHolder ??= name) === name,
+      unlock: async ({ name }) => {
+        if (this.lockHolder === name) this.lockHolder = undefined;
+      },
+    };
+    return new ReleaseRollout({ self: this.leader, cluster, patience: 1, clock: this });
+  }
+}
