@@ -188,6 +188,7 @@ export class KubernetesPart implements AsyncDisposable {
         policy: () => autopilotPolicy(options.clusterSettings.current, patience),
         heedsZones: () => options.clusterSettings.current.servers.zones === "Spread",
         etcdMembers: (signal) => namedMembers(distribution, view, signal),
+        hold: () => view.versionHold(),
         nodes: () => autopilotNodes(view),
         nodeIdOf: (name) => view.roster().find(({ nodeId }) => nodeName(nodeId) === name)?.nodeId,
         known: () => ({ epoch: view.rolesEpoch, servers: view.servers }),

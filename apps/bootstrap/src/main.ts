@@ -17,8 +17,15 @@ import { NoDistributionError } from "@cluster-os/kubernetes";
 import { linuxHost, openDistribution, patientHost, witnessedHost } from "@cluster-os/kubernetes/drivers";
 import { IpLink, nudge, ping, readInsideInterfaces, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { kernelHasWireGuard, KernelWireGuard } from "@cluster-os/node-wireguard";
-import { CHANGE_FIELD, describeError, type Logger } from "@cluster-os/std";
-import { createLogger, onShutdown, readFileIfExists, systemClock, systemRng } from "@cluster-os/std/drivers";
+import { CHANGE_FIELD, describeError, NewerFormatError, type Logger } from "@cluster-os/std";
+import {
+  checkStateDirectory,
+  createLogger,
+  onShutdown,
+  readFileIfExists,
+  systemClock,
+  systemRng,
+} from "@cluster-os/std/drivers";
 import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { API_ACCESS_UNIT } from "./api-access/render.ts";
@@ -40,6 +47,7 @@ const EXIT_REFUSED = 78; // EX_CONFIG of sysexits.h: what was given cannot be us
 async function main(): Promise<void> {
   const clock = systemClock;
   const steps = new Steps(clock);
+  await checkStateDirectory("/var/lib/cluster-os");
   const config = await readConfig();
   const logger = createLogger({ level: config.logLevel ?? "info" });
   const keys = await loadOrCreateKeys(settings.identityFolder, systemRng);
@@ -147,7 +155,7 @@ function stop(daemon: AsyncDisposable, exitCode: number): void {
 
 main().catch((error: unknown) => {
   process.stderr.write(`cluster-os-bootstrap: ${describeError(error)}\n`);
-  const isRefused = [ConfigFileError, KeyFileError, NoDistributionError].some(
+  const isRefused = [ConfigFileError, KeyFileError, NewerFormatError, NoDistributionError].some(
     (kind) => error instanceof kind,
   );
   process.exit(isRefused ? EXIT_REFUSED : 1);

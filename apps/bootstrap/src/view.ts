@@ -5,6 +5,7 @@ import type { Member } from "@cluster-os/membership";
 import { meshAddress, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
+import { versionHold } from "./protocol/version-skew.ts";
 
 /** A member together with what its index makes of it. */
 export interface PlacedMember {
@@ -86,6 +87,14 @@ export class View {
       nodeName: nodeName(nodeId),
       address: this.#addressOf(index),
     }));
+  }
+
+  /** Why the servers' versions allow no change of the control plane, if they do not. */
+  versionHold(): string | undefined {
+    const { nodeId, diagnostics } = this.#protocol.status;
+    const members = this.#protocol.members();
+    const own = members.find((member) => member.nodeId === nodeId)?.description?.version;
+    return own && versionHold({ own, servers: this.servers, members, diagnostics });
   }
 
   isRevoked(nodeId: NodeId): boolean {

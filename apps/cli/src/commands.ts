@@ -30,6 +30,7 @@ import { revoke } from "./commands/revoke.ts";
 import { shell } from "./commands/shell.ts";
 import { start } from "./commands/start.ts";
 import { status } from "./commands/status.ts";
+import { supportBundle } from "./commands/support-bundle.ts";
 import { up } from "./commands/up.ts";
 import { upgrade } from "./commands/upgrade.ts";
 import { user } from "./commands/user.ts";
@@ -78,7 +79,10 @@ const LAB: CommandGroup = {
 };
 
 export const GROUPS: readonly CommandGroup[] = [
-  { title: "Inspect the cluster", commands: [status, members, doctor, firewall, kubectl, kubeconfig, image] },
+  {
+    title: "Inspect the cluster",
+    commands: [status, members, doctor, supportBundle, firewall, kubectl, kubeconfig, image],
+  },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
   { title: "Manage users and software", commands: [user, env] },
   { title: "Maintain the cluster", commands: [drain, uncordon, upgrade, plan, pause, resume] },

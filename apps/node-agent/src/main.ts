@@ -2,6 +2,7 @@
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { readCapabilities, readVersions } from "@cluster-os/hardware";
 import {
+  checkStateDirectory,
   createLogger,
   onShutdown,
   readFileIfExists,
@@ -33,6 +34,8 @@ onShutdown((name) => stopping.abort(new Error(`received ${name}: shutting down`)
 const shared = { clock: systemClock, rng: systemRng, logger };
 
 logger.info("node-agent started", { pid: process.pid });
+for (const name of ["cluster-os", "cluster-os-accounts", "cluster-os-storage", "cluster-os-environments"])
+  await checkStateDirectory(`/var/lib/${name}`);
 const patience = await askPatience(shared, signal);
 // The kubelet reports the content of the same file as the Node's bootID.
 const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();

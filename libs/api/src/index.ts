@@ -22,6 +22,7 @@ export * from "./firewall.ts";
 export * from "./images/index.ts";
 export * from "./jupyter/index.ts";
 export * from "./local-acts.ts";
+export * from "./support.ts";
 export * from "./local-api.ts";
 export * from "./node-status.ts";
 export { nearest } from "./nearest.ts";

@@ -21,6 +21,7 @@ import {
 import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
 import { RingKeyReport } from "./ring-keys.ts";
+import { SupportReportAnswer, SupportReportRequest } from "./support.ts";
 
 /** The socket on which bootstrap answers questions; root and the group {@link LOCAL_API_GROUP} may open it. */
 export const LOCAL_API_SOCKET = "/run/cluster-os/bootstrap.sock";
@@ -196,6 +197,14 @@ export const LOCAL_API = {
     access: "group",
     description: "The signed audit log. Requires a ready server, like `revoke`.",
     answer: AuditAnswer,
+  },
+  supportReport: {
+    method: "POST",
+    path: "/v1/support-report",
+    access: "root",
+    description: "Another node's part of a support bundle. Requires a server.",
+    request: SupportReportRequest,
+    answer: SupportReportAnswer,
   },
 } as const satisfies Readonly<Record<string, LocalApiEndpoint>>;
 

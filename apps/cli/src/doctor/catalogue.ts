@@ -184,6 +184,11 @@ export const CATALOGUE = {
     means: "an etcd voter is not responding; without quorum, the API rejects writes",
     remedy: "bring that node back, and check `journalctl -u kubelet` on it",
   },
+  "incompatible-version": {
+    severity: "error",
+    means: "two nodes' versions are too far apart; autopilot waits while one of them is a server",
+    remedy: "upgrade the older node, one minor release at a time",
+  },
   "etcd-full": {
     severity: "error",
     means: "etcd has reached its storage quota, so the API rejects writes",

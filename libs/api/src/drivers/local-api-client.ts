@@ -30,6 +30,7 @@ import {
   type LocalApiEndpoint,
 } from "../local-api.ts";
 import type { NodeStatus } from "../node-status.ts";
+import type { SupportReportAnswer } from "../support.ts";
 
 export type LocalApiFailure =
   "not-running" | "no-permission" | "no-answer" | "other-version" | "refused" | "not-yet";
@@ -172,6 +173,10 @@ export class LocalApiClient {
   audit(signal?: AbortSignal): Promise<AuditAnswer> {
     // A log of years is some megabytes.
     return this.#call(LOCAL_API.audit, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
+  }
+
+  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportAnswer> {
+    return this.#call(LOCAL_API.supportReport, { body: { node }, signal, timeoutMs: 270_000 });
   }
 
   async #call<Answer extends z.ZodType>(

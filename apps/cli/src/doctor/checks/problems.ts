@@ -10,6 +10,7 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
   "identity-yielded": "identity-yielded",
   "firewall-failed": "firewall-failed",
   "state-unwritable": "state-unwritable",
+  "incompatible-version": "incompatible-version",
   "etcd-full": "etcd-full",
   "path-too-narrow": "path-too-narrow",
   "address-plan-overlap": "address-plan-overlap",
