@@ -383,6 +383,11 @@ const CASES: readonly Case[] = [
     expected: ["state-unwritable error: no space left"],
   },
   {
+    name: "a node whose version is too far off",
+    facts: says("incompatible-version", "n-b runs 0.4.0"),
+    expected: ["incompatible-version error: n-b runs 0.4.0"],
+  },
+  {
     name: "an etcd that has grown to its quota",
     facts: says("etcd-full", "the API takes no writes"),
     expected: ["etcd-full error: the API takes no writes"],
