@@ -11,6 +11,7 @@ import type { FormationEffect } from "./effect.ts";
 import type { JoinKey } from "./admission/join-key.ts";
 import type { JoinKeys } from "./admission/join-keys.ts";
 import type { Neighbours } from "./discovery/neighbours.ts";
+import type { Release } from "./discovery/release.ts";
 import type { FormationRules } from "./rules.ts";
 import type { NodeStore } from "./state.ts";
 
@@ -39,6 +40,7 @@ export interface FormationContext {
   /** Where this machine stands, if its file says so. */
   readonly zone: string | undefined;
   readonly serverLimits: () => ServerLimits;
+  readonly release?: Release;
   readonly rng: Rng;
   readonly wallTime: () => number;
   readonly config: FormationConfig;

@@ -1,4 +1,4 @@
-import type { NodeId } from "@cluster-os/identity";
+import { nodeName, type NodeId } from "@cluster-os/identity";
 
 /** Something a person may want to know. Each kind carries what names it; `describeDiagnostic` makes the sentence. */
 export type Diagnostic =
@@ -24,6 +24,8 @@ export type Diagnostic =
   | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
   /** None of the nodes that could found a cluster may run its control plane. */
   | { readonly kind: "no-eligible-server"; readonly isOptedOut: boolean }
+  /** A member, or a node with the join key, shares no gossip version with this node. */
+  | { readonly kind: "incompatible-version"; readonly nodeId: NodeId; readonly version: string }
   /** This node was revoked. */
   | { readonly kind: "revoked" }
   /** This node's cluster dissolved into another one. */
@@ -80,6 +82,8 @@ export function describeDiagnostic(diagnostic: Diagnostic): string {
       return diagnostic.isOptedOut
         ? "waiting for a node that can run the control plane: this node has controlPlane: never in its config file. Start another node with the same join key, or remove that setting and restart this node."
         : "waiting for a node that can run the control plane: this node has less than the 1,700 MiB of memory that kubeadm requires. Start a node with more memory and the same join key, and this node joins it as a worker.";
+    case "incompatible-version":
+      return `${nodeName(diagnostic.nodeId)} is running, but its Cluster-OS ${diagnostic.version} cannot communicate with this node's version. Install newer packages on the older node.`;
     case "revoked":
       return (
         "this node was revoked: it has stopped its workloads and kept its data. To rejoin as a new node, remove " +

@@ -33,6 +33,7 @@ export class Diagnostics {
 function nameOf(diagnostic: Diagnostic): string {
   switch (diagnostic.kind) {
     case "foreign-tag":
+    case "incompatible-version":
     case "duplicate-identity":
       return `${diagnostic.kind} ${diagnostic.nodeId}`;
     case "other-cluster":

@@ -23,6 +23,7 @@ import type { OtherCluster } from "./merge/meetings.ts";
 import { Neighbours } from "./discovery/neighbours.ts";
 import type { JoinStage } from "./node-protocol/node-protocol-interface.ts";
 import { OwnCopy } from "./discovery/own-copy.ts";
+import { incompatibleVersion } from "./discovery/release.ts";
 import { isRefusal } from "./records/refusal.ts";
 import type { Epoch } from "./state.ts";
 
@@ -195,7 +196,14 @@ export class Formation {
     if (hearing === "stale") return;
     if (hearing === "duplicate-identity")
       return diagnose(this.#context, { kind: hearing, nodeId: beacon.nodeId, address: from }, now);
+    this.#checkRelease(beacon, now);
     this.#part.hear(beacon, from, now);
+  }
+
+  #checkRelease({ nodeId, standing, release }: HeardBeacon, now: Instant): void {
+    const version = incompatibleVersion(release);
+    if (version !== undefined && (standing === "same-key" || this.ledger?.roster.isAdmitted(nodeId)))
+      diagnose(this.#context, { kind: "incompatible-version", nodeId, version }, now);
   }
 
   #becomeMember(genesis: Genesis, seeds: readonly Address[], now: Instant): void {

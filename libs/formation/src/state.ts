@@ -1,6 +1,6 @@
 import { NodeId, decodeCbor, encodeCbor } from "@cluster-os/identity";
 import { RingKey } from "@cluster-os/admission";
-import { invariant, type Instant } from "@cluster-os/std";
+import { invariant, NewerFormatError, refuseNewerFormat, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { Bytes } from "./records/fields.ts";
 import { AcceptorState } from "./paxos/ballot-message.ts";
@@ -83,8 +83,12 @@ export function encodeNodeState(state: NodeState): Uint8Array {
 export function decodeNodeState(bytes: Uint8Array | undefined): NodeState {
   if (!bytes) return FIRST_STATE;
   try {
-    return NodeState.parse(decodeCbor(bytes));
+    const stored = decodeCbor(bytes);
+    refuseNewerFormat("the saved formation state", stored);
+    // Fields that a newer release added survive a rollback.
+    return { ...(stored as object), ...NodeState.parse(stored) };
   } catch (cause) {
+    if (cause instanceof NewerFormatError) throw cause;
     throw new NodeStateError(
       "the saved formation state is damaged. It records this node's commitments to other nodes, so it is not replaced " +
         "automatically. Restore it from a backup, or move the identity and state directories away to join as a new node",

@@ -24,4 +24,4 @@ export type {
 } from "./protocol.ts";
 export { rehearse } from "./rehearsal.ts";
 export { SOUND_RULES, type MembershipRules } from "./rules.ts";
-export { MEMBERSHIP_KIND } from "./wire/sealing.ts";
+export { MEMBERSHIP_KIND, WIRE_VERSION } from "./wire/sealing.ts";

@@ -6,6 +6,7 @@ export * from "./backoff.ts";
 export * from "./byte-memo.ts";
 export * from "./bytes.ts";
 export * from "./clock.ts";
+export * from "./format.ts";
 export * from "./invariant.ts";
 export * from "./logger.ts";
 export * from "./remembered.ts";

@@ -57,6 +57,11 @@ async function unseal(from: string, key: Uint8Array, out: Writable): Promise<voi
   const { size } = await stat(from);
   if (size < HEAD_BYTES + TAG_BYTES) throw new SnapshotError(`${from} is not a snapshot: it is too short`);
   const head = await readPiece(from, 0, HEAD_BYTES);
+  const [, format = "1"] = /^cluster-os\/snapshot\/v([0-9]+)\n/.exec(head.toString("latin1")) ?? [];
+  if (Number(format) > 1)
+    throw new SnapshotError(
+      `${from} was written by a newer release, in format ${format}; install that release to restore it`,
+    );
   if (!head.subarray(0, MAGIC.length).equals(MAGIC)) throw new SnapshotError(`${from} is not a snapshot`);
   const nonce = head.subarray(MAGIC.length);
   const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES });

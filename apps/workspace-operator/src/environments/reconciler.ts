@@ -21,6 +21,8 @@ import {
   type Informer,
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
+import { refuseNewerFormat } from "@cluster-os/std";
+import { z } from "zod";
 import type { WorkspaceContext } from "../context.ts";
 import { STORAGE_CLASSES } from "../volumes/objects.ts";
 import { applyAction, createNotifier } from "../volumes/provisioner.ts";
@@ -57,7 +59,9 @@ export class EnvironmentsReconciler {
 
   async reconcile(signal: AbortSignal): Promise<Outcome> {
     const stored = await this.#read(signal);
-    const previous = stored ? parseStorageJson(stored.data?.[RECORDS_KEY] ?? "", Records) : NO_RECORDS;
+    const value = stored ? parseStorageJson(stored.data?.[RECORDS_KEY] ?? "", z.unknown()) : NO_RECORDS;
+    refuseNewerFormat(`the ConfigMap ${keyOf(CONFIG_MAP)}`, value);
+    const previous = Records.safeParse(value).data;
     if (!previous)
       throw new Error(
         `cannot read the ConfigMap ${keyOf(CONFIG_MAP)}; delete it, and it is restored from the SoftwareEnvironments`,

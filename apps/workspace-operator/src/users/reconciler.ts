@@ -11,7 +11,8 @@ import {
   type SlurmClusterObject,
 } from "@cluster-os/api";
 import { RESOURCES } from "@cluster-os/kube";
-import type { Clock } from "@cluster-os/std";
+import { refuseNewerFormat, type Clock } from "@cluster-os/std";
+import { z } from "zod";
 import { renderAccountList } from "./account-list.ts";
 import { assignUids } from "./assign.ts";
 import { formatLedger, LEDGER_CONFIG_MAP, LEDGER_KEY, parseLedger } from "./ledger.ts";
@@ -39,7 +40,9 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     writer.findSecret(USER_PASSWORDS_SECRET),
   ]);
   const [users, nodes] = [options.users(), options.nodes()];
-  const previous = parseSecretJson(AccountList, accountsSecret?.data?.[USER_ACCOUNTS_KEY]);
+  const stored = parseSecretJson(z.unknown(), accountsSecret?.data?.[USER_ACCOUNTS_KEY]);
+  refuseNewerFormat(`the Secret ${USER_ACCOUNTS_SECRET}`, stored);
+  const previous = AccountList.safeParse(stored).data;
   const entries = slurmUsersOf(options.slurmCluster());
   const slurmUsers = entries ?? lastSlurmUsers(users, previous);
   const reports = new Map(

@@ -106,7 +106,7 @@ export class BeaconSender {
   }
 
   #beacon(joinKey = this.#context.joinKeys.newest, more: Pick<Beacon, "isDirect"> = {}): Uint8Array {
-    const { identity, wireguardKey, sealing, expect, zone, store } = this.#context;
+    const { identity, wireguardKey, sealing, expect, zone, release, store } = this.#context;
     const serverLimits = this.#ledger ? [] : [...(this.#context.serverLimits() ?? [])];
     this.#sequence += 1;
     const beacon = {
@@ -124,6 +124,7 @@ export class BeaconSender {
       bootCounter: store.state.bootCounter,
       sequence: this.#sequence,
       seenCount: store.state.seenCount,
+      ...(release && { release }),
       ...more,
       ...(!this.#ledger && store.state.dissolutions.length > 0 && { joinsOnly: true as const }),
     };

@@ -14,6 +14,7 @@ import { z } from "zod";
 import { bytesOf } from "../records/fields.ts";
 import { isKeylessTag, type JoinKey } from "../admission/join-key.ts";
 import type { JoinKeys } from "../admission/join-keys.ts";
+import { Release } from "./release.ts";
 
 /** More networks than this are left out: a beacon must fit a datagram. */
 export const MAX_LAN_SUBNETS = 12;
@@ -56,6 +57,7 @@ export const Beacon = z.object({
   isDirect: z.literal(true).optional(),
   /** The sender was in a cluster that dissolved: it joins one, and has no part in founding any. */
   joinsOnly: z.literal(true).optional(),
+  release: Release.optional(),
   /** Proves that the sender holds the join key: the tag alone could be copied. */
   mac: bytesOf(32).optional(),
 });
@@ -110,6 +112,7 @@ function sharedBytes({
   routedSubnets: _routedSubnets,
   addressPlan: _addressPlan,
   serverLimits: _serverLimits,
+  release: _release,
   ...shared
 }: Omit<Beacon, "mac">): Uint8Array {
   return encodeCbor(shared);

@@ -27,6 +27,7 @@ import type {
 } from "./node-protocol-interface.ts";
 import { openMembership } from "./open-membership.ts";
 import { PeerBook } from "../discovery/peer-book.ts";
+import { ownRelease } from "../discovery/release.ts";
 import { ROLES_KEY } from "../records/roles-book.ts";
 import { SAFE_RULES } from "../rules.ts";
 import { SelfDescription } from "./self-description.ts";
@@ -82,6 +83,7 @@ export class NodeProtocol {
       joinKey: ownJoinKey(options.joinKey, this.#store.state),
       expect: options.expect,
       zone: options.description.zone,
+      release: ownRelease(options.description.version),
       serverLimits: () => this.#self.serverLimits,
       rng: options.rng,
       wallTime: options.wallTime,

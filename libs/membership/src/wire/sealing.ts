@@ -22,7 +22,8 @@ import type { RingKey } from "../protocol.ts";
 /** First byte of every membership message on the gossip port. */
 export const MEMBERSHIP_KIND = 0x02;
 
-const WIRE_VERSION = 4;
+/** Beacons announce it, so that nodes with different ones can name the cause. */
+export const WIRE_VERSION = 4;
 const AUDIENCE_ANYONE = 0;
 const AUDIENCE_ONE = 1;
 // kind, version, audience, cluster tag, ring key ID, sender, nonce

@@ -2,6 +2,7 @@
 export { readArguments } from "./arguments.ts";
 export * from "./files.ts";
 export { onShutdown } from "./shutdown.ts";
+export * from "./state-directory.ts";
 export * from "./system.ts";
 export * from "./wait.ts";
 export * from "./winston-logger.ts";
