@@ -15,6 +15,7 @@ import type {
   ReleaseRequest,
   RevokeAnswer,
   RingKeyReport,
+  SupportReportAnswer,
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
@@ -40,6 +41,7 @@ export interface LocalApi {
   approve(node: string, signal?: AbortSignal): Promise<PendingNodeEntry>;
   joinKeys(signal?: AbortSignal): Promise<JoinKeyList>;
   rotateJoinKey(signal?: AbortSignal): Promise<JoinKeyList>;
+  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportAnswer>;
   audit(signal?: AbortSignal): Promise<AuditAnswer>;
 }
 

@@ -118,6 +118,7 @@ export class FakeMachine implements LabMachine {
       },
       joinKeys: () => Promise.resolve(JOIN_KEYS),
       rotateJoinKey: () => Promise.resolve(JOIN_KEYS),
+      supportReport: () => Promise.reject(new Error("no report")),
       audit: () => Promise.resolve(this.log),
       revoke: (node: string) => {
         this.ran.push(`revoke ${node}`);

@@ -2,6 +2,7 @@ import type { AuditEvent } from "@cluster-os/admission";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution } from "@cluster-os/kubernetes";
 import type { Clock, Rng } from "@cluster-os/std";
+import { SUPPORT_TOPIC, supportHandler } from "../local-api/support.ts";
 import type { PeerHandler } from "../peer-api/protocol.ts";
 import { certificateHandler, CERTIFICATE_TOPIC } from "../server/certificates/certificate-handler.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
@@ -48,6 +49,7 @@ export function peerHandlers(options: PeerHandlersOptions): Readonly<Record<stri
     [STEP_DOWN_TOPIC]: stepDownHandler(server),
     [JOIN_DONE_TOPIC]: joinDoneHandler(slot),
     [REGISTER_TOPIC]: options.registration.handler,
+    [SUPPORT_TOPIC]: supportHandler(view),
     [CLOCK_TOPIC]: clockHandler(clock),
     [CERTIFICATE_TOPIC]: certificateHandler({ kube: () => controlPlane.kube, rng }),
     ...snapshots.handlers,

@@ -1,6 +1,7 @@
 import { describeError, type Clock } from "@cluster-os/std";
 import { isInstallationDue } from "../server/installation-plan.ts";
 import type { InstallAttempt, ReleaseInstaller } from "./installer.ts";
+import { requireNextRelease } from "./plan.ts";
 import type { NodeProgress, Release, ReleaseOrder } from "./protocol.ts";
 
 /** A failed preparation is repeated after this time, for a node that joined late and keeps getting the order. */
@@ -68,6 +69,7 @@ export class NodeUpgrade {
     const own = { version: await installer.version(), digest: "" };
     // A node from a newer stick stays as it is.
     if (isInstallationDue({ version: release.version, digest: "" }, own)) return { state: "current" };
+    requireNextRelease(own.version, release.version);
     this.#bundle = await fetch(release, holders);
     const { isCurrent, needsReboot } = await installer.check(this.#bundle, release);
     return isCurrent ? { state: "current" } : { state: "prepared", needsReboot };

@@ -1,6 +1,7 @@
 /** The rollout's decisions. */
 import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
+import { areCompatibleVersions } from "../protocol/version-skew.ts";
 
 export interface ReleaseNode {
   readonly nodeId: NodeId;
@@ -51,6 +52,14 @@ export function mayHaveJobs(slurm: Pick<SlurmNodeStatus, "slurmd" | "view"> | un
   const states = slurm?.view?.states ?? [];
   if (["ALLOCATED", "MIXED", "COMPLETING"].some((state) => states.includes(state))) return true;
   return (slurm?.slurmd?.state ?? "Stopped") !== "Stopped" && !states.includes("DRAIN");
+}
+
+/** Only neighbouring releases can run side by side, and read each other's state after a rollback. */
+export function requireNextRelease(installed: string, target: string): void {
+  if (areCompatibleVersions(installed, target)) return;
+  throw new Error(
+    `${installed} is installed, and ${target} skips a release; upgrade by one minor version at a time`,
+  );
 }
 
 export function stallRefusal(node: string, reason: string): string {

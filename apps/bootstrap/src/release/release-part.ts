@@ -11,7 +11,7 @@ import { PackageStore } from "../upgrade/package-store.ts";
 import { rolloutCluster, type ClusterOptions } from "./cluster.ts";
 import type { BundleCheck, ReleaseInstaller } from "./installer.ts";
 import { NodeUpgrade } from "./node-upgrade.ts";
-import { inUpgradeOrder, settleSeconds, type ReleaseNode } from "./plan.ts";
+import { inUpgradeOrder, requireNextRelease, settleSeconds, type ReleaseNode } from "./plan.ts";
 import { RELEASE_TOPIC, ReleaseOrder, ROLLOUT_FORMAT, type Release, type RolloutState } from "./protocol.ts";
 import { ReleaseRollout, type RolloutCluster } from "./rollout.ts";
 import { readRollout } from "./stored-rollout.ts";
@@ -123,7 +123,9 @@ export class ReleasePart {
     const file = await stat(bundle).catch(() => undefined);
     if (!file?.isFile()) throw new Error(`${bundle} is not a file on this server; copy the bundle there`);
     await this.#requireSpace(file.size);
-    return installer.check(bundle, { debian });
+    const check = await installer.check(bundle, { debian });
+    requireNextRelease(await installer.version(), check.version);
+    return check;
   }
 
   async #start(request: ReleaseRequest, version: string): Promise<void> {

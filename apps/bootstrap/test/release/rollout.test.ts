@@ -41,6 +41,11 @@ describe("the rollout of a release", () => {
     await expectOutcome("stopped", "s1: too little disk space", []);
   });
 
+  it("changes no node if one would skip a release", async () => {
+    cluster.node("w5").version = "0.1.9";
+    await expectOutcome("stopped", "0.3.0 skips a release", []);
+  });
+
   for (const [defect, what] of [
     ["silent", "w4: rolled back (last seen: its bootstrap does not respond)"],
     ["crashing", "w4: rolled back"],
