@@ -13,6 +13,8 @@ import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
 import { lookAtMesh, type MeshSight } from "../mesh/interface.ts";
 import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
 import { requireAuthority, ringKeyReport } from "./ring-keys.ts";
+import { fetchSupportReport } from "./support.ts";
+import { PeerApiClient } from "../peer-api/client.ts";
 import { recoveryOf } from "../recovery/of-machine.ts";
 import type { StateFile } from "../protocol/state-file.ts";
 import type { View } from "../view.ts";
@@ -41,6 +43,7 @@ export interface LocalAnswersOptions {
 export function localAnswers(options: LocalAnswersOptions): LocalApiAnswers {
   const { machine, protocol, view, kubernetes, firewall, departure, feed, membersChanged } = options;
   const { distribution, config, keys, clock } = machine;
+  const peers = new PeerApiClient({ identity: keys.identity, sealing: keys.sealing, rng: machine.rng });
   const recovery = recoveryOf(options);
   return {
     status: () => reportOf(options),
@@ -60,6 +63,9 @@ export function localAnswers(options: LocalAnswersOptions): LocalApiAnswers {
     },
     leave: (request, signal) => departure.leave(request, signal),
     recover: (request) => recovery.recover(request),
+    release: () => kubernetes.upgrade.release.report(),
+    upgradeRelease: (request) => kubernetes.upgrade.release.ask(request),
+    cancelRelease: () => kubernetes.upgrade.release.cancel(),
     upgrade: () => kubernetes.upgrade.report(),
     upgradeKubernetes: (request) => kubernetes.upgrade.ask(request),
     ...deskAnswers({
@@ -70,6 +76,7 @@ export function localAnswers(options: LocalAnswersOptions): LocalApiAnswers {
       changed: membersChanged,
       clock,
     }),
+    supportReport: ({ node }, signal) => fetchSupportReport(view, peers, node, signal),
     agentCertificate: ({ csrPem }, signal) => kubernetes.agentCertificate(csrPem, signal),
   };
 }

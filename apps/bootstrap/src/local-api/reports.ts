@@ -16,6 +16,7 @@ import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import type { Member } from "@cluster-os/membership";
 import type { DeviceState } from "@cluster-os/mesh";
 import { equalBytes, type Instant } from "@cluster-os/std";
+import { versionProblems } from "../protocol/version-skew.ts";
 import { describeAction, type AutopilotView } from "../server/autopilot/autopilot.ts";
 import type { Step } from "../steps.ts";
 import type { ClockWatch } from "../time/clock-watch.ts";
@@ -282,6 +283,10 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
       ...input.addressPlanProblems,
+      ...versionProblems(
+        input.version,
+        view.members().map(({ member }) => member),
+      ),
     ],
     clockOffsets: [...input.clocks.offsets],
     ...(input.leaving !== undefined && { leaving: input.leaving }),

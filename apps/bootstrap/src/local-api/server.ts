@@ -16,6 +16,8 @@ import {
   LeaveRequest,
   RecoverRequest,
   RevokeRequest,
+  SupportReportRequest,
+  ReleaseRequest,
   UpgradeRequest,
   type AuditAnswer,
   type JoinKeyList,
@@ -23,6 +25,8 @@ import {
   type RecoverAnswer,
   type RevokeAnswer,
   type RingKeyReport,
+  type SupportReportAnswer,
+  type ReleaseReport,
   type UpgradeReport,
 } from "@cluster-os/api";
 import { describeError, type Logger } from "@cluster-os/std";
@@ -41,6 +45,9 @@ export interface LocalApiAnswers {
   /** Called off when the signal is. */
   leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer>;
   recover(request: RecoverRequest): Promise<RecoverAnswer>;
+  release(): Promise<ReleaseReport>;
+  upgradeRelease(request: ReleaseRequest): Promise<ReleaseReport>;
+  cancelRelease(): Promise<ReleaseReport>;
   upgrade(): Promise<UpgradeReport>;
   upgradeKubernetes(request: UpgradeRequest): Promise<UpgradeReport>;
   revoke(request: RevokeRequest): Promise<RevokeAnswer>;
@@ -48,6 +55,7 @@ export interface LocalApiAnswers {
   approve(request: ApproveRequest): Promise<PendingNodeEntry>;
   joinKeys(): Promise<JoinKeyList>;
   rotateJoinKey(): Promise<JoinKeyList>;
+  supportReport(request: SupportReportRequest, signal: AbortSignal): Promise<SupportReportAnswer>;
   audit(): Promise<AuditAnswer>;
 }
 
@@ -157,7 +165,11 @@ async function ask(
     case "recover":
       return answers.recover(RecoverRequest.parse(await readJson(request)));
     case "upgrade":
-      return answers.upgrade();
+    case "release":
+    case "cancelRelease":
+      return answers[endpoint]();
+    case "upgradeRelease":
+      return answers.upgradeRelease(ReleaseRequest.parse(await readJson(request)));
     case "upgradeKubernetes":
       return answers.upgradeKubernetes(UpgradeRequest.parse(await readJson(request)));
     case "revoke":
@@ -170,6 +182,8 @@ async function ask(
       return answers.joinKeys();
     case "rotateJoinKey":
       return answers.rotateJoinKey();
+    case "supportReport":
+      return answers.supportReport(SupportReportRequest.parse(await readJson(request)), signal);
     case "audit":
       return answers.audit();
     default:

@@ -18,6 +18,7 @@ describe("the local API", () => {
   let sockets: { readonly group: string; readonly root: string };
   let serving: AsyncDisposable;
   const answers: LocalApiAnswers = {
+    supportReport: ({ node }) => Promise.resolve({ report: node }),
     status: () => Promise.reject(new Error("kubeadm does not answer")),
     cluster: () => Promise.resolve(CLUSTER),
     members: () => Promise.reject(new PeerApiError(503, "no server is responding yet")),
@@ -28,6 +29,9 @@ describe("the local API", () => {
     leave: () => Promise.reject(new PeerApiError(409, "a server")),
     recover: () => Promise.reject(new PeerApiError(409, "a worker")),
     upgrade: () => Promise.resolve({ state: "none", what: "no upgrade was requested", nodes: [] }),
+    release: () => Promise.reject(new Error("not a server")),
+    upgradeRelease: () => Promise.reject(new Error("not a server")),
+    cancelRelease: () => Promise.reject(new Error("not a server")),
     upgradeKubernetes: ({ package: file }) => Promise.reject(new PeerApiError(400, `${file} is no package`)),
     pending: () => Promise.resolve([]),
     approve: ({ node }) => Promise.reject(new PeerApiError(409, `nobody called ${node} waits`)),

@@ -1,0 +1,25 @@
+import { gunzipSync } from "node:zlib";
+import { generateIdentity } from "@cluster-os/identity";
+import { seededRng } from "@cluster-os/std";
+import { expect } from "chai";
+import { supportHandler } from "../../src/local-api/support.ts";
+
+describe("a request for this node's support report", function () {
+  this.timeout(60_000);
+  const { nodeId } = generateIdentity(seededRng(1));
+  const ask = (isServer: boolean, program: string) =>
+    supportHandler({ isServer: () => isServer }, program)(
+      nodeId,
+      new Uint8Array(),
+      new AbortController().signal,
+    ).then((bytes) => gunzipSync(bytes).toString(), String);
+
+  it("gives a server the program's output, or its failure", async () => {
+    expect(await ask(true, "echo")).to.equal("support-bundle --report\n");
+    expect(await ask(true, "false")).to.contain("exit code 1");
+  });
+
+  it("refuses a worker", async () => {
+    expect(await ask(false, "echo")).to.contain("only a server");
+  });
+});

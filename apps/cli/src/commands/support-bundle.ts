@@ -1,0 +1,113 @@
+import { gunzipSync } from "node:zlib";
+import { describeError } from "@cluster-os/std";
+import { parseWords } from "../arguments.ts";
+import { CommandError, UsageError, type Command, type Context } from "../command.ts";
+import { pickServer } from "../kubectl.ts";
+import type { Machine } from "../machines.ts";
+import { findSite, observe } from "../site.ts";
+import { writeArchive, type AddReport } from "./support-bundle/archive.ts";
+import { collect, collectNode, Report } from "./support-bundle/collect.ts";
+import { redactText } from "./support-bundle/redact.ts";
+import { CLUSTER_SOURCES } from "./support-bundle/sources.ts";
+
+const AT_ONCE = 4;
+const MAX_REPORT_BYTES = 64 * 2 ** 20;
+
+/** One directory of the bundle. */
+interface Part {
+  readonly name: string;
+  readonly read: () => Promise<Report>;
+}
+
+export const supportBundle: Command = {
+  name: "support-bundle",
+  usage: "[FILE] [--report]",
+  summary: "collect all nodes' status, logs and settings into one file",
+  details: [
+    "Run it as root on a server. On a worker, or without bootstrap, it collects only that node. It names what is missing.",
+    "Keys, passwords and tokens are left out. Addresses and the names of users, jobs and pods are included.",
+    "",
+    "FILE       a new .tar.gz (default: cluster-os-support-TIME.tar.gz)",
+    "--report   print only this node's part, as JSON",
+  ],
+  async run(args, context) {
+    const { values, positionals } = parseWords(
+      args,
+      { report: { type: "boolean" } },
+      { names: ["FILE"], optional: 1 },
+    );
+    if (values.report) {
+      if (positionals.length > 0) throw new UsageError("--report takes no FILE");
+      context.stdout.write(`${JSON.stringify(await collectNode(context.thisMachine))}\n`);
+      return 0;
+    }
+    const time = new Date(context.clock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
+    const [path = `cluster-os-support-${time}.tar.gz`] = positionals;
+    const parts = await findParts(context);
+    await writeArchive(path, (add) => addParts(parts, add, context));
+    context.stdout.write(`Wrote ${path}. Look through it before you share it.\n`);
+    return 0;
+  },
+};
+
+async function findParts(context: Context): Promise<readonly Part[]> {
+  const { kind, machines } = await findSite(context);
+  const observations = await observe(machines);
+  const server = pickServer(machines, observations);
+  const cluster = server
+    ? { name: "cluster", read: () => collect(server, CLUSTER_SOURCES) }
+    : missing("cluster", "it needs a ready server");
+  if (kind === "lab")
+    return [
+      cluster,
+      ...machines.map((machine) => ({ name: machine.name, read: () => collectNode(machine) })),
+    ];
+  const [machine] = machines;
+  if ((await machine.capture(["id", "-u"])).stdout.trim() !== "0")
+    throw new CommandError("cannot collect a support bundle: only root can read the logs", {
+      hint: `sudo ${context.program} support-bundle`,
+    });
+  const status = observations[0]?.status;
+  const others =
+    status?.role === "server"
+      ? await otherNodes(machine, status.name)
+      : [missing("other-nodes", "only a running server can collect them")];
+  return [cluster, { name: status?.name ?? "this-node", read: () => collectNode(machine) }, ...others];
+}
+
+/** Through bootstrap and the mesh, which need neither SSH nor Kubernetes. */
+async function otherNodes(machine: Machine, self: string): Promise<readonly Part[]> {
+  const api = await machine.api();
+  const read = async (name: string): Promise<Report> => {
+    const packed = Buffer.from((await api.supportReport(name)).report, "base64");
+    return Report.parse(
+      JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_REPORT_BYTES }).toString("utf8")),
+    );
+  };
+  return (await api.members())
+    .filter(({ name, status }) => name !== self && status !== "left" && status !== "removed")
+    .map(({ name, status }) =>
+      status === "failed"
+        ? missing(name, "it is unreachable; run this command there")
+        : { name, read: () => read(name) },
+    );
+}
+
+function missing(name: string, reason: string): Part {
+  return { name, read: () => Promise.reject(new Error(reason)) };
+}
+
+async function addParts(parts: readonly Part[], add: AddReport, { stderr }: Context): Promise<void> {
+  const queue = parts.values();
+  const work = async (): Promise<void> => {
+    for (const { name, read } of queue) {
+      const report: Report = await read().catch((error: unknown) => ({
+        "missing.txt": `${redactText(describeError(error))}\n`,
+      }));
+      await add(name, report);
+      const problem = report["missing.txt"];
+      stderr.write(problem === undefined ? `${name}: collected\n` : `${name}: missing: ${problem}`);
+    }
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+}
