@@ -7,7 +7,7 @@ import { release } from "./release.ts";
 import { CHECKSUMS, fingerprintOf, VERIFY_ARGUMENTS } from "./sign.ts";
 
 if (process.argv.length > 2) {
-  console.error("usage: [SIGNING_KEY=FILE] node tools/release/main.ts");
+  console.error("usage: [DEBIAN=1] [SIGNING_KEY=FILE] node tools/release/main.ts");
   process.exit(2);
 }
 
@@ -20,7 +20,15 @@ try {
   // Child processes do not need it.
   delete process.env["SIGNING_KEY"];
   const fingerprint = signingKey === undefined ? undefined : await fingerprintOf(signingKey);
-  await release({ repository: REPOSITORY, signingKey, buildPackages, log: console.log, signal: stop.signal });
+  const debian = process.env["DEBIAN"] === "1";
+  await release({
+    repository: REPOSITORY,
+    signingKey,
+    debian,
+    buildPackages,
+    log: console.log,
+    signal: stop.signal,
+  });
   console.log(`The release is in dist/release. To check it there:\n  sha256sum --check ${CHECKSUMS}`);
   console.log(
     fingerprint === undefined

@@ -30,6 +30,7 @@ const IMAGES = [
   "cluster-os-usb.img.gz",
   "cluster-os-installer.iso",
 ];
+const BUNDLE = "cluster-os-1.2.3.bundle";
 const JOIN_KEY = Buffer.alloc(32, 7).toString("base64");
 const WITH_KEY = `${TEMPLATE}joinKey: ${JOIN_KEY}\n`;
 
@@ -71,10 +72,10 @@ describe("a release", function () {
 
   it("has every output, checksums, and an SBOM that the official schema accepts", async () => {
     await run();
-    expect(readdirSync(dist("release"))).to.have.members([...DEBS, ...IMAGES, SBOM, "SHA256SUMS"]);
+    expect(readdirSync(dist("release"))).to.have.members([...DEBS, ...IMAGES, BUNDLE, SBOM, "SHA256SUMS"]);
     const checked = await execa("sha256sum", ["--check", "--strict", "SHA256SUMS"], { cwd: dist("release") });
     expect(checked.stdout.split("\n")).to.have.members(
-      [...DEBS, ...IMAGES, SBOM].map((name) => `${name}: OK`),
+      [...DEBS, ...IMAGES, BUNDLE, SBOM].map((name) => `${name}: OK`),
     );
 
     const sbom = JSON.parse(readFileSync(dist("release", SBOM), "utf8")) as Sbom;

@@ -2,7 +2,9 @@ import { constants, existsSync } from "node:fs";
 import { chmod, copyFile, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ExecaError } from "execa";
+import { writeBundle } from "./bundle.ts";
 import type { LockedPackages } from "./components.ts";
+import { downloadDebianUpdates } from "./debian-updates.ts";
 import { ReleaseError } from "./error.ts";
 import { digestOf, filesBelow } from "./files.ts";
 import { ISO, MEDIA, OPTIONAL_PACKAGE, packageInputs, QCOW2, RAW, STICK } from "./inputs.ts";
@@ -19,6 +21,8 @@ export interface ReleaseOptions {
   readonly repository: string;
   /** The path of an OpenSSH key. Without it, the release is not signed. */
   readonly signingKey: string | undefined;
+  /** Whether the upgrade bundle gets Debian's current packages too, which needs a mirror. */
+  readonly debian?: boolean;
   /** Builds these packages from the current source into the directory `out`. */
   readonly buildPackages: (names: readonly string[], out: string) => Promise<void>;
   readonly log: (line: string) => void;
@@ -61,9 +65,11 @@ export async function release(options: ReleaseOptions): Promise<void> {
     });
     const run = { ...options, draft, step };
     const packages = await checkPackages(run, debs);
+    const media = await checkMedia(run, packages);
     const contents = [
       ...packages.map(({ file, components }) => ({ name: file, components, includes: [] })),
-      ...(await checkMedia(run, packages)),
+      ...media,
+      await addBundle(run, `cluster-os-${version}.bundle`, debs, media[0]?.components),
     ];
     await step("Writing the SBOM and the checksums", async () => {
       const artifacts: Artifact[] = [];
@@ -89,6 +95,27 @@ export async function release(options: ReleaseOptions): Promise<void> {
   } finally {
     await rm(work, { recursive: true, force: true });
   }
+}
+
+function addBundle(
+  { repository, draft, step, debian, signingKey }: Run,
+  name: string,
+  debs: readonly Input[],
+  image: Artifact["components"] = [],
+): Promise<Omit<Artifact, "sha256">> {
+  return step(`Writing ${name}`, async (scratch) => {
+    const updates =
+      debian === true
+        ? await downloadDebianUpdates(repository, image, scratch)
+        : { debs: [], components: [] };
+    const includes = debs.map(({ file }) => file);
+    await writeBundle(
+      join(draft, name),
+      [...includes.map((file) => join(draft, file)), ...updates.debs],
+      signingKey,
+    );
+    return { name, components: updates.components, includes };
+  });
 }
 
 async function checkPackages(

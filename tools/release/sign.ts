@@ -35,11 +35,11 @@ export async function fingerprintOf(key: string): Promise<string> {
 }
 
 /**
- * Adds SHA256SUMS.sig and allowed_signers to `directory`, and verifies them. `key` is the file of a private key, or of a
+ * Adds FILE.sig and allowed_signers to `directory`, and verifies them. `key` is the file of a private key, or of a
  * public key whose private key is in ssh-agent. ssh-keygen asks for a passphrase on the terminal.
  */
-export async function sign(directory: string, key: string): Promise<void> {
-  const checksums = join(directory, CHECKSUMS);
+export async function sign(directory: string, key: string, file = CHECKSUMS): Promise<void> {
+  const checksums = join(directory, file);
   const signed = await execa({
     stdin: "inherit",
     reject: false,
@@ -47,7 +47,10 @@ export async function sign(directory: string, key: string): Promise<void> {
   if (signed.failed) throw new ReleaseError(`Could not sign with SIGNING_KEY: ${signed.stderr}`);
   const publicKey = publicKeyOf(await readFile(`${checksums}.sig`, "utf8"));
   await writeFile(join(directory, "allowed_signers"), `${SIGNER} namespaces="${NAMESPACE}" ${publicKey}\n`);
-  await execa("ssh-keygen", VERIFY_ARGUMENTS, { cwd: directory, inputFile: checksums });
+  await execa("ssh-keygen", VERIFY_ARGUMENTS.with(-1, `${file}.sig`), {
+    cwd: directory,
+    inputFile: checksums,
+  });
 }
 
 /** Reads the key from the signature (OpenSSH's PROTOCOL.sshsig), which avoids a second passphrase prompt. */
