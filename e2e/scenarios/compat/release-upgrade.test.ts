@@ -8,8 +8,17 @@ import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
 import { writes } from "../../support/own-api.ts";
 import { installPackages } from "../../support/packages.ts";
 import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { asUser, jobState, onMachine, USER, waitForIdle, waitForUser } from "../../support/slurm.ts";
+import {
+  asUser,
+  jobState,
+  onMachine,
+  slurmCluster,
+  USER,
+  waitForIdle,
+  waitForUser,
+} from "../../support/slurm.ts";
 import { autopilotLeader, becomeWell, rolesOf, statuses } from "../../support/well.ts";
+import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
 import { RELEASE, releasedPackages } from "./released-packages.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
@@ -26,6 +35,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
   let current: Artifacts;
   let identitiesBefore: unknown;
   let heldJob = "";
+  let runningJob = "";
 
   before("four nodes boot with the released packages", async function () {
     // Without a cache, both builds compile Kubernetes.
@@ -42,13 +52,17 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
 
   after(endLab);
 
-  it("the release takes a user, a file, an object and a held job", async () => {
+  it("the release takes a user, a file, an object, a held job and a running one", async () => {
     await applyExample("slurmcluster.yaml");
     await waitForUser(await lab.machines());
     await must(["shell", "m1", "--", "su", "-", USER, "-c", "cat >notes.txt"], { input: TEXT });
     await must(["kubectl", "create", "configmap", "notes", `--from-literal=text=${TEXT}`]);
     heldJob = await asUser(1, "sbatch", "--parsable", "--chdir=/tmp", "--hold", "--wrap=true");
     expect(await jobState(await lab.machine(1), heldJob)).to.equal("PENDING");
+    const first = await lab.machine(1);
+    const everywhere = ["--no-requeue", `--nodes=${NODES}`, "--wrap=srun --kill-on-bad-exit sleep 7200"];
+    runningJob = await asUser(1, "sbatch", "--parsable", "--chdir=/tmp", ...everywhere);
+    await timed("a running job", async () => (await jobState(first, runningJob)) === "RUNNING");
     identitiesBefore = await identities(lab);
   });
 
@@ -104,6 +118,15 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
     expect(data).to.deep.equal({ text: TEXT });
   });
 
+  it("the job still runs on every node, and jobs stay unconfined", async () => {
+    const first = await lab.machine(1);
+    await timed("the mode", async () => (await slurmCluster()).status?.jobConfinement?.mode === "Disabled");
+    await timed("the running job", async () => (await jobState(first, runningJob)) === "RUNNING");
+    for (const { number } of await lab.machines())
+      expect(await onMachine(number, "pgrep", "--count", "--full", "sleep 7200$")).to.match(/^[1-9]/);
+    await asUser(1, "scancel", runningJob);
+  });
+
   it("the held job runs when its owner releases it, and a new job runs on every node", async () => {
     const machine = await lab.machine(1);
     await waitForIdle(await lab.machines());
@@ -113,6 +136,18 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
     const hosts = await asUser(1, "srun", "--chdir=/tmp", `--nodes=${NODES}`, "hostname");
     expect(hosts.split("\n")).to.have.members((await clusterNodes()).map(({ metadata }) => metadata.name));
   });
+
+  it("a server that returns to the released packages reads its state and is Ready", async () => {
+    const leader = await autopilotLeader(lab);
+    const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
+    for (const debs of [await releasedPackages(REPOSITORY, RELEASE), current.debs]) {
+      await upgrade(server, debs);
+      await becomeWell(lab);
+      expect(await identities(lab)).to.deep.equal(identitiesBefore);
+    }
+  });
+
+  describeBundleUpgrade(lab);
 });
 
 /** Builds what `cluster-os up` would boot. */

@@ -1,0 +1,20 @@
+import { Lab } from "@cluster-os/lab";
+import { LAB } from "../../support/cluster-os.ts";
+import { bootAnew, endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { becomeWell } from "../../support/well.ts";
+import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
+
+describe("a cluster of this checkout", function () {
+  this.timeout(20 * MINUTE_MS);
+  const lab = new Lab({ name: LAB });
+
+  before(async () => {
+    const isKept = process.env["CLUSTER_OS_KEEP_LAB"] !== undefined && (await lab.machines()).length > 0;
+    if (!isKept) await bootAnew(3);
+    await becomeWell(lab);
+  });
+
+  after(endLab);
+
+  describeBundleUpgrade(lab);
+});
