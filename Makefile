@@ -40,7 +40,7 @@ image: node ## Build a node's disk images: dist/cluster-os-node.qcow2, .raw and 
 usb: check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
 	@tools/disk-image/build.sh usb "$$CONFIG"
 
-release: node_modules ## Collect the packages, images and installer with checksums and an SBOM; SIGNING_KEY=<file> signs them
+release: node_modules ## Collect packages, images, installer, upgrade bundle (DEBIAN=1: with Debian updates), checksums and SBOM; SIGNING_KEY=<file> signs them
 	node tools/release/main.ts
 
 packer-validate: ## Check the Packer templates
