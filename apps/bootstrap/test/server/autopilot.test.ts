@@ -37,6 +37,7 @@ class Scene {
   readonly zones = new Map<string, string>();
   readonly workersOnly = new Set<string>();
   heedsZones = true;
+  hold: string | undefined;
   signed: number[] = [];
   buried: string[] = [];
   told: AutopilotAct[] = [];
@@ -47,6 +48,7 @@ class Scene {
   readonly warnings: string[] = [];
   readonly autopilot = new Autopilot({
     policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
+    hold: () => this.hold,
     heedsZones: () => this.heedsZones,
     etcdMembers: () => Promise.resolve(this.#members()),
     nodes: () =>
@@ -349,5 +351,19 @@ describe("events of autopilot", () => {
         note: `${nodeName(d)} will be promoted to a server: it is lost (roles epoch 3)`,
       },
     ]);
+  });
+});
+
+describe("autopilot with mixed versions", () => {
+  it("replaces a silent server only once it no longer runs an incompatible version", async () => {
+    const scene = new Scene();
+    scene.hold = "incompatible version";
+    scene.silent.add(c);
+    await scene.run(600);
+    expect(scene.roles.servers).to.deep.equal([a, b, c]);
+    expect(scene.autopilot.view?.plan.reason).to.contain(scene.hold);
+    scene.hold = undefined;
+    await scene.run(60);
+    expect(scene.roles.servers).to.deep.equal([a, b, d]);
   });
 });

@@ -27,6 +27,8 @@ const ROLES_EVERY_MS = 30_000;
 export interface AutopilotOptions {
   /** As it is at this time. */
   readonly policy: () => AutopilotPolicy;
+  /** A reason to change nothing, besides an administrator's pause. */
+  readonly hold?: () => string | undefined;
   /** Whether zones count. */
   readonly heedsZones: () => boolean;
   /** etcd's members under the names of their nodes; none while it does not answer. */
@@ -124,7 +126,8 @@ export class Autopilot {
     const now = clock.now();
     const placed = await this.#placed(this.#nodes(await store.retiring()), store, now);
     const nodes = await this.#withOptOuts(placed, store, now);
-    const snapshot = { nodes, servers, epoch, voters, ...(pause !== undefined && { pause }) };
+    const hold = pause ?? this.#options.hold?.();
+    const snapshot = { nodes, servers, epoch, voters, ...(hold !== undefined && { pause: hold }) };
     const observed = await this.#withKubelets(
       { ...this.#watch.look(snapshot, now), policy: policy() },
       store,
