@@ -1,0 +1,29 @@
+import type { AutopilotPlan } from "@cluster-os/election";
+import { expect } from "chai";
+import { FollowerPace } from "../../src/server/autopilot/follower-pace.ts";
+
+describe("autopilot's pace", () => {
+  const last = { at: 60_000, isLeader: false, plan: { isSettled: true } as AutopilotPlan };
+  let pace: FollowerPace;
+
+  beforeEach(() => {
+    pace = new FollowerPace();
+    pace.skips(false, undefined, "same", 0);
+  });
+
+  it("lets a follower skip rounds, for under ten seconds", () => {
+    expect([62_000, 70_000].map((now) => pace.skips(false, last, "same", now))).to.deep.equal([true, false]);
+  });
+
+  it("skips none on the leader, while servers change, or after news", () => {
+    expect(pace.skips(true, last, "same", 62_000)).to.equal(false);
+    expect(pace.skips(false, { ...last, plan: {} as AutopilotPlan }, "same", 62_000)).to.equal(false);
+    expect(pace.skips(false, last, "a node failed", 62_000)).to.equal(false);
+  });
+
+  it("skips none after it was woken", () => {
+    pace.skips(false, last, "same", 62_000);
+    pace.wake(63_000);
+    expect(pace.skips(false, last, "same", 64_000)).to.equal(false);
+  });
+});
