@@ -27,6 +27,7 @@ import { NodeEvents } from "./node-events.ts";
 import { deleteLostServers } from "./lost-servers.ts";
 import { NodeRestoration } from "./node-restoration.ts";
 import { openMerger } from "./merge/open.ts";
+import { FollowerPace } from "./autopilot/follower-pace.ts";
 import { RolesObject } from "./autopilot/roles-object.ts";
 import { UserSeeder } from "./user-seeder.ts";
 
@@ -84,6 +85,7 @@ export class ControlPlane {
   #roles: RolesObject | undefined;
   #merger: Merger | undefined;
   readonly #autopilot: Autopilot;
+  readonly #pace = new FollowerPace();
   #isLeader = false;
   #isGoing = false;
   /** Whether this process has seen that what it brings is installed, or something newer. */
@@ -115,6 +117,7 @@ export class ControlPlane {
   /** What autopilot would do if this machine were to serve no more; undefined while it cannot tell. */
   considerRetirement(mayReduce: boolean): AutopilotPlan | undefined {
     const { isReady, self } = this.#options;
+    this.#pace.wake(this.#options.clock.now());
     return isReady() ? this.#autopilot.considerRetirement(self, mayReduce) : undefined;
   }
 
@@ -246,6 +249,9 @@ export class ControlPlane {
     const { view } = this.#options;
     const roles = this.#roles;
     if (!roles || !view.epoch.isEstablished) return;
+    const { autopilot, clock } = this.#options;
+    const gossip = [autopilot.nodes(), autopilot.known(), autopilot.policy()];
+    if (this.#pace.skips(isLeader, this.#autopilot.view, gossip, clock.now())) return;
     const store = {
       read: () => roles.read({ epoch: view.rolesEpoch, servers: view.servers }),
       decide: (next: Parameters<RolesObject["decide"]>[0]) => roles.decide(next),
