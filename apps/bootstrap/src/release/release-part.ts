@@ -1,5 +1,5 @@
 import { mkdir, stat, statfs } from "node:fs/promises";
-import { NAMESPACE, type ReleaseReport, type ReleaseRequest } from "@cluster-os/api";
+import { FilePiece, NAMESPACE, type ReleaseReport, type ReleaseRequest } from "@cluster-os/api";
 import { encodeCbor, nodeName } from "@cluster-os/identity";
 import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import { describeError } from "@cluster-os/std";
@@ -122,6 +122,8 @@ export class ReleasePart {
       throw new Error(`the health check needs a timeout of at least ${shortest} seconds`);
     const file = await stat(bundle).catch(() => undefined);
     if (!file?.isFile()) throw new Error(`${bundle} is not a file on this server; copy the bundle there`);
+    if (!FilePiece.shape.size.safeParse(file.size).success)
+      throw new Error(`${bundle} is empty or exceeds the 2 GiB that nodes can transfer; use another bundle`);
     await this.#requireSpace(file.size);
     const check = await installer.check(bundle, { debian });
     requireNextRelease(await installer.version(), check.version);
