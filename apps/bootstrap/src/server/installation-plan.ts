@@ -18,10 +18,10 @@ export function isInstallationDue(installed: Installation | undefined, own: Inst
 
 /** Negative when `left` is older. Three numbers count; a pre-release (`-rc1`) is older than its release. */
 function compareVersions(left: string, right: string): number {
-  const [leftNumbers = "", leftPre] = left.split("-", 2);
-  const [rightNumbers = "", rightPre] = right.split("-", 2);
-  const a = leftNumbers.split(".").map(Number);
-  const b = rightNumbers.split(".").map(Number);
+  const [leftNumbers = "", leftPre] = left.split(/[-~]/, 2);
+  const [rightNumbers = "", rightPre] = right.split(/[-~]/, 2);
+  const a = leftNumbers.split(".").map((part) => Number.parseInt(part, 10));
+  const b = rightNumbers.split(".").map((part) => Number.parseInt(part, 10));
   for (const index of [0, 1, 2]) {
     const difference = (a[index] ?? 0) - (b[index] ?? 0);
     if (difference !== 0) return difference;

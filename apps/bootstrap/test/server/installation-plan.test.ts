@@ -22,3 +22,13 @@ describe("isInstallationDue", () => {
     });
   }
 });
+
+describe("Debian's version suffixes", () => {
+  it("installs a rebuild, and a release over its candidate", () => {
+    const isDue = (installed: string, own: string): boolean =>
+      isInstallationDue({ version: installed, digest: "a" }, { version: own, digest: "b" });
+    expect(isDue("0.1.0", "0.1.0+1")).to.equal(true);
+    expect(isDue("0.2.0~rc1", "0.2.0")).to.equal(true);
+    expect(isDue("0.2.0", "0.2.0~rc1")).to.equal(false);
+  });
+});
