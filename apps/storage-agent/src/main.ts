@@ -1,7 +1,13 @@
 /** storage-agent: runs Ceph's daemons and mounts the shared file system. systemd unit cluster-os-storage. */
-import { STORAGE_MOUNT_POINT, storageBytes } from "@cluster-os/api";
+import { STORAGE_MOUNT_POINT, STORAGE_STATE_DIRECTORY, storageBytes } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
-import { createLogger, onShutdown, systemClock, systemRng } from "@cluster-os/std/drivers";
+import {
+  checkStateDirectory,
+  createLogger,
+  onShutdown,
+  systemClock,
+  systemRng,
+} from "@cluster-os/std/drivers";
 import { STORAGE_ROOTS } from "@cluster-os/storage";
 import { runAgent } from "./agent.ts";
 import { openDirectories } from "./directories/index.ts";
@@ -31,6 +37,7 @@ async function patience(): Promise<number> {
 const stopping = new AbortController();
 onShutdown((name) => stopping.abort(new Error(`received ${name}: shutting down`)));
 
+await checkStateDirectory(STORAGE_STATE_DIRECTORY);
 logger.info("storage-agent started", { pid: process.pid });
 await runAgent(
   {
