@@ -9,7 +9,7 @@
  * standard error. Needs root.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { MPI_NETWORK_PATH } from "@cluster-os/api";
+import { MPI_NETWORK_PATH, SlurmClusterSpecSchema } from "@cluster-os/api";
 import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
 import { markdownTable } from "./markdown.ts";
@@ -54,7 +54,7 @@ console.log(markdownTable(HEADERS, mpiRows(paths)));
 async function comparePaths(pair: Pair): Promise<void> {
   const isIdle = async () => ((await slurm.cluster()).status?.nodes?.available ?? 0) >= pair.length;
   await waitFor(isIdle, { what: "two SLURM nodes", ...WAIT });
-  const before = (await slurm.cluster()).spec?.mpiNetwork ?? null;
+  const before = SlurmClusterSpecSchema.parse((await slurm.cluster()).spec).mpiNetwork ?? null;
   await slurm.patch({ mpiNetwork: "Direct" });
   try {
     for (const machine of pair) {

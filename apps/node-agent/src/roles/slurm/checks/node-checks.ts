@@ -6,6 +6,7 @@ import {
   readSlurmConfig,
   SLURM_HEALTH_PATH,
   SLURM_NODE_DIRECTORY,
+  SlurmClusterSpecSchema,
   type SlurmHealthReport,
   type SlurmNodeStatus,
 } from "@cluster-os/api";
@@ -105,7 +106,8 @@ export class NodeChecks {
     const { host, seen } = this.#options;
     const objects = await seen();
     if (!objects) return 500;
-    const isDirect = objects.cluster?.spec?.mpiNetwork === "Direct";
+    const isDirect =
+      SlurmClusterSpecSchema.safeParse(objects.cluster?.spec ?? {}).data?.mpiNetwork === "Direct";
     const lans = isDirect ? (await host.lans()).slice(0, LAN_ADDRESSES_MAX) : [];
     // A node that waits for its DHCP lease does not move the whole cluster to the mesh.
     if (!isDirect || lans.length > 0) this.#lans = lans;
