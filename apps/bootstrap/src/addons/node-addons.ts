@@ -57,7 +57,7 @@ export class NodeAddons {
     const { machine, firewall } = this.#options;
     const { config, distribution, keys } = machine;
     const address = this.#options.view.selfAddress;
-    const kubeconfig = KUBELET_KUBECONFIG[distribution.name];
+    const kubeconfig = KUBELET_KUBECONFIG[distribution.name === "k3s" ? "k3s" : "kubeadm"];
     if (address === undefined || !existsSync(kubeconfig)) return;
     const name = nodeName(keys.identity.nodeId);
     const kube = (this.#kube ??= await openKube(kubeconfig, config.patience ?? 1));

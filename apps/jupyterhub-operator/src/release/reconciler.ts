@@ -94,6 +94,7 @@ const notReleased = (reason: string, message: string): Finding =>
 class ReleaseReconciler {
   readonly #context: JupyterContext;
   readonly #parts: ReleaseParts;
+  #addressPlan: Values | undefined;
   #manifest: { readonly revision: number; readonly objects: readonly AnyObject[] } | undefined;
 
   constructor(context: JupyterContext, parts: ReleaseParts) {
@@ -115,7 +116,8 @@ class ReleaseReconciler {
     };
 
     if (!(await claimNamespace(client, signal))) return blocked("NamespaceInUse", FOREIGN_NAMESPACE);
-    const desired = await this.#desired(hub, signal);
+    this.#addressPlan ??= (await client.find(RESOURCES.configMap, ADDRESS_PLAN_CONFIG_MAP, { signal }))?.data;
+    const desired = this.#desired(hub);
     if (typeof desired === "string") return blocked("InvalidSpec", desired);
     const history = await this.#history(signal);
     const step = planRelease(history, desired.digest, record, clock.wallTime());
@@ -148,14 +150,12 @@ class ReleaseReconciler {
   }
 
   /** Returns a message if the spec is not valid. */
-  async #desired({ spec, metadata }: JupyterHubObject, signal: AbortSignal): Promise<Desired | string> {
+  #desired({ spec, metadata }: JupyterHubObject): Desired | string {
     const parsed = JupyterHubSpec.safeParse(spec ?? {});
     if (!parsed.success)
       return parsed.error.issues.map(({ path, message }) => `spec.${path.join(".")}: ${message}`).join("; ");
     const { installation } = this.#parts;
-    const { client, patience } = this.#context;
-    const addressPlan = await client.find(RESOURCES.configMap, ADDRESS_PLAN_CONFIG_MAP, { signal });
-    const values = chartValues(parsed.data, installation, patience, addressPlan?.data);
+    const values = chartValues(parsed.data, installation, this.#context.patience, this.#addressPlan);
     const redeploy = metadata.annotations?.[JUPYTERHUB_REDEPLOY_ANNOTATION];
     return { values, digest: releaseDigest(values, installation.chartDigest, redeploy) };
   }
