@@ -86,7 +86,7 @@ describe("the keeper of snapshots", () => {
       config: {},
       clusterSettings: { current: CLUSTER_CONFIGURATION_DEFAULTS },
       view,
-      distribution: { name: "kubeadm", snapshot: () => Promise.reject(new Error("etcd is lost")) },
+      distribution: { snapshot: () => Promise.reject(new Error("etcd is lost")) },
       controlPlane: () => ({ leads: false }),
       trust: { authoritySeed: () => authority.seed, genesis: () => genesis },
       peers: peersOf(nodeId),
