@@ -335,6 +335,60 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: cluster-os-reserved-ports
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - services
+  matchConditions:
+    - name: who
+      expression: object.spec.type == "LoadBalancer" && oldObject.?status.?conditions.orValue([]).exists(c, c.type == "LanPortsAssigned" && c.status == "True")
+  validations:
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 22 && p.port <= 22)'
+      message: port 22/tcp is reserved for SSH; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 68 && p.port <= 68)'
+      message: port 68/udp is reserved for DHCP; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 5353 && p.port <= 5353)'
+      message: port 5353/udp is reserved for mDNS; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 8686 && p.port <= 8686)'
+      message: port 8686/tcp is reserved for gossip; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 8686 && p.port <= 8686)'
+      message: port 8686/udp is reserved for gossip; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 51820 && p.port <= 51820)'
+      message: port 51820/udp is reserved for WireGuard; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 16443 && p.port <= 16443)'
+      message: port 16443/tcp is reserved for the Kubernetes API; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999)'
+      message: port 61000-61999/tcp is reserved for MPI; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80)'
+      message: port 80/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
+      message: port 443/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-reserved-ports
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-reserved-ports
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: cluster-os-workspace-operator
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -395,6 +449,141 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-workspace-operator
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-services
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - services
+  matchConditions:
+    - name: who
+      expression: "true"
+  validations:
+    - expression: "!has(object.spec.externalIPs) || size(object.spec.externalIPs) == 0"
+      message: externalIPs are not allowed in a user's namespace, because they divert other traffic; use type LoadBalancer
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-services
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-services
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - pods
+  matchConditions:
+    - name: who
+      expression: "true"
+  validations:
+    - expression: "!has(object.spec.volumes) || object.spec.volumes.all(v, has(v.configMap) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) || has(v.image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))"
+      message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, image, persistentVolumeClaim, projected, secret"
+    - expression: '!object.spec.?priorityClassName.orValue("").startsWith("system-")'
+      message: system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-pods
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-pods
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-access
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - namespaces
+          - serviceaccounts
+      - apiGroups:
+          - rbac.authorization.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - DELETE
+        resources:
+          - rolebindings
+          - clusterrolebindings
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: '"cluster-os.dev/user" in (object == null ? oldObject : object).metadata.?labels.orValue({})'
+      message: workspace-operator manages only the access of users
+    - expression: request.resource.resource != "namespaces" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
+      message: workspace-operator creates only users' namespaces, at the baseline level
+    - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
+      message: workspace-operator grants roles only to users
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-access
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-access
   validationActions:
     - Deny
 ---

@@ -80,6 +80,7 @@ rules:
       - signers
     resourceNames:
       - kubernetes.io/kube-apiserver-client
+      - kubernetes.io/kubelet-serving
     verbs:
       - approve
   - apiGroups:

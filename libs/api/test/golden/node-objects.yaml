@@ -131,6 +131,7 @@ rules:
     resourceNames:
       - slurm-default-munge
       - slurm-default-database
+      - slurm-default-mail
     verbs:
       - get
       - list

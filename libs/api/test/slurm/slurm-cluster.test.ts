@@ -33,6 +33,7 @@ describe("SlurmCluster", () => {
       partitions: [
         { name: "all", default: true, maxTime: "UNLIMITED", priorityTier: 1, exclusive: false, state: "Up" },
       ],
+      accounting: "Managed",
       auth: "munge",
       keys: { rotationInterval: "720h" },
       controller: { preference: [], replicas: 3, leaseSeconds: 6 },
