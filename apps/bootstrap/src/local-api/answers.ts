@@ -103,6 +103,7 @@ async function reportOf(options: LocalAnswersOptions): Promise<NodeStatus> {
     stateError: options.stateFile.problem,
     settingsProblem: machine.clusterSettings.problem,
     pathProblem: options.pathProblem(),
+    imageProblems: kubernetes.images.problems,
     addressPlanProblems: addressPlanProblems({
       plan: view.addressPlan,
       configured: config.addressPlan,

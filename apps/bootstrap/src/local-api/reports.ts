@@ -185,6 +185,7 @@ export interface NodeReportInput {
   /** What is wrong with the paths of the mesh, if anything is. */
   readonly pathProblem: string | undefined;
   readonly addressPlanProblems: readonly Problem[];
+  readonly imageProblems?: readonly Problem[];
   /** How many times slower than usual the machines are. */
   readonly patience: number;
 }
@@ -279,6 +280,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
           ]),
       ...(input.stateError === undefined ? [] : [stateProblem(input.stateError)]),
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
+      ...(input.imageProblems ?? []),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
       ...input.addressPlanProblems,
