@@ -1,4 +1,4 @@
-import { readSlurmConfig } from "@cluster-os/api";
+import { readSlurmConfig, SlurmClusterSpecSchema } from "@cluster-os/api";
 import type { SlurmSeen } from "./wish.ts";
 
 /**
@@ -10,5 +10,6 @@ export function jobGpusOf({ cluster, config }: SlurmSeen, node: string): readonl
     .split("\n")
     .filter((line) => line.startsWith(`NodeName=${node} `))
     .flatMap((line) => / Name=gpu File=(\S+)/.exec(line)?.[1] ?? []);
-  return files.length > 0 || cluster?.spec?.resources?.gpuPercent === 0 ? files : undefined;
+  const spec = SlurmClusterSpecSchema.safeParse(cluster?.spec).data;
+  return files.length > 0 || spec?.resources.gpuPercent === 0 ? files : undefined;
 }
