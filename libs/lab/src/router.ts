@@ -1,4 +1,5 @@
 import { emptyNamespace } from "./drivers/clean.ts";
+import { NAMESPACES } from "./drivers/ip.ts";
 import { copyToWebRoot, isInWebRoot, startRouter } from "./drivers/lan.ts";
 import { LabError } from "./lab-error.ts";
 import type { LanSite } from "./lan.ts";
@@ -35,6 +36,11 @@ export class Router {
   async urlOf(path: string): Promise<string | undefined> {
     const site = await this.#site();
     return (await isInWebRoot(site, path)) ? `http://${site.router}/${path}` : undefined;
+  }
+
+  /** The path of its network namespace, for further servers. They end with the router's own. */
+  async networkNamespace(): Promise<string> {
+    return `${NAMESPACES}/${(await this.#site()).names.router}`;
   }
 
   /** Stops its services. Machines keep the leases that they have. */

@@ -22,8 +22,6 @@ const SETTINGS_MS = 5_000;
 const PIECE_MS = 120_000;
 const FIRST_RETRY_MS = 5_000;
 const RECHECK_MS = 5 * 60_000;
-/** The time between the restarts of two servers, where a restart includes etcd. */
-const STAGGER_MS = 60_000;
 
 export interface ImagesPartOptions {
   readonly self: NodeId;
@@ -48,7 +46,6 @@ export class ImagesPart {
   readonly #blobs: Blobs;
   #registryProblems: readonly string[] = [];
   #report: ImageReport = [];
-  #restartAt: Instant | undefined;
   #last: { images: readonly ImportedImage[]; failures: number; nextAt: Instant } | undefined;
 
   constructor(options: ImagesPartOptions) {
@@ -140,23 +137,12 @@ export class ImagesPart {
     });
   }
 
-  /** Pods keep running. Returns false while it is not this server's turn. */
-  async #restart(cancelSignal: AbortSignal): Promise<boolean> {
-    const { view, self, clock, patience, logger } = this.#options;
-    const { units, hostsControlPlane } = this.#runtime;
-    if (hostsControlPlane && view.isServer(self)) {
-      const ready = view.readyServers(view.epoch.epoch);
-      if (view.servers.some((server) => !ready.includes(server))) {
-        this.#restartAt = undefined;
-        return false;
-      }
-      this.#restartAt ??= clock.now() + view.servers.indexOf(self) * STAGGER_MS * patience;
-      if (clock.now() < this.#restartAt) return false;
-    }
-    this.#restartAt = undefined;
-    logger.info("restarting the container runtime, because the proxy changed");
-    await execa("systemctl", ["try-restart", ...units], { cancelSignal });
-    return true;
+  /** Pods keep running. */
+  async #restart(cancelSignal: AbortSignal): Promise<void> {
+    const { unit } = this.#runtime;
+    if (unit === undefined) return;
+    this.#options.logger.info("restarting the container runtime, because the proxy changed");
+    await execa("systemctl", ["try-restart", unit], { cancelSignal });
   }
 
   /** The other nodes that are ready, from a random one on, which spreads the load. */

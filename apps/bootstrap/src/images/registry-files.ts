@@ -14,10 +14,9 @@ export async function applyRegistries(
   const bundlePath = join(stateDirectory, "authorities.crt");
   if (bundle !== "") await writeFileIfChanged(bundlePath, bundle, { mode: 0o644 });
   const desired = renderHosts(mirrors, bundle === "" ? undefined : bundlePath);
-  const existing = await Array.fromAsync(glob("*/hosts.toml", { cwd: hostsDirectory }), (file) =>
-    dirname(file),
-  );
-  for (const name of new Set([...desired.keys(), ...existing])) {
+  const names = new Set(desired.keys());
+  for await (const file of glob("*/hosts.toml", { cwd: hostsDirectory })) names.add(dirname(file));
+  for (const name of names) {
     const path = join(hostsDirectory, name, "hosts.toml");
     const text = desired.get(name);
     if ((await readFileIfExists(path))?.toString().startsWith(HOSTS_HEADER) === false) {
@@ -33,14 +32,11 @@ export async function applyRegistries(
   return problems;
 }
 
-/**
- * Writes the proxy's environment file and calls `restart`, which returns false to postpone it. The restart is recorded
- * afterwards, so that an interrupted change is repeated.
- */
+/** Writes the proxy's environment file. The restart is recorded afterwards, so that an interrupted change is repeated. */
 export async function applyProxy(
   stateDirectory: string,
   text: string,
-  restart: () => Promise<boolean>,
+  restart: () => Promise<void>,
 ): Promise<void> {
   const [path, applied] = [join(stateDirectory, "proxy.env"), join(stateDirectory, "proxy.applied")];
   const read = async (file: string) => (await readFileIfExists(file))?.toString() ?? "";
@@ -48,6 +44,7 @@ export async function applyProxy(
     await writeFileIfChanged(applied, "pending\n", { mode: 0o644 });
     await writeFileIfChanged(path, text, { mode: 0o644 });
   }
-  if ((await read(applied)) !== text && (await restart()))
-    await writeFileIfChanged(applied, text, { mode: 0o644 });
+  if ((await read(applied)) === text) return;
+  await restart();
+  await writeFileIfChanged(applied, text, { mode: 0o644 });
 }

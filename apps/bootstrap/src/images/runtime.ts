@@ -8,12 +8,10 @@ export interface Runtime {
   /** containerd reads the hosts.toml files in here at each pull. */
   readonly hostsDirectory: string;
   readonly stateDirectory: string;
-  /** The units that read proxy.env in the state directory. */
-  readonly units: readonly string[];
+  /** The unit to restart when proxy.env changes. The k3s driver does that itself, one server at a time. */
+  readonly unit?: string;
   /** k3s passes variables with this prefix to containerd alone. */
   readonly variablePrefix: string;
-  /** Whether restarting the units also restarts etcd and the API server. */
-  readonly hostsControlPlane: boolean;
   readonly kubeletKubeconfig: string;
 }
 
@@ -26,9 +24,7 @@ export function runtimeOf(distribution: string): Runtime {
       root: `${K3S_AGENT}/containerd`,
       hostsDirectory: `${K3S_AGENT}/etc/containerd/certs.d`,
       stateDirectory: IMAGES_DIRECTORY,
-      units: ["k3s.service", "k3s-agent.service"],
       variablePrefix: "CONTAINERD_",
-      hostsControlPlane: true,
       kubeletKubeconfig: `${K3S_AGENT}/kubelet.kubeconfig`,
     };
   return {
@@ -36,9 +32,8 @@ export function runtimeOf(distribution: string): Runtime {
     root: "/var/lib/containerd",
     hostsDirectory: "/etc/containerd/certs.d",
     stateDirectory: IMAGES_DIRECTORY,
-    units: ["containerd.service"],
+    unit: "containerd.service",
     variablePrefix: "",
-    hostsControlPlane: false,
     kubeletKubeconfig: "/etc/kubernetes/kubelet.conf",
   };
 }

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { posix } from "node:path";
-import { compose, Readable } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { imageSizeText, MAX_IMAGE_BYTES, MAX_IMAGE_DOCUMENT_BYTES } from "@cluster-os/api";
 import { Parser, type ReadEntry } from "tar";
@@ -127,5 +127,9 @@ async function decompress(source: Chunks): Promise<{ compression: string | undef
     yield* { [Symbol.asyncIterator]: () => iterator };
   }
   const format = COMPRESSIONS.find(({ magic }) => head.toString("hex", 0, MAGIC_BYTES).startsWith(magic));
-  return { compression: format?.name, chunks: format ? compose(whole(), format.open()) : whole() };
+  // Errors reach the reader of the last stream.
+  return {
+    compression: format?.name,
+    chunks: format ? pipeline(whole(), format.open(), () => undefined) : whole(),
+  };
 }

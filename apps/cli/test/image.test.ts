@@ -1,0 +1,150 @@
+import { randomBytes } from "node:crypto";
+import { mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { gzipSync, zstdCompressSync } from "node:zlib";
+import { IMAGE_REPORT_ANNOTATION, MAX_IMAGE_BYTES, MAX_IMPORTED_IMAGES } from "@cluster-os/api";
+import {
+  blobPath,
+  descriptorOf,
+  dockerFiles,
+  MANIFEST_TYPE,
+  ociFiles,
+  tarOf,
+  testImage,
+  type TestImage,
+} from "@cluster-os/tools/image-archive";
+import { expect } from "chai";
+import { execa } from "execa";
+import { stateOn, withImages } from "../src/commands/image/cluster.ts";
+import { fullName, readImages } from "../src/commands/image/read.ts";
+import { uploadBlobs, type UploadTarget } from "../src/commands/image/upload.ts";
+
+const NAME = "example.org/app:1";
+
+describe("cluster-os image", function () {
+  this.timeout(60_000);
+  let directory: string;
+  let file: string;
+  let image: TestImage;
+
+  async function read(archive: Buffer, name?: string) {
+    await writeFile(file, archive);
+    return readImages(file, name);
+  }
+  const failure = (attempt: Promise<unknown>) => attempt.then(() => "accepted", String);
+  const overwrite = (bytes: Buffer, at: number) => Buffer.from(bytes).fill("damage", at, at + 6);
+
+  before(async () => {
+    directory = await mkdtemp(join(tmpdir(), "image-"));
+    file = join(directory, "archive");
+    image = await testImage({ data: randomBytes(2_500_000) });
+  });
+  after(() => rm(directory, { recursive: true }));
+
+  it("reads an OCI archive, plain or compressed", async () => {
+    const archive = await tarOf({ empty: "", ...ociFiles(image, NAME) });
+    for (const bytes of [archive, gzipSync(archive), zstdCompressSync(archive)])
+      expect((await read(bytes))[0]).to.include({ name: NAME, digest: image.digest });
+  });
+
+  it("reads every tag of a Docker archive", async () => {
+    const names = [NAME, "localhost/app:2"];
+    expect((await read(await tarOf(dockerFiles(image, ...names)))).map(({ name }) => name)).to.deep.equal(
+      names,
+    );
+  });
+
+  it("takes amd64 from an index whose other platforms were not saved", async () => {
+    const entry = (blob: Buffer, architecture: string) => ({
+      ...descriptorOf(MANIFEST_TYPE, blob),
+      platform: { os: "linux", architecture },
+    });
+    const manifest = Buffer.from(
+      JSON.stringify({ manifests: [entry(Buffer.from("{}"), "arm64"), entry(image.manifest, "amd64")] }),
+    );
+    const archive = await tarOf({ ...ociFiles(image), ...ociFiles({ ...image, manifest }) });
+    expect((await read(archive, NAME))[0]).to.include({ name: NAME, digest: image.digest });
+  });
+
+  it("completes names as the kubelet does", () => {
+    expect(fullName("app")).to.match(/^[a-z.]+\/library\/app:latest$/);
+    expect(fullName("lab/app:1")).to.match(/^[a-z.]+\/lab\/app:1$/);
+    expect(fullName("example.org:5000/app")).to.equal("example.org:5000/app:latest");
+  });
+
+  it("refuses archives that are cut off or overwritten", async () => {
+    const [oci, docker] = [await tarOf(ociFiles(image, NAME)), await tarOf(dockerFiles(image, NAME))];
+    for (const whole of [oci, docker, gzipSync(oci), zstdCompressSync(docker)])
+      for (const at of [0, 100, 1_200_000])
+        for (const bytes of [whole.subarray(0, at), overwrite(whole, at)])
+          expect(await failure(read(bytes)), `at ${at}`).to.match(/damaged.*nothing was changed/);
+  });
+
+  it("says what else is wrong with an archive", async () => {
+    const { [blobPath(image.layer)]: _layer, ...incomplete } = ociFiles(image, NAME);
+    for (const [files, message] of [
+      [incomplete, "is missing"],
+      [{ "etc/hostname": "a container's files" }, "neither index.json"],
+      [ociFiles(await testImage({ data: "" }, "arm64"), NAME), "linux/arm64"],
+      [ociFiles(image), "has no name"],
+      [ociFiles(image, "My App"), "lower-case"],
+      [ociFiles(image, "registry.local/pause:3.10"), "reserved"],
+    ] as const)
+      expect(await failure(read(await tarOf(files)))).to.contain(message);
+    expect(await failure(readImages(directory))).to.contain("not a regular file");
+    await truncate(file, MAX_IMAGE_BYTES + 1);
+    expect(await failure(readImages(file))).to.contain("over the limit");
+  });
+
+  it("stages all blobs, or none if the file has changed since the check", async () => {
+    const staging = join(directory, "staging");
+    const machine: UploadTarget["machine"] = {
+      async capture([program = "", ...args], options) {
+        // The result must not depend on this host's free space.
+        if (program === "stat") return { exitCode: 0, stdout: "4096 100000 100000", stderr: "" };
+        const {
+          exitCode = 1,
+          stdout,
+          stderr,
+        } = await execa(program, args, { input: options?.input ?? "", reject: false });
+        return { exitCode, stdout, stderr };
+      },
+    };
+    const archive = await tarOf(ociFiles(image, NAME));
+    const images = await read(archive);
+    const upload = () => uploadBlobs(file, images, { machine, program: "cluster-os", staging });
+    await writeFile(file, overwrite(archive, 1_000_000));
+    expect(await failure(upload())).to.contain("cannot copy");
+    expect(await readdir(staging)).to.deep.equal([]);
+    await writeFile(file, archive);
+    await upload();
+    expect(await readdir(staging)).to.have.members(
+      [image.manifest, image.config, image.layer].map((blob) => basename(blobPath(blob))),
+    );
+  });
+
+  it("replaces an image in a full list, but adds none", () => {
+    const entry = (tag: number) => ({ name: `${NAME}${tag}`, digest: image.digest, sizeBytes: 1 });
+    const full = Array.from({ length: MAX_IMPORTED_IMAGES }, (_, tag) => entry(tag));
+    expect(withImages(full, [entry(0)])).to.deep.equal(full);
+    expect(() => withImages(full, [entry(100)])).to.throw("at most");
+  });
+
+  it("does not count a node that has another version", () => {
+    const wanted = { name: NAME, digest: image.digest, sizeBytes: 1 };
+    const state = (change: object, status = "True") => {
+      const annotations = { [IMAGE_REPORT_ANNOTATION]: JSON.stringify([{ ...wanted, ...change }]) };
+      return stateOn(
+        { metadata: { name: "n", annotations }, status: { conditions: [{ type: "Ready", status }] } },
+        wanted,
+      ).state;
+    };
+    expect([
+      state({}),
+      state({ digest: "old" }),
+      state({ digest: "old" }, "Unknown"),
+      state({ problem: "full" }),
+    ]).to.deep.equal(["present", "pending", "down", "failed"]);
+  });
+});
