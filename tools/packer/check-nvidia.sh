@@ -16,5 +16,5 @@ in_new_chroot trixie ca-certificates,kmod,systemd "
   rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
   cp /build/debian.sources /etc/apt/sources.list.d/
   /build/guest/install-nvidia.sh $series /build/toolkit
-  systemd-analyze verify --man=no /etc/systemd/system/nvidia-cdi.service"
+  systemd-analyze verify --man=no /etc/systemd/system/nvidia-*.service /etc/systemd/system/nvidia-*.path"
 echo "The NVIDIA $series module compiles."

@@ -1,6 +1,6 @@
 #!/bin/bash
 # install-nvidia.sh SERIES TOOLKIT_DIRECTORY: adds the NVIDIA driver without graphics, the container toolkit's programs from
-# TOOLKIT_DIRECTORY, and a service that describes the GPUs to container runtimes. Run it as root in a Debian 13 node image or
+# TOOLKIT_DIRECTORY, and the services that offer the GPUs to pods. Run it as root in a Debian 13 node image or
 # chroot, before provision.sh.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
@@ -33,7 +33,9 @@ version=$(modinfo --field version "$module")
 [[ $version == "$series".* ]] || fail "$module has the version $version, which is not of the series $series"
 echo "Built the NVIDIA module $version for Linux $kernel: $module"
 
-install -m 755 -t /usr/bin "$toolkit"/{nvidia-ctk,nvidia-cdi-hook}
+install -m 755 -t /usr/bin "$toolkit"/{nvidia-ctk,nvidia-cdi-hook,nvidia-device-plugin}
 nvidia-ctk --version
-install -m 644 -t /etc/systemd/system "$here/nvidia-cdi.service"
-systemctl enable nvidia-cdi.service
+nvidia-device-plugin --version
+install -m 755 -t /usr/sbin "$here/nvidia-pod-gpus"
+install -m 644 -t /etc/systemd/system "$here"/nvidia-*.{service,path}
+systemctl enable nvidia-cdi.service nvidia-device-plugin.service nvidia-pod-gpus.{service,path}
