@@ -107,6 +107,10 @@ describe("imported images with a real containerd", function () {
     expect(await ctr("images", "list", "--quiet")).to.equal(
       `${second.name}\nexample.org/app@${second.digest}`,
     );
+    // The name that the CRI plugin adds on a node.
+    const id = `sha256:${"1".repeat(64)}`;
+    await ctr("images", "tag", second.name, id);
+    await ctr("images", "label", "--replace-all", id, "other=label");
     await apply();
     expect(await ctr("images", "list", "--quiet")).to.equal("");
   });

@@ -69,7 +69,9 @@ export class Blobs {
     const path = await this.#fetch(image, { digest: image }, signal);
     const { mediaType, config, layers } = await readManifest(path);
     const missing = layers.filter(({ digest }) => !this.#find(digest));
-    const needed = missing.reduce((sum, { size }) => sum + size, sizeBytes);
+    // A further name for an image that containerd has takes no space.
+    const isKnown = existsSync(join(this.#content, digestHex(image)));
+    const needed = missing.reduce((sum, { size }) => sum + size, isKnown ? 0 : sizeBytes);
     const problem = imageSpaceProblem(needed, await statfs(this.#staging));
     if (problem !== undefined) throw new Error(problem);
     const files = new Set([path]);

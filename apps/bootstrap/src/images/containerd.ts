@@ -57,7 +57,7 @@ export class Containerd {
     await rm(layout, { recursive: true });
   }
 
-  /** Containers keep running. The image keeps its ID until the kubelet needs the space. */
+  /** Containers keep running. */
   async remove(names: readonly string[], signal: AbortSignal): Promise<void> {
     if (names.length > 0) await this.#ctr(["images", "remove", ...names], signal);
   }

@@ -41,11 +41,21 @@ export async function importImages(
     }
   }
   // Last, so that a new version reuses the layers of the one that it replaces.
-  const desired = new Set(images.flatMap(namesOf));
-  const obsolete = references.filter(({ name, imported }) => imported !== undefined && !desired.has(name));
-  await containerd.remove(
-    obsolete.map(({ name }) => name),
-    signal,
-  );
+  await containerd.remove(obsoleteNames(images, await containerd.list(signal)), signal);
   return report;
+}
+
+/** The CRI plugin also names each image by its ID. That name goes with the last other one, which frees the disk space. */
+function obsoleteNames(
+  images: readonly ImportedImage[],
+  references: readonly Reference[],
+): readonly string[] {
+  const desired = new Set(images.flatMap(namesOf));
+  const isObsolete = ({ name, imported }: Reference) => imported !== undefined && !desired.has(name);
+  return [...Map.groupBy(references, ({ digest }) => digest).values()].flatMap((group) => {
+    const obsolete = group.filter(isObsolete);
+    const isUnused =
+      obsolete.length > 0 && group.every((one) => isObsolete(one) || one.name.startsWith("sha256:"));
+    return (isUnused ? group : obsolete).map(({ name }) => name);
+  });
 }
