@@ -67,6 +67,16 @@ describe("cluster-os image", function () {
     expect((await read(archive, NAME))[0]).to.include({ name: NAME, digest: image.digest });
   });
 
+  it("reads a layer of several zstd frames", async () => {
+    const frames = [image.plainLayer.subarray(0, 512), image.plainLayer.subarray(512)];
+    const layer = Buffer.concat(frames.map((frame) => zstdCompressSync(frame)));
+    const layers = [descriptorOf("application/vnd.oci.image.layer.v1.tar+zstd", layer)];
+    const manifest = Buffer.from(JSON.stringify({ ...JSON.parse(image.manifest.toString()), layers }));
+    const archive = await tarOf(ociFiles({ ...image, manifest, layer }, NAME));
+    expect(await read(archive)).to.have.length(1);
+    expect(await failure(read(overwrite(archive, 1_000_000)))).to.contain("wrong checksum");
+  });
+
   it("completes names as the kubelet does", () => {
     expect(fullName("app")).to.match(/^[a-z.]+\/library\/app:latest$/);
     expect(fullName("lab/app:1")).to.match(/^[a-z.]+\/lab\/app:1$/);

@@ -10,6 +10,8 @@ import { Parser, type ReadEntry } from "tar";
 const MAX_ENTRIES = 10_000;
 const MAX_TEXT_BYTES = 16 * MAX_IMAGE_DOCUMENT_BYTES;
 const MAGIC_BYTES = 4;
+/** A typical ratio, for the size of a layer that is not unpacked here. */
+const ZSTD_RATIO = 3;
 const COMPRESSIONS = [
   { name: "gzip", magic: "1f8b08", open: createGunzip },
   { name: "zstd", magic: "28b52ffd", open: createZstdDecompress },
@@ -23,7 +25,8 @@ interface Content {
 export interface ArchiveFile extends Content {
   readonly path: string;
   readonly compression: string | undefined;
-  readonly unpacked: Content;
+  /** With zstd, the digest is unknown and the size is an estimate. */
+  readonly unpacked: { readonly digest?: string; readonly size: number };
   /** The content of a small file that may be JSON. */
   readonly text: string | undefined;
 }
@@ -93,13 +96,14 @@ async function scanFile(entry: ReadEntry, path: string): Promise<ArchiveFile> {
       yield chunk;
     }
   }
-  const { compression, chunks } = await decompress(read());
+  // Node reads only the first zstd frame, and Podman writes layers with one frame for each file.
+  const { compression, chunks } = await decompress(read(), "zstd");
   let size = 0;
   for await (const chunk of chunks) {
     size += chunk.length;
     if (Math.max(size, entry.size) > MAX_IMAGE_BYTES)
       throw new Error(`a layer is over the limit of ${imageSizeText(MAX_IMAGE_BYTES)}`);
-    if (compression) unpacked.update(chunk);
+    if (compression === "gzip") unpacked.update(chunk);
   }
   const digest = `sha256:${stored.digest("hex")}`;
   const content = Buffer.concat(kept);
@@ -108,13 +112,19 @@ async function scanFile(entry: ReadEntry, path: string): Promise<ArchiveFile> {
     digest,
     size: entry.size,
     compression,
-    unpacked: { digest: compression ? `sha256:${unpacked.digest("hex")}` : digest, size },
+    unpacked:
+      compression === "zstd"
+        ? { size: size * ZSTD_RATIO }
+        : { digest: compression ? `sha256:${unpacked.digest("hex")}` : digest, size },
     text: /^\s*[[{]/.test(content.toString("latin1", 0, 64)) ? content.toString() : undefined,
   };
 }
 
-/** Recognizes the compression by the first bytes. */
-async function decompress(source: Chunks): Promise<{ compression: string | undefined; chunks: Chunks }> {
+/** Recognizes the compression by the first bytes, and undoes it unless it is `keep`. */
+async function decompress(
+  source: Chunks,
+  keep?: string,
+): Promise<{ compression: string | undefined; chunks: Chunks }> {
   const iterator = source[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (head.length < MAGIC_BYTES) {
@@ -130,6 +140,6 @@ async function decompress(source: Chunks): Promise<{ compression: string | undef
   // Errors reach the reader of the last stream.
   return {
     compression: format?.name,
-    chunks: format ? pipeline(whole(), format.open(), () => undefined) : whole(),
+    chunks: format && format.name !== keep ? pipeline(whole(), format.open(), () => undefined) : whole(),
   };
 }

@@ -103,7 +103,11 @@ function checkImage(
     );
   if (layers.length !== rootfs.diff_ids.length)
     throw new Error(`an image has ${layers.length} layers instead of ${rootfs.diff_ids.length}`);
-  const damaged = layers.find(({ unpacked }, index) => unpacked.digest !== rootfs.diff_ids[index]);
+  const damaged = layers.find(({ path, digest, unpacked }, index) =>
+    unpacked.digest === undefined
+      ? !path.includes(digestHex(digest))
+      : unpacked.digest !== rootfs.diff_ids[index],
+  );
   if (damaged) throw wrongChecksum(damaged);
   const sizeBytes = layers.reduce((sum, { size, unpacked }) => sum + size + unpacked.size, config.size);
   return { manifest, digest: `sha256:${hash("sha256", manifest)}`, blobs: [config, ...layers], sizeBytes };
