@@ -53,6 +53,12 @@ describe("registry and proxy settings", () => {
     ]);
   });
 
+  it("exempts the cluster's own images from a mirror for all registries", () => {
+    expect(renderHosts([{ registry: "*", urls: [URL] }], undefined).get("registry.local")).to.match(
+      /\[host\]\n$/,
+    );
+  });
+
   it("reports a damaged CA, and changes only its own files", async () => {
     const runtime = { stateDirectory, hostsDirectory: join(stateDirectory, "hosts") };
     expect(await applyRegistries(runtime)).to.deep.equal([]);

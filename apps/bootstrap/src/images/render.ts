@@ -4,7 +4,8 @@ import type { ProxySettings, RegistrySettings } from "@cluster-os/api";
 export const HOSTS_HEADER =
   "# Rendered by cluster-os-bootstrap from spec.registries. Changes are overwritten.";
 const ALL_REGISTRIES = "_default";
-const NEVER_PROXIED = ["localhost", "127.0.0.0/8", "::1", "registry.local", ".svc", ".cluster.local"];
+const SYSTEM_REGISTRY = "registry.local";
+const NEVER_PROXIED = ["localhost", "127.0.0.0/8", "::1", SYSTEM_REGISTRY, ".svc", ".cluster.local"];
 
 /** Leaves out damaged certificates, because containerd fails every pull if it cannot load the bundle. */
 export function renderAuthorities(entries: readonly string[]): { bundle: string; problems: string[] } {
@@ -42,6 +43,9 @@ export function renderHosts(
   if (bundlePath !== undefined) files.set(ALL_REGISTRIES, render([]));
   for (const { registry, urls } of mirrors ?? [])
     files.set(registry === "*" ? ALL_REGISTRIES : registry, render(urls));
+  // Otherwise any pod that always pulls could replace one of the cluster's own images with the mirror's.
+  if (mirrors?.some(({ registry }) => registry === "*") && !files.has(SYSTEM_REGISTRY))
+    files.set(SYSTEM_REGISTRY, render([]));
   return files;
 }
 

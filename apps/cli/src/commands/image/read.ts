@@ -1,23 +1,22 @@
 import { access, constants, stat } from "node:fs/promises";
 import { ImageName, imageSizeText, MAX_IMAGE_BYTES, type ImportedImage } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
+import { parseFamiliarName, Reference } from "@swimlane/docker-reference";
 import { CommandError } from "../../command.ts";
 import { scanArchive } from "./archive.ts";
 import { findImages, type ArchivedImage } from "./contents.ts";
 
-/** What the kubelet assumes for a name without a registry. */
-const DEFAULT_REGISTRY = "docker.io";
-
 export type NamedImage = ArchivedImage & ImportedImage;
 
-/** Completes a name in the way that the kubelet does before it looks an image up. */
+/** Completes a name in the way that the kubelet does before it looks an image up. It does not validate the name. */
 export function fullName(name: string): string {
-  const [first = "", ...rest] = name.split("/");
-  const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
-  const registry = hasRegistry && first !== `index.${DEFAULT_REGISTRY}` ? first : DEFAULT_REGISTRY;
-  const path = hasRegistry ? rest.join("/") : name;
-  const library = registry === DEFAULT_REGISTRY && !path.includes("/") ? "library/" : "";
-  return `${registry}/${library}${path}${path.includes(":") ? "" : ":latest"}`;
+  try {
+    // The library's own parser takes exponential time for some invalid names.
+    const full = parseFamiliarName(name, (repository) => new Reference({ repository })).repository ?? name;
+    return full.includes(":", full.indexOf("/")) ? full : `${full}:latest`;
+  } catch {
+    return name;
+  }
 }
 
 /** Reads the whole archive, and throws unless all its images are intact and have names. `rename` is --name. */
