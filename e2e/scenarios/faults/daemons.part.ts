@@ -24,8 +24,8 @@ const ROUNDS_MS = 12_000;
 const MESH_MS = 10_000;
 const UNIT_FOLDER = join(import.meta.dirname, "../../../infra/systemd");
 
-/** Objects in which Kubernetes counts the pods that are ready. */
-const COUNTS = "(DaemonSet|Deployment|ReplicaSet|Endpoints|EndpointSlice|PodDisruptionBudget)";
+/** Objects in which Kubernetes counts the pods that are ready. The metrics APIService exists only while its pod is ready. */
+const COUNTS = "(DaemonSet|Deployment|ReplicaSet|Endpoints|EndpointSlice|PodDisruptionBudget|APIService)";
 
 /**
  * A ClusterNode that was written, and is as it was, the times of its conditions too. Where node-agent asks SLURM in the second in which that

@@ -35,7 +35,7 @@ export function describeShare(machine: () => Machine, nodes: number): void {
     return clusterOs(["shell", machine().name, "--", ...command]);
   };
 
-  it("the share of jobs is a limit of slurmd's unit, in which they run, and follows the spec", async function () {
+  it("the memory limit of jobs follows the spec", async function () {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const bytes = await memoryMax();
     await share(1);
