@@ -129,6 +129,8 @@ function startServer(folder: string, etcdPort: number, port: number) {
     "tls-cert-file": file("server.crt"),
     "tls-private-key-file": file("server.key"),
     "token-auth-file": file("tokens.csv"),
+    "feature-gates": "MutatingAdmissionPolicy=true",
+    "runtime-config": "admissionregistration.k8s.io/v1beta1=true",
     "authorization-mode": "RBAC",
     "service-cluster-ip-range": "10.96.0.0/16",
     "service-account-issuer": "https://kubernetes.default.svc",
