@@ -29,5 +29,9 @@ ${machine.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".
     conf_dir = "/etc/cni/net.d"
   [plugins."io.containerd.grpc.v1.cri".registry]
     config_path = "/etc/containerd/certs.d"
+
+# Users could otherwise open an image's device files from a shell on the node.
+[plugins."io.containerd.snapshotter.v1.overlayfs"]
+  mount_options = ["nodev"]
 `;
 }
