@@ -124,7 +124,12 @@ describe("what an upgrade makes of the configuration that all servers have in co
     expect(after).to.deep.equal({
       clusterName: "old",
       apiServer: {
-        extraArgs: [own, { name: "default-not-ready-toleration-seconds", value: "20" }],
+        extraArgs: [
+          own,
+          { name: "default-not-ready-toleration-seconds", value: "20" },
+          { name: "feature-gates", value: "MutatingAdmissionPolicy=true" },
+          { name: "runtime-config", value: "admissionregistration.k8s.io/v1beta1=true" },
+        ],
         certSANs: ["a"],
       },
     });

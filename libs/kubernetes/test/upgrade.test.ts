@@ -98,6 +98,8 @@ describe("an upgrade by kubeadm's driver", () => {
       extraArgs: [
         { name: "default-not-ready-toleration-seconds", value: "20" },
         { name: "default-unreachable-toleration-seconds", value: "20" },
+        { name: "feature-gates", value: "MutatingAdmissionPolicy=true" },
+        { name: "runtime-config", value: "admissionregistration.k8s.io/v1beta1=true" },
       ],
     });
     for (const { host } of machines) expect(host.kubelet).to.equal(`hyperkube ${NEW}`);

@@ -10,13 +10,16 @@ const POD_TOLERATION_S = 20;
 /** On slow machines an etcd that answers late is no reason to call the API server unhealthy, either: by default 2 s are. */
 export function apiServerArgs(patience: number): Readonly<Record<string, string>> {
   const toleration = String(POD_TOLERATION_S * patience);
-  const tolerations = {
+  const common = {
     "default-not-ready-toleration-seconds": toleration,
     "default-unreachable-toleration-seconds": toleration,
+    // For the defaults of pods in users' namespaces.
+    "feature-gates": "MutatingAdmissionPolicy=true",
+    "runtime-config": "admissionregistration.k8s.io/v1beta1=true",
   };
-  if (patience === 1) return tolerations;
+  if (patience === 1) return common;
   return {
-    ...tolerations,
+    ...common,
     "etcd-healthcheck-timeout": duration(2 * patience),
     "etcd-readycheck-timeout": duration(2 * patience),
   };

@@ -59,6 +59,10 @@ apiServer:
       value: "20"
     - name: default-unreachable-toleration-seconds
       value: "20"
+    - name: feature-gates
+      value: MutatingAdmissionPolicy=true
+    - name: runtime-config
+      value: admissionregistration.k8s.io/v1beta1=true
 controllerManager:
   extraArgs:
     - name: allocate-node-cidrs

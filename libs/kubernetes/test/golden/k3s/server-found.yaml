@@ -40,6 +40,8 @@ kube-apiserver-arg:
   - anonymous-auth=true
   - default-not-ready-toleration-seconds=20
   - default-unreachable-toleration-seconds=20
+  - feature-gates=MutatingAdmissionPolicy=true
+  - runtime-config=admissionregistration.k8s.io/v1beta1=true
 kube-controller-manager-arg:
   - allocate-node-cidrs=false
   - node-monitor-grace-period=20s
