@@ -4,6 +4,7 @@ import {
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
   userNamespace,
+  userPodDefaults,
   userServiceAccount,
   userServiceAccountName,
   WORKSPACE_OPERATOR_USER,
@@ -38,7 +39,9 @@ const ofAda = (kind: string, spec: object) => ({
   metadata: { name: "web", namespace: "user-ada" },
   spec,
 });
-const pod = (spec: object) => ofAda("Pod", { containers: [{ name: "web", image: "web" }], ...spec });
+const container = (name: string, securityContext?: object) => ({ name, image: "web", securityContext });
+const pod = (spec: object) =>
+  ofAda("Pod", { containers: [container("web", { capabilities: { drop: ["ALL"] } })], ...spec });
 const outcome = (client: KubeClient, object: AnyObject) =>
   client.create(resourceOf(object), object).then(() => "accepted", describeError);
 
@@ -139,6 +142,12 @@ describe("users' access to Kubernetes, on a real API server", function () {
 
   const ports = [{ port: 80 }];
   for (const [what, object, expected] of [
+    ["default capabilities", pod({ initContainers: [container("init")] }), "all initContainers need"],
+    [
+      "MKNOD added back",
+      pod({ containers: [container("web", { capabilities: { drop: ["ALL"], add: ["MKNOD"] } })] }),
+      "all containers need",
+    ],
     ["the host's PIDs", pod({ hostPID: true }), "violates PodSecurity"],
     ["a host path", pod({ volumes: [{ name: "v", hostPath: { path: "/srv" } }] }), "violates PodSecurity"],
     [
@@ -164,6 +173,41 @@ describe("users' access to Kubernetes, on a real API server", function () {
       expect(await outcome(ada, object)).to.contain(expected);
     });
   }
+
+  it("with the defaults, unedited containers are accepted without MKNOD and NET_RAW", async () => {
+    done(await api.kubectl(["create", "-f", "-"], { input: userPodDefaults() }));
+    const containers = [
+      container("a"),
+      container("b", { readOnlyRootFilesystem: true, capabilities: { drop: ["KILL"] } }),
+    ];
+    const plain = (namespace: string) => ({
+      ...pod({ containers, initContainers: [container("c", { runAsUser: 5 })] }),
+      metadata: { name: "plain", namespace },
+    });
+    const contexts = async (namespace: string) =>
+      (
+        await api.kubectl([
+          "get",
+          "pod/plain",
+          "-n",
+          namespace,
+          "-o=jsonpath={.spec['containers','initContainers','ephemeralContainers'][*].securityContext}",
+        ])
+      ).stdout;
+    await until("the defaults", () => ada.create(RESOURCES.pod, plain("user-ada")));
+    done(await api.kubectl(["debug", "plain", "-n", "user-ada", "--image=web", "--profile=baseline"]));
+    const drop = ["MKNOD", "NET_RAW"];
+    expect((await contexts("user-ada")).split(" ").map((text) => JSON.parse(text) as unknown)).to.deep.equal([
+      { capabilities: { drop } },
+      { capabilities: { drop: ["KILL", ...drop] }, readOnlyRootFilesystem: false },
+      { capabilities: { drop }, runAsUser: 5 },
+      { capabilities: { drop } },
+    ]);
+    await admin.create(RESOURCES.pod, plain("default"));
+    expect(await contexts("default"))
+      .to.contain("KILL")
+      .and.not.contain("MKNOD");
+  });
 
   it("does not restrict other namespaces", async () => {
     const service = ofAda("Service", { ports, externalIPs: ["192.0.2.1"] });

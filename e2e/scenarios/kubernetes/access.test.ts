@@ -70,6 +70,26 @@ describe("kubectl and helm from a laptop", function () {
     expect(await probe("read", "/data/note")).to.equal("hello");
   });
 
+  it("a user's container has no MKNOD or NET_RAW, and its image is mounted nodev", async () => {
+    const securityContext = { readOnlyRootFilesystem: true };
+    const containers = [{ name: "probe", image: `${IMAGE}:1`, args: ["sleep"], securityContext }];
+    await ada.apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "plain" }, spec: { containers } });
+    await ada.run(["wait", "pod/plain", "--for=condition=Ready", "--timeout=120s"]);
+    const read = (file: string) => ada.run(["exec", "plain", "--", "/probe", "read", `/proc/1/${file}`]);
+    const bounding = BigInt(`0x${/CapBnd:\s(\w+)/.exec(await read("status"))?.[1]}`);
+    const has = (bit: bigint) => ((bounding >> bit) & 1n) === 1n;
+    expect({ chown: has(0n), netRaw: has(13n), mknod: has(27n) }).to.deep.equal({
+      chown: true,
+      netRaw: false,
+      mknod: false,
+    });
+    expect(await read("mounts")).to.match(/^overlay \/ overlay \S*nodev/m);
+    for (const machine of cluster.machines)
+      expect(await machine.run(["findmnt", "/var/lib/containerd/io.containerd.grpc.v1.cri"])).to.contain(
+        "nodev",
+      );
+  });
+
   it("helm installs and removes its own starter chart", async () => {
     const chart = `${ada.user}/starter`;
     await ada.helm(["create", chart]);

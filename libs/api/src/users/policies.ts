@@ -7,6 +7,7 @@ import {
   USER_IDENTITIES_NAMESPACE,
   USER_NAMESPACE_PREFIX,
 } from "./kubeconfig.ts";
+import { CONTAINER_RULES, CONTAINER_VALIDATIONS } from "./pod-defaults.ts";
 
 /** The baseline level also allows types such as nfs and iscsi, which the node mounts as root. */
 const VOLUME_TYPES = [
@@ -14,7 +15,6 @@ const VOLUME_TYPES = [
   "downwardAPI",
   "emptyDir",
   "ephemeral",
-  "image",
   "persistentVolumeClaim",
   "projected",
   "secret",
@@ -41,7 +41,7 @@ export const USER_POLICIES: readonly PlainObject[] = [
   ...admissionPolicy({
     ...IN_USER_NAMESPACES,
     name: "cluster-os-user-pods",
-    rules: [{ apiGroups: [""], resources: ["pods"], operations: ["CREATE"] }],
+    rules: CONTAINER_RULES,
     validations: [
       {
         expression: `!has(object.spec.volumes) || object.spec.volumes.all(v, ${VOLUME_TYPES.map((type) => `has(v.${type})`).join(" || ")})`,
@@ -52,6 +52,7 @@ export const USER_POLICIES: readonly PlainObject[] = [
         message:
           "system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName",
       },
+      ...CONTAINER_VALIDATIONS,
     ],
   }),
   ...admissionPolicy({

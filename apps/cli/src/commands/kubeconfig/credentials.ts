@@ -5,6 +5,7 @@ import {
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
   userNameOf,
+  userPodDefaults,
   userServiceAccount,
   userServiceAccountName,
   WORKSPACE_OPERATOR_NAME,
@@ -52,6 +53,7 @@ export async function issueToken(
 ): Promise<Token> {
   const name = userServiceAccountName(userNameOf(user));
   if (namespace !== undefined) await refuseForeignNamespace(server, namespace, name);
+  await installPodDefaults(server);
   const metadata = { name: USER_IDENTITIES_NAMESPACE, labels: MANAGED_BY };
   await createIfMissing(server, { apiVersion: "v1", kind: "Namespace", metadata });
   const question = [
@@ -95,6 +97,20 @@ async function refuseForeignNamespace(server: Server, name: string, account: str
     throw new CommandError(`cannot issue a kubeconfig: the namespace ${name} was not created for this user`, {
       hint: "move its contents to another namespace and delete it",
     });
+}
+
+async function installPodDefaults({ machine, context }: Server): Promise<void> {
+  const apply = ["apply", "--server-side", "--force-conflicts", "--validate=false", "--filename=-"];
+  const result = await captureKubectl(machine, apply, {
+    apiVersion: "v1",
+    kind: "List",
+    items: userPodDefaults(),
+  });
+  if (/no matches for kind|\(NotFound\)/.test(result.stderr))
+    context.stderr.write(
+      "warning: until Kubernetes is upgraded, containers in users' namespaces must set securityContext.capabilities.drop: [MKNOD, NET_RAW]\n",
+    );
+  else outputOf("install the defaults for users' pods", result, context.program);
 }
 
 async function createIfMissing({ machine, context }: Server, object: PlainObject): Promise<void> {
