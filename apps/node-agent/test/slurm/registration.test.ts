@@ -52,6 +52,15 @@ describe("when slurmd registers anew", () => {
     expect(found).to.deep.equal([[120, "reload-unit"]]);
   });
 
+  it("at once if new settings get it dropped twice in a row", () => {
+    const watch = new RegistrationWatch(1);
+    watch.note("unknown", 3, 0);
+    watch.begun("restart-unit");
+    watch.reconfigured();
+    watch.note("unknown", 3, 3000);
+    expect(watch.due(3000)).to.equal("restart-unit");
+  });
+
   it("counts from the last of several controllers", () => {
     const sights = [3, 4, 5].map((epoch) => ({ sight: IDLE, epoch, forS: epoch === 5 ? 600 : 12 }));
     expect(asked(sights)).to.deep.equal([[24 + 27, "reload-unit"]]);

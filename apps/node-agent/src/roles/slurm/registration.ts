@@ -70,6 +70,12 @@ export class RegistrationWatch {
     this.#epoch = epoch;
   }
 
+  /** slurmd has new settings. The controller may drop the node for them before it was seen as registered. */
+  reconfigured(): void {
+    this.#isKnown = true;
+    this.#restarts = 0;
+  }
+
   /** slurmd does not run: it registers when it starts. */
   stopped(): void {
     this.#forgottenSince = undefined;

@@ -253,6 +253,7 @@ export class SlurmRole {
     const observed = { ...(await machine.observe(signal)), registration, waitingFor };
     const { actions, problems } = planSlurm(observed, this.#wish, clock.wallTime());
     if (registration) this.#registration.begun(registration);
+    if (actions.some(({ kind }) => kind === "write-environment")) this.#registration.reconfigured();
     const failures: string[] = [];
     for (const action of actions) {
       logger.info("applying a SLURM change", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
