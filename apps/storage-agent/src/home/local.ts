@@ -70,13 +70,18 @@ export async function readActivity(accounts: readonly Account[]): Promise<Activi
     const status = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
     const uid = Number(/^Uid:\t(\d+)/m.exec(status)?.[1]);
     const account = accounts.find((one) => one.uid === uid);
-    const isJob = status.startsWith("Name:\tslurmstepd\n");
+    const isJob = status.startsWith("Name:\tslurmstepd\n") && !(await isScopeHolder(pid));
     if ((account === undefined && !isJob) || /^State:\tZ.*^Threads:\t1$/ms.test(status)) continue;
     if ((await readlink(`/proc/${pid}/ns/pid`).catch(() => namespace)) !== namespace) continue;
     if (account !== undefined) users.add(account.name);
     hasJobs ||= isJob;
   }
   return { users: [...users].sort(), hasJobs };
+}
+
+/** With cgroup v2, a permanent `slurmstepd infinity` keeps SLURM's systemd scope alive. */
+async function isScopeHolder(pid: string): Promise<boolean> {
+  return (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).endsWith("\0infinity\0");
 }
 
 async function statOf(path: string): Promise<Stats | undefined> {

@@ -157,7 +157,7 @@ export async function start(program: string, args: string[], uid?: number) {
 
 export const WAIT = ["-c", "echo started; read line"];
 
-export function startJob(base: string) {
+export function startJob(base: string, ...args: string[]) {
   copyFileSync("/bin/sh", join(base, "slurmstepd"));
-  return start(join(base, "slurmstepd"), WAIT);
+  return start(join(base, "slurmstepd"), [...WAIT, ...args]);
 }

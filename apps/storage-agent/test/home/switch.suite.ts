@@ -111,6 +111,12 @@ describe("the switch to the shared /home", () => {
     expect(readdirSync(shared()).sort()).to.eql([".bashrc", "a"]);
   });
 
+  it("does not take the permanent slurmstepd of cgroup v2 for a job", async () => {
+    node.addLocalHome({ a: "a" });
+    const stop = await startJob(world.base, "infinity");
+    expect(await node.round().finally(stop)).to.eql({ state: "Shared" });
+  });
+
   const obstacles = {
     "must log out of this node and stop their processes: ann": () => start("sh", WAIT, ANN),
     "jobs are running": () => startJob(world.base),
