@@ -51,6 +51,8 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       mon_client_ping_interval: 2,
       mon_client_ping_timeout: seconds(6),
       mon_client_hunt_interval: seconds(1),
+      // A client that backs off for longer than mds_reconnect_timeout misses a failover, and is evicted.
+      mon_client_hunt_interval_max_multiple: 3,
       mon_mgr_beacon_grace: seconds(15),
       mgr_stats_period: 2,
       osd_heartbeat_interval: 2,

@@ -82,7 +82,8 @@ function planFilesystem({ filesystems, monitors }: CephSnapshot, patience: numbe
     return [cephCommand("fs new", { fs_name, metadata: METADATA_POOL, data: DATA_POOL })];
   const settings = [
     ["session_timeout", Math.ceil(30 * patience)],
-    ["session_autoclose", Math.ceil(60 * patience)],
+    // An evicted node's open files fail. Jobs must get through a network outage of two minutes, and TCP's backoff after it.
+    ["session_autoclose", Math.ceil(240 * patience)],
     ["standby_count_wanted", monitors.mons.length > 1 ? 1 : 0],
   ] as const;
   return settings
