@@ -78,6 +78,14 @@ export class CephMount {
     return result;
   }
 
+  /** ceph-fuse's map epochs and sessions, which show why it hangs. Empty for the kernel's client, which logs to dmesg. */
+  async clientState(): Promise<Record<string, unknown>> {
+    const { host, roots } = this.#node;
+    const ask = (prefix: string): Promise<unknown> =>
+      host.askDaemon(`${roots.run}/fuse-${this.#target.name}.asok`, prefix, PROBE_WAIT_MS);
+    return { status: await ask("status"), sessions: await ask("mds_sessions") };
+  }
+
   async attach(client: ClientKind, monitorAddresses: readonly string[]): Promise<void> {
     // A ceph-fuse of an earlier attempt could still mount.
     await systemctl(this.#node, "stop", this.#unit);

@@ -149,7 +149,8 @@ export class MountKeeper {
     if (state !== undefined || this.#status?.id !== attachment.id)
       this.#status = { state: state ?? "Unavailable", ...attachment, message };
     if (!replace) return 2 * BUSY_MS;
-    logger.warn("replacing a dead mount", { path: this.#options.target.path, probe });
+    const clientState = await this.#mount.clientState();
+    logger.warn("replacing a dead mount", { path: this.#options.target.path, probe, clientState });
     await this.#detach("abort", { state: "MountFailed", message });
     return 0;
   }

@@ -70,6 +70,20 @@ describe("the mount", () => {
     expect(keeper.status()?.id).not.to.equal(id);
   });
 
+  it("logs the client's state before it is replaced", async () => {
+    using test = new TestNode();
+    const warnings: unknown[] = [];
+    const warn = (_: string, fields: unknown) => warnings.push(fields);
+    Object.assign(test.node, { logger: { ...test.node.logger, warn } });
+    const { open, broken } = await setUp(test);
+    const keeper = open();
+    await test.rounds(keeper, 2);
+    broken.pattern = /^stat/;
+    test.daemonAnswer = { blocklisted: true };
+    await test.rounds(keeper, 4);
+    expect(warnings[0]).to.nested.include({ "clientState.status.blocklisted": true });
+  });
+
   it("is Starting before the first mount, and Unavailable after a reboot into an outage", async () => {
     using test = new TestNode();
     const { open } = await setUp(test);
