@@ -13,8 +13,9 @@ import { CACHE, parse, REPOSITORY, USAGE, type Args } from "./args.ts";
 import { stageBuilder, stagedBuilderKey } from "../environments/package.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { prepareJupyter } from "../jupyter/package.ts";
-import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
+import { K3S_VERSION, k3sProgram, k3sSourceFrom } from "../k3s/program.ts";
 import { bundle, POD_PROGRAMS } from "./bundle.ts";
+import { addonsImageKey } from "./addons.ts";
 import { chartKey } from "./chart.ts";
 import { deliver, pack } from "./dpkg.ts";
 import { kept, keyOf, keyOfFiles } from "./kept.ts";
@@ -69,10 +70,7 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
     if (name === "cluster-os") await bundle(args.apps, POD_PROGRAMS, bundled.pod);
     if (name === "cluster-os-image") await bundleImagePrograms(args.apps, bundled.host);
     const units = await unitsOf(name);
-    const k3s =
-      name === "cluster-os-k3s"
-        ? await k3sProgram({ path: process.env["K3S_BINARY"], sha256: process.env["K3S_SHA256"] })
-        : undefined;
+    const k3s = name === "cluster-os-k3s" ? await k3sProgram(k3sSourceFrom(process.env)) : undefined;
     const jupyter =
       name === "cluster-os-jupyter" ? await prepareJupyter(args.apps, version, work) : undefined;
     const key = keyOf(
@@ -122,6 +120,7 @@ async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): P
   return keyOf(
     await keyOfFiles(bundled.host, await nodeWireguard()),
     await operatorsImageKey(bundled.pod),
+    await addonsImageKey(),
     await chartKey(),
   );
 }

@@ -13,6 +13,10 @@ export interface FirewallWish {
   readonly openPorts: readonly PortRange[];
   /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
   readonly frontDoorPorts?: readonly PortRange[];
+  /** Ports of LoadBalancer Services. They admit only what kube-proxy has translated, never a program on the host's port. */
+  readonly loadBalancerPorts?: readonly PortRange[];
+  /** Ports for MPI on the LAN, and the IPv4 addresses that may connect to them. */
+  readonly mpi?: { readonly ports: PortRange; readonly peers: readonly string[] };
   /** Interfaces of the cluster's own, from which everything may come: the mesh and the bridge of this machine's pods. */
   readonly clusterInterfaces: readonly string[];
   /**
@@ -80,9 +84,11 @@ function planInput(wish: FirewallWish): Chain {
             { match: { op: "!=", left: ORIGINAL_DESTINATION, right: anyOf(networks) } },
           ]),
     ),
+    ...loadBalancers(wish),
     refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
     // After that refusal, because haproxy also listens on the mesh address.
     ...frontDoor(wish),
+    ...directMpi(wish),
     ...(innerInterfaces.length === 0
       ? []
       : [accept("other networks inside this machine", incoming(innerInterfaces))]),
@@ -98,6 +104,7 @@ function planForward(wish: FirewallWish): Chain {
     accept("the mesh and pods", incoming(wish.clusterInterfaces)),
     // A service has put a pod's address and port into the packet already; what was asked for is in the connection.
     ...declared(wish, (protocol, ranges) => ranges.map((range) => translatedFrom(protocol, range))),
+    ...loadBalancers(wish),
     refuse(
       wish,
       "pods and mesh from elsewhere",
@@ -135,11 +142,25 @@ function declared(
   });
 }
 
+function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: FirewallWish): readonly Rule[] {
+  const networks = anyOf([LOOPBACK, ...clusterNetworks].map(prefix));
+  const toLanAddress: Statement = { match: { op: "!=", left: ORIGINAL_DESTINATION, right: networks } };
+  return loadBalancerPorts.map((range) =>
+    accept("a LoadBalancer Service", ...translatedFrom(range.protocol, range), toLanAddress),
+  );
+}
+
 function frontDoor({ frontDoorPorts = [] }: FirewallWish): readonly Rule[] {
   return (["tcp", "udp"] as const).flatMap((protocol) => {
     const ranges = frontDoorPorts.filter((range) => range.protocol === protocol);
     return ranges.length === 0 ? [] : [accept("JupyterHub's front door", ports(protocol, ranges))];
   });
+}
+
+function directMpi({ mpi }: FirewallWish): readonly Rule[] {
+  if (!mpi || mpi.peers.length === 0) return [];
+  const fromPeers = is(payload("ip", "saddr"), anyOf(mpi.peers));
+  return [accept("MPI between members", fromPeers, ports(mpi.ports.protocol, [mpi.ports]))];
 }
 
 function accept(comment: string, ...conditions: readonly Statement[]): Rule {

@@ -1,10 +1,11 @@
-import type { ClusterConfigFile, FirewallReport } from "@cluster-os/api";
+import { MPI_PORTS, type ClusterConfigFile, type FirewallReport } from "@cluster-os/api";
 import {
   countOf,
   describeRule,
   differences,
   isSameOutline,
   isSameRuleset,
+  parsePortRange,
   planFirewall,
   sshPorts,
   type Ruleset,
@@ -28,6 +29,9 @@ export interface FirewallControllerOptions {
   readonly clusterPorts: () => readonly string[];
   /** The ports of JupyterHub's front door; none while it is closed. */
   readonly frontDoorPorts?: () => readonly string[];
+  /** The addresses that may connect to the MPI ports; none while MPI uses the mesh. */
+  readonly mpiPeers?: () => readonly string[];
+  readonly loadBalancerPorts?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -37,6 +41,7 @@ export class FirewallController {
   /** What was put in place last, and how nft listed it then: another version of nft may spell it in another way. */
   #placed: { readonly plan: Ruleset; readonly listed: Ruleset | undefined } | undefined;
   #error: string | undefined;
+  #facts: FirewallFacts | undefined;
 
   constructor(options: FirewallControllerOptions) {
     this.#options = options;
@@ -63,6 +68,12 @@ export class FirewallController {
     this.#placed = undefined;
   }
 
+  /** Ports that no LoadBalancer Service may take from this node, as of the last round. */
+  async hostPorts(): Promise<{ sshPorts: readonly number[]; clusterPorts: readonly string[] }> {
+    const { ssh } = this.#facts ?? (await this.#options.readFacts());
+    return { sshPorts: sshPorts(ssh), clusterPorts: this.#options.clusterPorts() };
+  }
+
   async report(): Promise<FirewallReport> {
     const { driver, readConfig, readFacts } = this.#options;
     const [config, facts] = [await readConfig(), await readFacts()];
@@ -87,7 +98,8 @@ export class FirewallController {
 
   async #converge(): Promise<void> {
     const { driver, config, readFacts, logger } = this.#options;
-    const plan = this.#plan(config, await readFacts());
+    this.#facts = await readFacts();
+    const plan = this.#plan(config, this.#facts);
     const observed = await driver.observe();
     if (this.#isInOrder(observed, plan)) return;
     const changes = differences(observed, plan).map(
@@ -105,7 +117,10 @@ export class FirewallController {
     const { clusterPorts, frontDoorPorts, addressPlan } = this.#options;
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
     const wish = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
-    return wish && planFirewall(wish);
+    const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
+    const balanced = this.#options.loadBalancerPorts?.() ?? [];
+    const loadBalancerPorts = balanced.flatMap((text) => parsePortRange(text) ?? []);
+    return wish && planFirewall({ ...wish, loadBalancerPorts, mpi: { ports: MPI_PORTS, peers } });
   }
 
   #openPorts(): NonNullable<FirewallReport["openPorts"]> {

@@ -21,21 +21,31 @@ export interface FirewallPartOptions {
 export class FirewallPart {
   readonly controller: FirewallController;
   readonly #ports: ClusterPorts;
+  readonly #loadBalancerPorts: ClusterPorts;
   readonly #sync: PortSync;
   readonly #readFrontDoorPorts: DaemonOptions["firewall"]["readFrontDoorPorts"];
+  readonly #readMpiPeers: DaemonOptions["firewall"]["readMpiPeers"];
   readonly #onChange: () => void;
   #frontDoorPorts: readonly string[] = [];
+  #mpiPeers: readonly string[] = [];
 
   constructor({ machine, protocol, view, feed, onChange }: FirewallPartOptions) {
     const { settings, config, clusterSettings, keys, clock, rng } = machine;
     const logger = machine.logger.child({ part: "firewall" });
     this.#readFrontDoorPorts = machine.firewall.readFrontDoorPorts;
+    this.#readMpiPeers = machine.firewall.readMpiPeers;
     this.#onChange = onChange;
     this.#ports = new ClusterPorts({
       path: join(dirname(settings.clusterConfigurationPath), "open-ports.json"),
       clusterId: () => protocol.genesis?.clusterId,
       onChange,
       logger,
+    });
+    this.#loadBalancerPorts = new ClusterPorts({
+      path: join(dirname(settings.clusterConfigurationPath), "load-balancer-ports.json"),
+      clusterId: () => protocol.genesis?.clusterId,
+      onChange,
+      logger: machine.logger.child({ part: "load-balancers" }),
     });
     this.#sync = new PortSync({
       ports: this.#ports,
@@ -52,6 +62,8 @@ export class FirewallPart {
       ...machine.firewall,
       addressPlan: () => view.addressPlan,
       clusterPorts: () => this.#ports.current,
+      mpiPeers: () => this.#mpiPeers,
+      loadBalancerPorts: () => this.#loadBalancerPorts.current,
       frontDoorPorts: () => this.#frontDoorPorts,
       logger,
     });
@@ -60,8 +72,18 @@ export class FirewallPart {
   /** Call it before the controller's first round, or a restart would close the cluster's ports for a moment. */
   async load(): Promise<void> {
     await this.#ports.load();
+    await this.#loadBalancerPorts.load();
     // A failure is logged by the next round.
     await this.syncFrontDoor().catch(() => undefined);
+    await this.syncMpiPeers().catch(() => undefined);
+  }
+
+  /** One round of checking which addresses may use the MPI ports. */
+  async syncMpiPeers(): Promise<void> {
+    const peers = (await this.#readMpiPeers?.()) ?? [];
+    if (isDeepStrictEqual(peers, this.#mpiPeers)) return;
+    this.#mpiPeers = peers;
+    this.#onChange();
   }
 
   /** One round of checking whether JupyterHub's front door has opened or closed. */
@@ -76,6 +98,11 @@ export class FirewallPart {
   async syncPorts(): Promise<void> {
     this.#sync.poll();
     await this.#ports.save();
+  }
+
+  async setLoadBalancerPorts(ports: readonly string[]): Promise<void> {
+    this.#loadBalancerPorts.set(ports);
+    await this.#loadBalancerPorts.save();
   }
 
   receive(from: NodeId, message: MemberMessage): void {

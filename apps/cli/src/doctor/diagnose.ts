@@ -1,4 +1,5 @@
 import type { Finding } from "./catalogue.ts";
+import { checkNetworkPolicies } from "./checks/addons.ts";
 import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
@@ -8,6 +9,7 @@ import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/machine.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
 import { checkProblems } from "./checks/problems.ts";
+import { checkSlurmHealth } from "./checks/slurm-health.ts";
 import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
 import { checkAccounts } from "./checks/users.ts";
@@ -30,6 +32,8 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
   checkCertificates,
   checkKubernetes,
   checkStorage,
+  checkNetworkPolicies,
+  checkSlurmHealth,
   checkAccounts,
   checkEnvironments,
   checkJupyter,

@@ -1,21 +1,35 @@
 /** Gathers the facts about shared storage, users, environments, JupyterHub and the split of resources. */
 import {
+  CLUSTER_CONFIGURATION_NAME,
+  ClusterConfiguration,
   ClusterNode,
   SLURM_CLUSTER_NAME,
   SlurmCluster,
+  type ClusterConfigurationObject,
   type ClusterNodeObject,
   type NodeStatus,
+  type SlurmClusterObject,
+  type SlurmClusterSpec,
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
 import { readEnvironments } from "../environments/read.ts";
 import { readJupyterHub } from "../jupyter/read.ts";
 import type { Machine } from "../machines.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
+import { gpusOf } from "./checks/gpus.ts";
 import type { MachineFacts } from "./facts.ts";
 
 type WorkspaceFacts = Pick<
   MachineFacts,
-  "storage" | "environments" | "accountProblems" | "jobShare" | "jupyterHub" | "frontDoorProblems"
+  | "storage"
+  | "environments"
+  | "accountProblems"
+  | "configuration"
+  | "gpus"
+  | "jobConfinement"
+  | "jobShare"
+  | "jupyterHub"
+  | "frontDoorProblems"
 >;
 
 export async function gatherWorkspace(
@@ -42,11 +56,15 @@ async function gatherStorage(machine: Machine, role: string | undefined): Promis
 
 /** A failure of the API has a finding of its own. */
 async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> {
-  const [nodes, slurm] = await Promise.all([
+  const [nodes, slurm, configuration] = await Promise.all([
     readObject<{ readonly items: readonly ClusterNodeObject[] }>(machine, { resource: ClusterNode }),
-    readObject<{ readonly spec?: { readonly resources?: MachineFacts["jobShare"] } }>(machine, {
+    readObject<SlurmClusterObject & { readonly spec?: Partial<SlurmClusterSpec> }>(machine, {
       resource: SlurmCluster,
       name: SLURM_CLUSTER_NAME,
+    }),
+    readObject<ClusterConfigurationObject>(machine, {
+      resource: ClusterConfiguration,
+      name: CLUSTER_CONFIGURATION_NAME,
     }),
   ]).catch(() => []);
   const accountProblems = (nodes?.items ?? []).flatMap(({ metadata: { name }, status }) => {
@@ -61,5 +79,13 @@ async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> 
     status?.jupyter?.message === undefined ? [] : [{ node: name, message: status.jupyter.message }],
   );
   const jupyterHub = doors.length > 0 ? await readJupyterHub(machine) : undefined;
-  return { accountProblems, jobShare: slurm?.spec?.resources, jupyterHub, frontDoorProblems };
+  return {
+    accountProblems,
+    configuration,
+    jobShare: slurm?.spec?.resources,
+    gpus: gpusOf(nodes?.items),
+    jobConfinement: slurm && { desired: slurm.spec?.jobConfinement, ...slurm.status?.jobConfinement },
+    jupyterHub,
+    frontDoorProblems,
+  };
 }

@@ -1,6 +1,8 @@
 import { z } from "zod";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
+import { ImportedImages, RegistrySettings } from "../images/index.ts";
 import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
+import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "./condition.ts";
 import { boundedDuration } from "./duration.ts";
 import { listMap } from "./lists.ts";
@@ -111,9 +113,26 @@ export const ClusterConfigurationSpecSchema = z.object({
     .describe(
       "Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.",
     ),
-  proxy: ProxySettings.optional().describe(
-    "The proxy for downloads from outside the cluster. Builds of software environments use it.",
+  apiAccess: ApiAccess.optional().describe(
+    "If present, the servers offer the Kubernetes API to the LAN on port 16443. `cluster-os kubeconfig` sets it, and adds the port to `openPorts`.",
   ),
+  loadBalancers: z
+    .enum(["Enabled", "Disabled"])
+    .optional()
+    .describe(
+      "Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.",
+    ),
+  networkPolicies: z
+    .enum(["Enabled", "Disabled"])
+    .optional()
+    .describe(
+      "Whether NetworkPolicies are enforced. New clusters start with `Enabled`. Absent means `Disabled`.",
+    ),
+  proxy: ProxySettings.optional().describe(
+    "The proxy for downloads from outside the cluster. Image pulls and builds of software environments use it. A change restarts the container runtime; pods keep running.",
+  ),
+  registries: RegistrySettings.optional().describe("How nodes reach container registries."),
+  importedImages: ImportedImages,
   environments: EnvironmentSettings.optional().describe("How software environments are built and kept."),
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;
@@ -136,7 +155,7 @@ const Status = z
       Condition,
       ["type"],
       32,
-      "Ready (the spec is in effect), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
+      "Ready (the spec is in effect), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
     ),
     observedGeneration: z
       .int()
