@@ -83,7 +83,7 @@ function planFilesystem({ filesystems, monitors }: CephSnapshot, patience: numbe
   const settings = [
     ["session_timeout", Math.ceil(30 * patience)],
     // An evicted node's open files fail. Jobs must get through a network outage of two minutes, and TCP's backoff after it.
-    ["session_autoclose", Math.ceil(240 * patience)],
+    ["session_autoclose", Math.max(240, Math.ceil(60 * patience))],
     ["standby_count_wanted", monitors.mons.length > 1 ? 1 : 0],
   ] as const;
   return settings
