@@ -95,8 +95,23 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   return 0;
 }
 
+/*
+ * slurmstepd dies if the spool is full when it writes a batch script, and the file that it leaves makes every later launch of
+ * that job fail. The user may own the job's directory, but cannot replace it.
+ */
+static void remove_batch_script(spank_t spank) {
+  uint32_t id;
+  char path[PATH_MAX];
+  if (spank_get_item(spank, S_JOB_ID, &id) != ESPANK_SUCCESS) return;
+  snprintf(path, sizeof path, "/var/lib/slurm/slurmd/job%05u/slurm_script", id);
+  unlink(path);
+  *strrchr(path, '/') = '\0';
+  rmdir(path);
+}
+
 int slurm_spank_job_epilog(spank_t spank, int argc, char **argv) {
   struct job job;
+  remove_batch_script(spank);
   if (argc < 1 || !read_job(spank, argv[0], &job)) return 0;
   if (rmdir(job.directory) == 0 || errno == ENOENT) return 0;
   /* rm follows no symbolic link, even one that replaces a directory while it runs. */
