@@ -82,6 +82,7 @@ describe("the API's floating address, with real DHCP and ARP in private namespac
     await until("an answer", answers);
     const [, label = "eth0"] = /(\S+)\\/.exec(await shown(first)) ?? [];
     expect(isUnderlayInterface(label), label).to.equal(false);
+    expect(await run(first, `ip link show ${label}`), "a device that MPI skips").to.contain("state DOWN");
 
     start(second, `"$0" hold ${address} ${CLIENT_ID}`);
     await run(router, `ip link set p${first} nomaster`);
