@@ -41,6 +41,19 @@ rules:
     verbs:
       - patch
   - apiGroups:
+      - discovery.k8s.io
+    resources:
+      - endpointslices
+    verbs:
+      - list
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - jupyterhubs
+      - sharedfilesystems
+    verbs:
+      - get
+  - apiGroups:
       - cluster-os.dev
     resources:
       - slurmclusters
