@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +28,10 @@ describe("support bundle: redaction", () => {
     ["using % now", `AQ${"b".repeat(36)}==`],
     ["using % now", "eyJhbGc.eyJzdWI.c2ln"],
     ["using % now", `$2b$10$${"a".repeat(53)}`],
-    ["a\n%\nb", "-----BEGIN EC PRIVATE KEY-----\nabc\n-----END EC PRIVATE KEY-----"],
+    [
+      "a\n%\nb",
+      generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }).toString().trim(),
+    ],
   ] as const) {
     it(`removes ${secret.slice(0, 20)}`, () => {
       expect(redactText(line.split("%").join(secret))).to.equal(line.replace("%", "[redacted]"));
