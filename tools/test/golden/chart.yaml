@@ -1906,14 +1906,28 @@ spec:
           - CREATE
         resources:
           - pods
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - pods/ephemeralcontainers
   matchConditions:
     - name: who
       expression: "true"
   validations:
-    - expression: "!has(object.spec.volumes) || object.spec.volumes.all(v, has(v.configMap) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) || has(v.image) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))"
-      message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, image, persistentVolumeClaim, projected, secret"
+    - expression: "!has(object.spec.volumes) || object.spec.volumes.all(v, has(v.configMap) || has(v.downwardAPI) || has(v.emptyDir) || has(v.ephemeral) || has(v.persistentVolumeClaim) || has(v.projected) || has(v.secret))"
+      message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, persistentVolumeClaim, projected, secret"
     - expression: '!object.spec.?priorityClassName.orValue("").startsWith("system-")'
       message: system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName
+    - expression: object.spec.?containers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
+      message: "in a user's namespace, all containers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
+    - expression: object.spec.?initContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
+      message: "in a user's namespace, all initContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
+    - expression: object.spec.?ephemeralContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
+      message: "in a user's namespace, all ephemeralContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
