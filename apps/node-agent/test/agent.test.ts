@@ -41,8 +41,7 @@ describe("node-agent on a real API server", function () {
       return this.skip();
     }
     api = await startApiServer(found.path);
-    for (const object of [...baseObjects(), ...admissionPolicyObjects()])
-      await kubectl(["apply", "--server-side", "-f", "-"], object);
+    await kubectl(["apply", "--server-side", "-f", "-"], [...baseObjects(), ...admissionPolicyObjects()]);
     await waitFor(async () => (await api.kubectl(["get", "cn"])).isDone, {
       what: "the definition",
       timeoutMs: 30_000,
