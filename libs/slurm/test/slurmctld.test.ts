@@ -61,7 +61,7 @@ describe("the real slurmctld", function () {
     for (const [name, value] of [
       ["AuthType", "auth/munge"],
       ["ClusterName", "cluster"],
-      ["GresTypes", "gpu"],
+      ["GresTypes", "gpu,withheld"],
       ["MaxNodeCount", "4096"],
       ["MpiDefault", "pmix"],
       ["SlurmctldParameters", "enable_configless"],
