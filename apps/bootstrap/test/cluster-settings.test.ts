@@ -140,7 +140,7 @@ describe("the settings that all machines share", () => {
         networkPolicies: "Enabled",
       });
       await second.object.read();
-      expect(second.settings.current).to.deep.equal(first.settings.current);
+      expect(second.settings.current).to.deep.equal(await specOf());
       expect(second.settings.isOpen).to.equal(false);
     });
 
