@@ -136,7 +136,8 @@ describe("the life of a software environment, with the chart's permissions on a 
       ["http://example.org/conda-forge", true],
     ] as const) {
       const spec = {
-        proxy: { url },
+        // A proxy has no path.
+        proxy: { url: url.replace("/conda-forge", "") },
         environments: { mirrors: [{ channel: "conda-forge", url }], defaultChannels: [url] },
       };
       const { isDone, stderr } = await apply(resource("ClusterConfiguration", "cluster", spec));
