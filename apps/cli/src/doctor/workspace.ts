@@ -65,7 +65,7 @@ async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> 
     readObject<ClusterConfigurationObject>(machine, {
       resource: ClusterConfiguration,
       name: CLUSTER_CONFIGURATION_NAME,
-    }),
+    }).catch(() => undefined),
   ]).catch(() => []);
   const accountProblems = (nodes?.items ?? []).flatMap(({ metadata: { name }, status }) => {
     const { problems = [], message } = status?.accounts ?? {};
