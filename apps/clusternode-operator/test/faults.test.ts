@@ -26,6 +26,8 @@ import { FakeApiServer, NO_FAULTS, randomFaults } from "@cluster-os/kube/testing
 import { randomInteger, seededRng, silentLogger } from "@cluster-os/std";
 import { delay, systemClock, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { API_SERVICES } from "../src/addons/metrics-api.ts";
+import { CONFIGURATIONS } from "../src/addons/policy-enforcement.ts";
 import { createOperator } from "../src/operator.ts";
 import { nodeWish, planNodePatch } from "../src/plan/node-patch.ts";
 
@@ -43,7 +45,12 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
 
   it(`has brought all of ${COUNT} nodes to what ${CHANGES} changes wished`, async () => {
     const rng = seededRng(SEED);
-    await using fake = await FakeApiServer.start([CLUSTER_NODES, ...Object.values(RESOURCES)] as never);
+    await using fake = await FakeApiServer.start([
+      CLUSTER_NODES,
+      CONFIGURATIONS,
+      API_SERVICES,
+      ...Object.values(RESOURCES),
+    ] as never);
     const { world } = fake;
     const ids: NodeId[] = Array.from({ length: COUNT }, (_, index) =>
       nodeIdOf(new Uint8Array(32).fill(index)),

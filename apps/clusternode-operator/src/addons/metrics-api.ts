@@ -5,7 +5,7 @@ import type { AddonController } from "./context.ts";
 const SERVER = { namespace: "kube-system", name: "cluster-os-metrics-server" };
 const NAME = "v1beta1.metrics.k8s.io";
 
-const API_SERVICES: Resource = {
+export const API_SERVICES: Resource = {
   group: "apiregistration.k8s.io",
   version: "v1",
   kind: "APIService",
