@@ -157,16 +157,17 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
     const removed = names.filter((name) => !alive.has(name));
     expect(removed.length).to.be.greaterThan(3);
     for (const name of removed) {
+      // A ClusterNode that was deleted before it had a finalizer is gone before its cleanup ends.
+      const index = keyOf({ name: `node-index-${names.indexOf(name) + 1}`, namespace: NAMESPACE });
+      await waitFor(() => world.get("configmaps", index).metadata.labels?.[RESTING_LABEL] === "true", {
+        what: `the index of ${name} to rest`,
+        timeoutMs: 30_000,
+      });
       expect(world.at("nodes").has(name)).to.equal(false);
       expect(world.at("leases").has(leaseKey(name))).to.equal(false);
       for (const object of agentAccessObjects(name)) {
         expect(world.at(resourceOf(object).plural).has(keyOf(object.metadata)), object.kind).to.equal(false);
       }
-      const index = world.get(
-        "configmaps",
-        keyOf({ name: `node-index-${names.indexOf(name) + 1}`, namespace: NAMESPACE }),
-      );
-      expect(index.metadata.labels?.[RESTING_LABEL]).to.equal("true");
     }
     clearInterval(heart);
     stopping.abort();
