@@ -81,4 +81,23 @@ as slurm mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-databas
   UPDATE cluster_job_table SET time_eligible = time_eligible - 7200, time_start = time_start - 7200, time_end = time_start + 60"
 inside sacctmgr --immediate rollup "$(inside date --date='-3 hours' +%FT%H:00)" "$(inside date +%FT%H:00)"
 as bob sreport --noheader --parsable2 cluster UserUtilizationByAccount start=now-4hours end=now format=login,used >"$seen/sreport"
+
+# A user is added while slurmctld restarts: slurmdbd waits to send it the user, and it waits to register with slurmdbd.
+# A FIFO in place of a state file holds slurmctld while it is still registered, but no longer answers.
+state=$root/var/lib/slurm/slurmctld/assoc_usage.new
+mkfifo --mode=0666 "$state"
+logged=$(wc -l <"$seen/slurmctld.log")
+is_saving() { tail -n "+$logged" "$seen/slurmctld.log" | grep "Saving all slurm state"; }
+inside scontrol reconfigure >/dev/null 2>&1 &
+slowly is_saving
+inside sacctmgr --immediate add user name=nobody account=users >/dev/null 2>&1 &
+is_stored() {
+  as slurm mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-database/socket \
+    --execute="SELECT name FROM slurm_acct_db.user_table" | grep -q nobody
+}
+slowly is_stored
+cat "$state" >/dev/null
+slowly answers
+slowly knows nobody
+knows nobody >"$seen/added-during-restart"
 exit 0

@@ -59,6 +59,10 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
     expect(await seen("records")).to.include("ada|users|FAILED|5:0\nada|users|FAILED|6:0\n");
   });
 
+  it("recovers when a user is added while slurmctld restarts", async () => {
+    expect(await seen("added-during-restart")).to.match(/users +nobody/);
+  });
+
   it("reports each user's CPU minutes", async () => {
     expect(await seen("sreport")).to.equal("ada|2\nbob|1\n");
   });
