@@ -80,8 +80,7 @@ function jobScripts(): void {
   });
 
   it("python3 -m venv creates an environment with pip", async () => {
-    // On the node's own disk: pip's files take minutes on the shared file system of a busy lab.
-    expect(await batch("cd $TMPDIR; python3 -m venv env; env/bin/pip --version")).to.include("/env/lib/");
+    expect(await batch("python3 -m venv env; env/bin/pip --version")).to.include(`/home/${user}/env/`);
   });
 
   it("sbatch says that no mail will be sent without a relay", async () => {

@@ -8,7 +8,6 @@ import { findingKinds, found } from "../../support/doctor.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
-import { metadataNode } from "../../support/storage.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
 import { StorageCluster } from "../storage/cluster.ts";
 
@@ -121,16 +120,16 @@ describe("node health and the MPI network (disruptive)", function () {
     expect(await mpi(`srun ${job}`)).to.be.oneOf(cluster.nodes.map(({ meshAddress }) => meshAddress));
   });
 
-  it("a job that writes to /home survives a network outage of two minutes, on a node without the active metadata server", async () => {
+  it("a job that writes to /home survives a network outage of two minutes", async () => {
     const stop = `/run/${user}.stop`;
     const step = `until [ -e ${stop} ]; do echo running; sleep 2; done; echo finished`;
     const nodes = `--nodes=2 --nodelist=${node.name},${other.name}`;
-    const wrap = `srun --output=outage.%t sh -ec "${step}"`;
+    const wrap = `srun sh -ec "${step}"`;
     const job = await asUser(`sbatch --parsable --no-requeue ${nodes} --output=outage --wrap='${wrap}'`);
     try {
-      await eventually("the job runs", () => asUser("grep -q running outage.0 && grep -q running outage.1"));
-      // A new metadata server evicts the clients that it cannot reach, and their open files fail.
-      const cut = (await metadataNode(cluster.nodes)).name === node.name ? other : node;
+      await eventually("the job runs", () => asUser("grep -q running outage"));
+      // The node that has the output file open.
+      const cut = (await scontrol("show", "job", job)).includes(`BatchHost=${node.name}`) ? node : other;
       await cluster.lab.unplug(cut.machine.number);
       await delay(2 * MINUTE_MS);
       await cluster.lab.heal();
@@ -149,7 +148,7 @@ describe("node health and the MPI network (disruptive)", function () {
         async () => expect(await jobState(controller.machine, job)).to.equal("COMPLETED"),
         3 * MINUTE_MS,
       );
-      expect(await asUser("cat outage.0 outage.1 | grep -c finished")).to.equal("2");
+      expect(await asUser("grep -c finished outage")).to.equal("2");
     } finally {
       await cluster.lab.heal();
       await controller.machine.exec(["scancel", job]);
