@@ -1,21 +1,13 @@
 import { SLURM_CONTROLLER_ALIAS, type SlurmClusterSpec, type SlurmConfig } from "@cluster-os/api";
 import { extendConfig } from "./extend.ts";
 import { AUTH, fill } from "./render.ts";
+import { SLURMDBD_SETTINGS } from "./templates/slurm-conf.ts";
 
 const HEADING = "# Accounting in the managed database.";
 
 /** MariaDB listens only on a Unix socket and identifies its client by UID, so there is no password. */
 const SLURMDBD_CONF = `# Written by node-agent for the cluster <%= clusterName %>; a change here is lost.
-AuthType=<%= auth.type %>
-<% if (auth.info !== undefined) { -%>
-AuthInfo=<%= auth.info %>
-<% } -%>
-DbdHost=localhost
-SlurmUser=slurm
-LogFile=/var/log/slurm/slurmdbd.log
-PidFile=/run/slurmdbd/slurmdbd.pid
-
-StorageType=accounting_storage/mysql
+${SLURMDBD_SETTINGS}
 StorageHost=localhost
 StorageLoc=slurm_acct_db
 StorageUser=slurm

@@ -50,9 +50,8 @@ NodeSet=<%= name %> Feature=<%= feature %>
 <% } -%>
 `;
 
-/** slurmdbd.conf. It has a password in it. */
-export const SLURMDBD_CONF = `# Written by node-agent; a change here is lost.
-AuthType=<%= auth.type %>
+/** The part of slurmdbd.conf that the managed and an external database share. */
+export const SLURMDBD_SETTINGS = `AuthType=<%= auth.type %>
 <% if (auth.info !== undefined) { -%>
 AuthInfo=<%= auth.info %>
 <% } -%>
@@ -61,7 +60,11 @@ SlurmUser=slurm
 LogFile=/var/log/slurm/slurmdbd.log
 PidFile=/run/slurmdbd/slurmdbd.pid
 
-StorageType=accounting_storage/mysql
+StorageType=accounting_storage/mysql`;
+
+/** slurmdbd.conf. It has a password in it. */
+export const SLURMDBD_CONF = `# Written by node-agent; a change here is lost.
+${SLURMDBD_SETTINGS}
 StorageHost=<%= database.host %>
 StoragePort=<%= database.port %>
 StorageLoc=<%= database.name %>

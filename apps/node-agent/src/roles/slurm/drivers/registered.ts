@@ -6,7 +6,7 @@ import { RegistrationPace } from "../registered.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { scontrol } from "./programs.ts";
 
-/** Has slurmctld know its nodes as they are wished to be now, and not as they were when they came. */
+/** Updates the nodes that are registered in slurmctld to match the desired state. */
 export class RegisteredNodes {
   readonly #logger: Logger;
   readonly #pace = new RegistrationPace();
@@ -17,20 +17,20 @@ export class RegisteredNodes {
     this.#logger = logger;
   }
 
-  /** Tells which nodes have to be free first, and whether slurmctld has other nodes now. What fails is tried again. */
+  /** Returns the nodes that must drain first, and whether a registration changed. The next call retries failures. */
   async keep(
-    { hash, nodes: wished }: SlurmConfig,
+    { hash, nodes: desired }: SlurmConfig,
     nodes: readonly RegisteredNode[],
     signal: AbortSignal,
   ): Promise<{ readonly drains: readonly WishedDrain[]; readonly isChanged: boolean }> {
     const now = systemClock.now();
-    const { drains, actions } = this.#pace.plan(wished, nodes, now);
+    const { drains, actions } = this.#pace.plan(desired, nodes, now);
     // A node that registered before slurmctld has the matching gres.conf would be rejected again.
     if (actions.length > 0 && (await isPending(hash))) return { drains, isChanged: false };
     for (const action of actions) {
       if (!(await this.#tell(argumentsOf(action), signal))) continue;
       this.#logger.info("updating a node's registration in SLURM", { ...action });
-      this.#pace.done(action.node, wished, now);
+      this.#pace.done(action.node, desired, now);
       if (action.kind === "set-features") this.#isReadDue = true;
     }
     if (this.#isReadDue) this.#isReadDue = !(await this.#tell(["reconfigure"], signal, RECONFIGURE_MS));
