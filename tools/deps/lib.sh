@@ -14,8 +14,8 @@ step() {
   (sleep 3 >/dev/null 2>&1 && printf '%s ... ' "$title") &
   announcer=$!
   "$@" >"$log" 2>&1 </dev/null || status=$?
-  kill "$announcer" 2>/dev/null || true
-  if ! wait "$announcer" 2>/dev/null; then
+  # Not SIGTERM: a subshell that gets it before it has reset its traps runs the caller's EXIT trap.
+  if ! { kill -KILL "$announcer" || true; wait "$announcer"; } 2>/dev/null; then
     if [ "$status" = 0 ]; then return 0; fi
     printf '%s ... ' "$title"
   fi

@@ -24,6 +24,15 @@ describe("a build step", () => {
     expect(readFileSync(join(logs, "one.log"), "utf8")).to.equal("out\nerr\n");
   });
 
+  it("that ends at once prints nothing, and does not run the caller's EXIT trap", async () => {
+    const script = '. "$0"; trap "echo exit" EXIT; for _ in {1..50}; do step one "Doing it" true; done';
+    const { all } = await execa("bash", ["-euc", script, join(import.meta.dirname, "lib.sh")], {
+      env: { CLUSTER_OS_LOGS: logs },
+      all: true,
+    });
+    expect(all).to.equal("exit");
+  });
+
   it("that fails passes on its exit code and shows the end of its log", async () => {
     const { exitCode, stdout, stderr } = await step("seq 1001 1100; exit 7");
     expect(exitCode).to.equal(7);
