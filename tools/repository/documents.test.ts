@@ -32,7 +32,7 @@ describe("documents", () => {
   }
 
   it("a link needs its file, and its heading if it names one", () => {
-    const links = ["glossary.md#glossary", "#ports", "glossary.md#ports", "#glossary", "none.md"];
+    const links = ["glossary.md#glossary", "#slurm", "glossary.md#slurm", "#glossary", "none.md"];
     expect(links.filter((link) => resolves("docs/architecture.md", link))).to.deep.equal(links.slice(0, 2));
   });
 

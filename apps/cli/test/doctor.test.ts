@@ -686,8 +686,8 @@ describe("doctor finds", () => {
     expect(diagnose(nothing).map(({ kind }) => kind)).to.deep.equal(["bootstrap-silent"]);
   });
 
-  it("what the guide explains", () => {
-    const path = join(import.meta.dirname, "../../../docs/guides/troubleshooting.md");
+  it("what the reference explains", () => {
+    const path = join(import.meta.dirname, "../../../docs/reference/doctor.md");
     const pages = readFileSync(path, "utf8").split(/(?<=start -->\n)[^]*(?=<!-- prettier-ignore-end)/);
     const written = pages.join(catalogueTable());
     if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(path, written);

@@ -104,7 +104,7 @@ export type ClusterStatus = z.infer<typeof ClusterStatus>;
 
 /** One thing that `cluster-os doctor` found. */
 export const DoctorFinding = z.object({
-  kind: z.string().describe("A machine-readable code. The troubleshooting guide explains each one."),
+  kind: z.string().describe("A machine-readable code. docs/reference/doctor.md explains each one."),
   severity: z
     .enum(["error", "warning"])
     .describe("`error`: something does not work. `warning`: something is degraded or will fail."),

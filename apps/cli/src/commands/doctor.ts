@@ -17,7 +17,7 @@ export const doctor: Command = {
   details: [
     "On a node, it checks that node. In a lab, it checks all machines, or machine N. It changes nothing. Some checks need root.",
     "It also opens TCP connections to the other nodes, to find firewalls that block cluster traffic.",
-    "Exits with 1 if it finds a problem, but not for advice. docs/guides/troubleshooting.md explains every finding.",
+    "Exits with 1 if it finds a problem, but not for advice. docs/reference/doctor.md explains every finding.",
     "",
     "-o, --output json   print JSON",
   ],

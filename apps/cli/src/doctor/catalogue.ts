@@ -1,4 +1,4 @@
-/** Every finding of doctor, with its severity, meaning and remedy. The troubleshooting guide's table is generated from this. */
+/** Every finding of doctor, with its severity, meaning and remedy. The reference page's table is generated from this. */
 export const CATALOGUE = {
   "machine-off": {
     severity: "error",
@@ -355,7 +355,7 @@ export function finding(
   return { kind, severity, what, why: means, remedy, ...change };
 }
 
-/** The table of docs/guides/troubleshooting.md. */
+/** The table of docs/reference/doctor.md. */
 export function catalogueTable(): string {
   const rows = (Object.entries(CATALOGUE) as [FindingKind, CatalogueEntry][]).map(
     ([kind, { severity, means, remedy }]) => `| \`${kind}\` | ${severity} | ${means} | ${remedy} |`,
