@@ -8,6 +8,7 @@ import { findingKinds, found } from "../../support/doctor.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
+import { metadataNode } from "../../support/storage.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
 import { StorageCluster } from "../storage/cluster.ts";
 
@@ -29,7 +30,7 @@ world.barrier()
 `;
 
 describe("node health and the MPI network (disruptive)", function () {
-  this.timeout(10 * MINUTE_MS);
+  this.timeout(15 * MINUTE_MS);
   const cluster = new StorageCluster();
   const user = uniqueName("health");
   let controller: LabNode, node: LabNode, other: LabNode;
@@ -120,39 +121,52 @@ describe("node health and the MPI network (disruptive)", function () {
     expect(await mpi(`srun ${job}`)).to.be.oneOf(cluster.nodes.map(({ meshAddress }) => meshAddress));
   });
 
+  /** Cuts `cut` off for two minutes, during a job on it and on another node. Returns SLURM's record of the job. */
+  async function runThroughOutage(cut: LabNode, ...options: readonly string[]): Promise<string> {
+    await using undo = new AsyncDisposableStack();
+    const [, second, observer] = cluster.three(cut);
+    const name = uniqueName("outage");
+    const step = `until [ -e /run/${name} ]; do echo running; sleep 2; done; echo finished`;
+    const where = `--nodes=2 --nodelist=${cut.name},${second.name} --output=${name} ${options.join(" ")}`;
+    // Each node writes a file of its own.
+    const wrap = `srun --output=${name}.%N sh -ec "${step}"`;
+    const job = await asUser(`sbatch --parsable ${where} --wrap='${wrap}'`);
+    undo.defer(async () => void (await observer.machine.exec(["scancel", job])));
+    undo.defer(() => cluster.lab.heal());
+    await eventually("the job runs", () => asUser(`grep -q running ${name}.${cut.name}`));
+    await cluster.lab.unplug(cut.machine.number);
+    await delay(2 * MINUTE_MS);
+    await cluster.lab.heal();
+    await eventually(
+      "the node is back in service",
+      async () =>
+        expect(await cut.machine.run(["scontrol", "show", "node", cut.name])).not.to.match(
+          /DRAIN|DOWN|NOT_RESPONDING/,
+        ),
+      3 * MINUTE_MS,
+    );
+    for (const { machine } of [cut, second]) await machine.run(["touch", `/run/${name}`]);
+    await eventually(
+      "the job has ended with all of its output",
+      async () => {
+        expect(await jobState(observer.machine, job)).to.equal("COMPLETED");
+        expect(await asUser(`cat ${name}.* | grep -c finished`)).to.equal("2");
+      },
+      5 * MINUTE_MS,
+    );
+    return scontrol("show", "job", job);
+  }
+
   it("a job that writes to /home survives a network outage of two minutes", async () => {
-    const stop = `/run/${user}.stop`;
-    const step = `until [ -e ${stop} ]; do echo running; sleep 2; done; echo finished`;
-    const nodes = `--nodes=2 --nodelist=${node.name},${other.name}`;
-    const wrap = `srun sh -ec "${step}"`;
-    const job = await asUser(`sbatch --parsable --no-requeue ${nodes} --output=outage --wrap='${wrap}'`);
-    try {
-      await eventually("the job runs", () => asUser("grep -q running outage"));
-      // The node that has the output file open.
-      const cut = (await scontrol("show", "job", job)).includes(`BatchHost=${node.name}`) ? node : other;
-      await cluster.lab.unplug(cut.machine.number);
-      await delay(2 * MINUTE_MS);
-      await cluster.lab.heal();
-      await eventually(
-        "the node is back in service",
-        async () => {
-          await cut.machine.run(["squeue"]);
-          expect(await scontrol("show", "node", cut.name)).not.to.match(/DRAIN|DOWN|NOT_RESPONDING/);
-        },
-        3 * MINUTE_MS,
-      );
-      expect(await jobState(controller.machine, job)).to.equal("RUNNING");
-      for (const { machine } of [node, other]) await machine.run(["touch", stop]);
-      await eventually(
-        "the job has ended",
-        async () => expect(await jobState(controller.machine, job)).to.equal("COMPLETED"),
-        3 * MINUTE_MS,
-      );
-      expect(await asUser("grep -c finished outage")).to.equal("2");
-    } finally {
-      await cluster.lab.heal();
-      await controller.machine.exec(["scancel", job]);
-    }
+    const metadata = await metadataNode(cluster.nodes);
+    const cut = node.name === metadata.name ? other : node;
+    expect(await runThroughOutage(cut, "--no-requeue"))
+      .to.include("Restarts=0")
+      .and.not.include("AdminComment");
+  });
+
+  it("a job is requeued if the outage costs its node the metadata server, and with it the open files", async () => {
+    expect(await runThroughOutage(await metadataNode(cluster.nodes))).to.include("Restarts=1");
   });
 });
 

@@ -34,5 +34,6 @@ export { refusalOf, trialFiles } from "./trial.ts";
 export { planRegistered, type RegisteredAction, type RegisteredPlan } from "./registered.ts";
 export { planRepeats, type RepeatAction } from "./repeats.ts";
 export { JOB_IDS_ARGUMENTS, jobFiles, parseUnfinishedJobIds } from "./job-ids.ts";
+export { jobsOnNodeArguments, planLostFiles, type LostFilesAction } from "./lost-files.ts";
 export { isFailureReason } from "./drain-owner.ts";
 export { DrainRecovery, type DrainFacts } from "./drain-recovery.ts";

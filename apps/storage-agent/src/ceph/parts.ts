@@ -2,6 +2,7 @@
 import { clientEntity, monitorEntities } from "@cluster-os/storage";
 import { makeDirectory } from "../drivers/files.ts";
 import { MountKeeper } from "../mount/keeper.ts";
+import { watchOpenFiles } from "../mount/open-files.ts";
 import { prepareNode, writeConfiguration } from "./configuration.ts";
 import { Leader } from "./leader.ts";
 import { Monitor } from "./monitor.ts";
@@ -81,6 +82,8 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
         await mount.release("shared storage is disabled");
         return IDLE_MS;
       },
+      "open-files": async () =>
+        mount.status()?.state === "Mounted" ? watchOpenFiles(node, options.mountPoint) : BUSY_MS,
       "admin-mount": async () => {
         if (monitor.isLeader() && !isDisabled()) {
           ledAt = clock.now();

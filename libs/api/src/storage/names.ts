@@ -35,6 +35,10 @@ export const STORAGE_MONITOR_KEY_PATH = `${STORAGE_STATE_DIRECTORY}/monitor.key`
 /** A StorageNodeStatus as JSON. storage-agent replaces it at least every 10 seconds, changed or not. */
 export const STORAGE_REPORT_PATH = `${STORAGE_RUN_DIRECTORY}/report.json`;
 
+/** A StorageFilesLost as JSON, absent if nothing was lost since the boot. storage-agent writes it, node-agent reads it. */
+export const STORAGE_FILES_LOST_NAME = "files-lost.json";
+export const STORAGE_FILES_LOST_PATH = `${STORAGE_RUN_DIRECTORY}/${STORAGE_FILES_LOST_NAME}`;
+
 /** The Secret in which the operator keeps the membership and all keys. */
 export const STORAGE_STATE_SECRET = "storage-state";
 

@@ -93,6 +93,10 @@ export type StorageClusterReport = z.infer<typeof StorageClusterReport>;
 export const StorageMountState = z.enum(["Starting", "Mounted", "MountFailed", "Unavailable"]);
 export type StorageMountState = z.infer<typeof StorageMountState>;
 
+/** The node's open files on shared storage stopped working between these two times, in Unix seconds. */
+export const StorageFilesLost = z.object({ workedAt: z.int(), failedAt: z.int() });
+export type StorageFilesLost = z.infer<typeof StorageFilesLost>;
+
 /** What storage-agent reports, and `status.storage` of a ClusterNode. */
 export const StorageNodeStatus = z.object({
   fsid: z.string().optional().describe("ID of the Ceph cluster whose data is on this node's disks."),

@@ -3,6 +3,7 @@ import { describeError, type Logger } from "@cluster-os/std";
 import { judgeSlurm } from "../../report/conditions.ts";
 import type { NodeRole, RoleContext, RoleLoop } from "../role.ts";
 import type { CheckedHost } from "./checks/host.ts";
+import { lostFilesLoop } from "./checks/lost-files.ts";
 import { NodeChecks } from "./checks/node-checks.ts";
 import type { SlurmKube } from "./controller-role.ts";
 import { SlurmRole, type SlurmMachine } from "./role.ts";
@@ -70,6 +71,7 @@ export function openSlurmRole(context: RoleContext, parts: SlurmRoleParts): Node
       often("slurm state", (signal) => useKube((kube) => role.keepState(kube, signal))),
       often("slurm report", (signal) => role.look(signal)),
       ...(checks?.loops() ?? []),
+      ...(parts.host ? [lostFilesLoop({ host: parts.host, self, logger })] : []),
     ],
     status: () => {
       const slurm = role.report();

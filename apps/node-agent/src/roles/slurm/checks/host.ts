@@ -12,12 +12,13 @@ export interface Lan extends LanAddress {
   readonly name: string;
 }
 
+const SLURM_MS = 30_000;
 const NVIDIA_SMI = "usr/bin/nvidia-smi";
 const NVIDIA_SMI_MS = 30_000;
 /** Exit codes that do not keep a GPU from computing: an unsupported argument or query, and a corrupt infoROM. */
 const HARMLESS_EXIT_CODES = [0, 2, 3, 14];
 
-/** The local files and devices that the node checks use, below `root`. */
+/** The local files, devices and programs that the node checks use, below `root`. */
 export class CheckedHost {
   readonly #root: string;
   /** GPUs whose nvidia-smi has not ended. It can hang in the driver, where no signal ends it. */
@@ -34,6 +35,12 @@ export class CheckedHost {
   async write(path: string, text: string): Promise<void> {
     await mkdir(dirname(join(this.#root, path)), { recursive: true, mode: 0o755 });
     await writeFileIfChanged(join(this.#root, path), text, { mode: 0o644 });
+  }
+
+  /** The output of a SLURM command, with times in Unix seconds. */
+  async slurm(program: "squeue" | "scontrol", args: readonly string[], signal: AbortSignal): Promise<string> {
+    const options = { timeout: SLURM_MS, cancelSignal: signal, env: { SLURM_TIME_FORMAT: "%s" } };
+    return (await execa(join(this.#root, "usr/bin", program), args, options)).stdout;
   }
 
   /** Throws if the directory is not writable, as after a disk error. */

@@ -1,0 +1,41 @@
+import { SLURM_NODE_DIRECTORY, STORAGE_FILES_LOST_PATH, StorageFilesLost } from "@cluster-os/api";
+import { jobsOnNodeArguments, planLostFiles } from "@cluster-os/slurm";
+import { describeError } from "@cluster-os/std";
+import type { RoleContext, RoleLoop } from "../../role.ts";
+import type { CheckedHost } from "./host.ts";
+
+/** A copy of the last record that was acted on. */
+const HANDLED_PATH = `${SLURM_NODE_DIRECTORY}/files-lost.json`;
+
+export interface LostFilesOptions extends Pick<RoleContext, "self" | "logger"> {
+  readonly host: Pick<CheckedHost, "read" | "write" | "slurm">;
+}
+
+/** Keeps a job that lost its open files on shared storage from passing for a good one. It needs no Kubernetes API. */
+export function lostFilesLoop({ host, self, logger }: LostFilesOptions): RoleLoop {
+  const round = async (signal: AbortSignal): Promise<void> => {
+    const record = await host.read(STORAGE_FILES_LOST_PATH);
+    if (record === undefined || record === (await host.read(HANDLED_PATH))) return;
+    const { name } = await self(signal);
+    const jobs = await host.slurm("squeue", jobsOnNodeArguments(name), signal);
+    const actions = planLostFiles(name, StorageFilesLost.parse(JSON.parse(record)), jobs);
+    if (actions === undefined) return;
+    const failures: string[] = [];
+    for (const { job, comment, requeue } of actions) {
+      logger.warn("a job lost its open files on shared storage", { job, requeue });
+      try {
+        await host.slurm("scontrol", ["update", `JobId=${job}`, `AdminComment=${comment}`], signal).catch(
+          // SLURM does not update a finished job, but requeues it.
+          (error: unknown) => logger.warn("cannot comment on the job", { job, error: describeError(error) }),
+        );
+        if (requeue) await host.slurm("scontrol", ["requeue", job], signal);
+      } catch (error) {
+        failures.push(`job ${job}: ${describeError(error)}`);
+      }
+    }
+    // The next round finds only the jobs that have not been requeued.
+    if (failures.length > 0) throw new Error(`cannot requeue ${failures.join("; ")}`);
+    await host.write(HANDLED_PATH, record);
+  };
+  return { name: "slurm lost files", everyMs: 2000, round };
+}
