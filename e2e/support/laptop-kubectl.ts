@@ -3,8 +3,12 @@ import { userNamespace } from "@cluster-os/api";
 import type { ExecOptions, ExecResult, Lab } from "@cluster-os/lab";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { helm } from "@cluster-os/tools/helm";
+import { expect } from "chai";
 import { kubectl, must } from "./cluster-os.ts";
+import { eventually } from "./scenario.ts";
 import { uniqueName } from "./users.ts";
+
+export const LIST_PODS = ["get", "pods", "--request-timeout=10s"];
 
 interface Input {
   readonly input?: string;
@@ -31,12 +35,19 @@ export class LaptopKubectl {
 
   /** Issues another kubeconfig. */
   static async forUser(lab: Lab, user: string): Promise<LaptopKubectl> {
+    return LaptopKubectl.with(lab, user, await must(["kubeconfig", "--user", user]));
+  }
+
+  /** Saves a kubeconfig on the laptop, and waits until it works from there. */
+  static async with(lab: Lab, user: string, kubeconfig: string): Promise<LaptopKubectl> {
     const binary = await findHyperkube();
     if ("missing" in binary) throw new Error(binary.missing);
-    const stdin = Buffer.from(await must(["kubeconfig", "--user", user]));
+    const stdin = Buffer.from(kubeconfig);
     const script = 'mkdir -p "$1"; ln -sf "$2" "$1/kubectl"; f=$(mktemp -p "$PWD/$1"); cat >"$f"; echo "$f"';
     const path = await lab.laptop().run(["sh", "-ec", script, "sh", user, binary.path], { stdin });
-    return new LaptopKubectl(lab, user, path.trim());
+    const client = new LaptopKubectl(lab, user, path.trim());
+    await eventually(`the kubeconfig of ${user} works`, () => client.run(LIST_PODS));
+    return client;
   }
 
   exec(args: readonly string[], input: Input = {}): Promise<ExecResult> {
@@ -61,10 +72,23 @@ export class LaptopKubectl {
     return this.#lab.laptop().run([await helm(), ...args], this.#options({}));
   }
 
+  /** Runs a shell script that has to succeed, in the user's directory and with kubectl on the PATH. */
+  shell(script: string, input: Input = {}): Promise<string> {
+    const line = `cd "$1"; PATH=$PWD:$PATH; ${script}`;
+    return this.#lab.laptop().run(["sh", "-ec", line, "sh", this.user], this.#options(input));
+  }
+
+  /** Waits until the API no longer accepts the kubeconfig. */
+  isRefused(): Promise<void> {
+    return eventually("the kubeconfig is refused", async () =>
+      expect((await this.exec(LIST_PODS)).stderr).to.contain("You must be logged in"),
+    );
+  }
+
   /** Removes the user, their namespace and their files on the laptop. */
-  async remove(): Promise<void> {
+  async remove(namespace = userNamespace(this.user)): Promise<void> {
     await must(["user", "remove", this.user]);
-    await kubectl("delete", "namespace", userNamespace(this.user), "--ignore-not-found", "--wait=false");
+    await kubectl("delete", "namespace", namespace, "--ignore-not-found", "--wait=false");
     await this.#lab.laptop().run(["rm", "-r", dirname(this.#kubeconfig)]);
   }
 
