@@ -8,6 +8,7 @@ tests:
       - { series: 'up{job="node",instance="a"}', values: 1x20 0x20 }
       - { series: 'up{job="bootstrap",instance="a"}', values: 1x20 1x20 }
       - { series: 'up{job="slurm-operator"}', values: 1x20 1x20 }
+      - { series: 'up{job="jupyterhub-operator"}', values: 1x20 1x20 }
       - { series: "cluster_os_problems", values: 0x20 1x20 }
       - { series: "node_filesystem_avail_bytes", values: 50x20 5x20 }
       - { series: "node_filesystem_size_bytes", values: 100x20 100x20 }
@@ -20,6 +21,7 @@ tests:
       - { series: "etcd_server_quota_backend_bytes", values: 100x20 100x20 }
       - { series: "cluster_os_kubernetes_ready", values: 1x20 0x20 }
       - { series: 'leader_election_master_status{job="slurm-operator"}', values: 1x20 0x20 }
+      - { series: 'leader_election_master_status{job="jupyterhub-operator"}', values: 1x20 0x20 }
       - { series: 'cluster_os_slurm_condition{condition="Ready"}', values: 1x20 0x20 }
       - { series: 'cluster_os_slurm_condition{condition="FailoverReady"}', values: 0x20 0x20 }
       - { series: "cluster_os_slurm_nodes_known", values: 1x20 3x20 }
@@ -45,7 +47,7 @@ tests:
           - { labels: '{alertname="EtcdNoLeader"}', value: 1 }
           - { labels: '{alertname="EtcdAlmostFull"}', value: 1 }
           - { labels: '{alertname="KubernetesNotReady"}', value: 1 }
-          - { labels: '{alertname="OperatorDown"}', value: 1 }
+          - { labels: '{alertname="OperatorDown"}', value: 2 }
           - { labels: '{alertname="SlurmNotReady"}', value: 1 }
           - { labels: '{alertname="SlurmNoFailover"}', value: 1 }
           - { labels: '{alertname="SlurmNodesDown"}', value: 1 }

@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "Kubernetes is not ready on {{ $labels.instance }}; run cluster-os doctor there"
       - alert: OperatorDown
-        expr: count by (job) (last_over_time(up{job=~"(clusternode|slurm|workspace)-operator"}[1d])) unless on (job) leader_election_master_status == 1
+        expr: count by (job) (last_over_time(up{job=~"(clusternode|jupyterhub|slurm|workspace)-operator"}[1d])) unless on (job) leader_election_master_status == 1
         for: 10m
         labels: { severity: critical }
         annotations:

@@ -21,6 +21,8 @@ describe("support bundle: redaction", () => {
     ["Authorization: Basic %", "YWRhOnNlY3JldA=="],
     ['{"password":%,"a":1}', '"two \\" words"'],
     ["  Setup code: % (creates the first administrator)", newSetupCode(seededRng(1))],
+    ["with the setup code %.", newSetupCode(seededRng(2))],
+    ["open https://hub.example.org/hub/set-password#% now", "aB3_x-9"],
     ["StoragePass=% next", "hunter2"],
     ["kubeadm join --certificate-key % --v=2", "0a1b"],
     ["using % now", "abcdef.0123456789abcdef"],

@@ -1,15 +1,19 @@
-/** The cluster's own Prometheus. JupyterHub's dashboard is tested on a kept lab that has JupyterHub. */
+/** The cluster's own Prometheus, and the support bundle, on three nodes with storage and JupyterHub. */
 import { readdirSync, readFileSync } from "node:fs";
 import { MONITORING_PORTS } from "@cluster-os/api";
 import { expect } from "chai";
-import { kubectl, must, patch } from "../../support/cluster-os.ts";
+import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
 import { endLab, eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
-import { StorageCluster } from "../storage/cluster.ts";
+import { JupyterCluster } from "../jupyter/cluster.ts";
+import { supportBundle } from "./support-bundle.part.ts";
 
 const DASHBOARDS = new URL("../../../infra/monitoring/dashboards/", import.meta.url);
-const JOBS = "node bootstrap mesh etcd hub kube-dns clusternode-operator slurm-operator workspace-operator";
+const JOBS = [
+  ...["node", "bootstrap", "mesh", "etcd", "hub", "kube-dns"],
+  ...["clusternode", "slurm", "workspace", "jupyterhub"].map((name) => `${name}-operator`),
+];
 
 interface Target {
   readonly labels: { readonly job: string; readonly instance: string };
@@ -19,8 +23,8 @@ interface Target {
 }
 
 describe("monitoring (disruptive)", function () {
-  this.timeout(12 * MINUTE_MS);
-  const cluster = new StorageCluster();
+  this.timeout(30 * MINUTE_MS);
+  const cluster = new JupyterCluster();
   let server: LabNode, victim: LabNode;
 
   async function ask<T>(path: string): Promise<T> {
@@ -30,84 +34,95 @@ describe("monitoring (disruptive)", function () {
   const query = async (expression: string) =>
     (await ask<{ result: unknown[] }>(`query?query=${encodeURIComponent(expression)}`)).result;
   const setMonitoring = (monitoring: true | null) =>
-    patch("clusterconfiguration", "cluster", { spec: { monitoring } });
+    eventually("the setting", () => patch("clusterconfiguration", "cluster", { spec: { monitoring } }));
 
-  before("three nodes with monitoring", async () => {
-    waitAtLeast(4 * MINUTE_MS, 5000);
+  before("three nodes with monitoring", async function () {
+    this.timeout(45 * MINUTE_MS);
+    // Each check starts kubectl or a query, which takes CPU time from the cluster.
+    waitAtLeast(6 * MINUTE_MS, 5000);
     await cluster.boot();
-    await cluster.becomeHealthy();
+    await cluster.becomeReady();
     const first = (await clusterNodes()).find(({ status }) => status?.roles?.includes("server"));
-    [server, , victim] = cluster.three(cluster.nodes.find(({ name }) => name === first?.metadata.name));
+    server = cluster.node(first?.metadata.name);
+    victim = cluster.nodes.findLast((node) => node !== server) ?? expect.fail("one node is on");
     await setMonitoring(true);
   });
-  after(() => eventually("monitoring is off", () => setMonitoring(null)));
+  after(() => waitAtLeast(0));
   after(endLab);
 
-  it("Prometheus scrapes every target", async () => {
-    await eventually("all targets are up", async () => {
-      const { activeTargets } = await ask<{ activeTargets: Target[] }>("targets");
-      const down = activeTargets.filter(({ health }) => health !== "up");
-      expect(down, down.map((one) => `${one.scrapeUrl}: ${one.lastError}`).join("; ")).to.be.empty;
-      expect(activeTargets.map(({ labels }) => labels.job)).to.include.members(JOBS.split(" "));
-      const nodes = activeTargets.flatMap(({ labels }) => (labels.job === "node" ? labels.instance : []));
-      expect(nodes).to.have.members(cluster.nodes.map(({ name }) => name));
-    });
-  });
-
-  it("the exporters and Prometheus listen on the mesh only", async () => {
-    for (const port of Object.values(MONITORING_PORTS))
-      await eventually(`port ${port}`, async () => {
-        const listening = await server.machine.run(["ss", "-Hltn", `sport = ${port}`]);
-        expect(listening.match(/\S+:\d+/g)).to.deep.equal([`${server.meshAddress}:${port}`]);
-      });
-  });
-
-  for (const file of readdirSync(DASHBOARDS))
-    it(`every query of the dashboard ${file} returns data`, async function () {
-      if (file === "jupyterhub.json" && (await kubectl("get", "jupyterhubs", "--output=name")).trim() === "")
-        this.skip();
-      const { panels } = JSON.parse(readFileSync(new URL(file, DASHBOARDS), "utf8")) as {
-        panels: { targets: { expr: string }[] }[];
-      };
-      await eventually("data", async () => {
-        for (const { expr } of panels.flatMap(({ targets }) => targets))
-          expect(await query(expr), expr).not.to.be.empty;
+  describe("with all nodes on", () => {
+    it("Prometheus scrapes every target", async () => {
+      await eventually("all targets are up", async () => {
+        const { activeTargets } = await ask<{ activeTargets: Target[] }>("targets");
+        const down = activeTargets.filter(({ health }) => health !== "up");
+        expect(down, down.map((one) => `${one.scrapeUrl}: ${one.lastError}`).join("; ")).to.be.empty;
+        expect(activeTargets.map(({ labels }) => labels.job)).to.include.members(JOBS);
+        const nodes = activeTargets.flatMap(({ labels }) => (labels.job === "node" ? labels.instance : []));
+        expect(nodes).to.have.members(cluster.nodes.map(({ name }) => name));
       });
     });
 
-  it("a killed node fires an alert, which `status` shows until the node is back", async () => {
-    const status = () => server.machine.run(["cluster-os", "status"]);
-    const firing = () => query(`ALERTS{alertname="NodeDown",alertstate="firing",instance="${victim.name}"}`);
-    await eventually("no alert", async () => expect(await firing()).to.be.empty);
-    await must(["kill", String(victim.machine.number)]);
-    try {
-      await eventually("the alert", async () => expect(await firing()).to.have.length(1));
+    it("the exporters and Prometheus listen on the mesh only", async () => {
+      for (const port of Object.values(MONITORING_PORTS))
+        await eventually(`port ${port}`, async () => {
+          const listening = await server.machine.run(["ss", "-Hltn", `sport = ${port}`]);
+          expect(listening.match(/\S+:\d+/g)).to.deep.equal([`${server.meshAddress}:${port}`]);
+        });
+    });
+
+    for (const file of readdirSync(DASHBOARDS))
+      it(`every query of the dashboard ${file} returns data`, async () => {
+        const { panels } = JSON.parse(readFileSync(new URL(file, DASHBOARDS), "utf8")) as {
+          panels: { targets: { expr: string }[] }[];
+        };
+        await eventually("data", async () => {
+          for (const { expr } of panels.flatMap(({ targets }) => targets))
+            expect(await query(expr), expr).not.to.be.empty;
+        });
+      });
+  });
+
+  describe("support bundle", () => supportBundle(cluster, () => server));
+
+  // A suite of its own, because mocha runs a suite's tests before its nested suites.
+  describe("faults", () => {
+    after(() => setMonitoring(null));
+
+    it("a killed node fires an alert, which `status` shows until the node is back", async () => {
+      const status = () => server.machine.run(["cluster-os", "status"]);
+      const firing = () =>
+        query(`ALERTS{alertname="NodeDown",alertstate="firing",instance="${victim.name}"}`);
+      await eventually("no alert", async () => expect(await firing()).to.be.empty);
+      await must(["kill", String(victim.machine.number)]);
+      try {
+        await eventually("the alert", async () => expect(await firing()).to.have.length(1));
+        await eventually("status", async () =>
+          expect(await status())
+            .to.include(`NodeDown: ${victim.name}`)
+            .and.include("SLURM: "),
+        );
+      } finally {
+        await must(["start", String(victim.machine.number)]);
+      }
+      await eventually("the alert ends", async () => expect(await firing()).to.be.empty);
       await eventually("status", async () =>
         expect(await status())
-          .to.include(`NodeDown: ${victim.name}`)
-          .and.include("SLURM: "),
+          .to.include("Alerts:")
+          .and.not.include("NodeDown"),
       );
-    } finally {
-      await must(["start", String(victim.machine.number)]);
-    }
-    await eventually("the alert ends", async () => expect(await firing()).to.be.empty);
-    await eventually("status", async () =>
-      expect(await status())
-        .to.include("Alerts:")
-        .and.not.include("NodeDown"),
-    );
-  });
+    });
 
-  it("Prometheus stops when monitoring is turned off, and the node exporter stays", async () => {
-    await setMonitoring(null);
-    await eventually("stopped", async () => {
-      const { stdout } = await server.machine.exec([
-        "systemctl",
-        "is-active",
-        "cluster-os-prometheus",
-        "cluster-os-node-exporter",
-      ]);
-      expect(stdout.trim()).to.equal("inactive\nactive");
+    it("Prometheus stops when monitoring is turned off, and the node exporter stays", async () => {
+      await setMonitoring(null);
+      await eventually("stopped", async () => {
+        const { stdout } = await server.machine.exec([
+          "systemctl",
+          "is-active",
+          "cluster-os-prometheus",
+          "cluster-os-node-exporter",
+        ]);
+        expect(stdout.trim()).to.equal("inactive\nactive");
+      });
     });
   });
 });

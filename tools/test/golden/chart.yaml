@@ -930,6 +930,26 @@ spec:
       targetPort: http
 ---
 # Source: cluster-os/templates/service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: jupyterhub-operator
+  namespace: cluster-os
+  labels:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  selector:
+    app.kubernetes.io/name: jupyterhub-operator
+    app.kubernetes.io/part-of: cluster-os
+  ports:
+    - name: http
+      port: 8080
+      targetPort: http
+---
+# Source: cluster-os/templates/service.yaml
 # SLURM's REST API. It is no pod: slurm-operator says on which machine slurmrestd is.
 apiVersion: v1
 kind: Service

@@ -1,5 +1,5 @@
 # Health and metrics of each operator.
-{{- range $name := splitList " " (include "cluster-os.operators" $) }}
+{{- range $name := append (splitList " " (include "cluster-os.operators" $)) "jupyterhub-operator" }}
 {{- $it := dict "name" $name "root" $ }}
 ---
 apiVersion: v1

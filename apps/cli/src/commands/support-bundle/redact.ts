@@ -22,6 +22,9 @@ const PATTERNS: readonly RegExp[] = [
   /()(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]+/g,
   /()\$(?:2[aby]|[56y])\$[\w./$]{20,}/g,
   /()\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g,
+  // JupyterHub's setup code, and the token of a password link.
+  /()\b[0-9A-Z]{4}(?:-[0-9A-Z]{4}){3}\b/g,
+  /(\/set-password#)[\w-]+/g,
   // Keys of 32 bytes in base64, and Ceph's keys.
   /()(?<![A-Za-z0-9+/])(?:[A-Za-z0-9+/]{43}=|AQ[A-Za-z0-9+/]{36}==)/g,
 ];

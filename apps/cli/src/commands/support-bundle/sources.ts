@@ -13,6 +13,11 @@ const journal = (...args: string[]): string[] => [
 ];
 const units = (...names: string[]): string[] => journal(...names.map((name) => `--unit=${name}`));
 const shell = (script: string): string[] => ["sh", "-c", script];
+/** The patterns match NAMESPACE_POD. A pod that runs on another node is not an error. */
+const podLogs = (...pods: string[]): string[] => {
+  const files = pods.map((pod) => `/var/log/pods/${pod}/*/*.log`).join(" ");
+  return shell(`for file in ${files}; do [ ! -e "$file" ] || tail -v -n 150 "$file"; done`);
+};
 const get = (...args: string[]): readonly string[] =>
   kubectlCommand(["get", ...args, "--request-timeout=20s"]);
 
@@ -33,9 +38,7 @@ export const NODE_SOURCES: Sources = {
   "network.log": units("systemd-networkd", "NetworkManager", "iwd", "chrony"),
   "kernel.log": journal("_TRANSPORT=kernel"),
   // From the files, because the API may be what is broken.
-  "system-pods.log": shell(
-    "tail -v -n 150 /var/log/pods/kube-system_*/*/*.log /var/log/pods/cluster-os_*/*/*.log",
-  ),
+  "system-pods.log": podLogs("kube-system_*", "cluster-os_*", "jupyterhub_hub-*", "jupyterhub_proxy-*"),
 };
 
 /** Run on one server. */
