@@ -2,6 +2,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import type { Lab } from "@cluster-os/lab";
 import { must } from "../support/cluster-os.ts";
 import { nodeStates, onMachine } from "../support/slurm.ts";
+import { hasSharedHome, isRedundant } from "../support/storage.ts";
 import { whatIsWrong as whatIsWrongWithCluster } from "../support/well.ts";
 import { NAMESPACE } from "./writer.ts";
 
@@ -23,8 +24,12 @@ export async function identityOf(machines: number): Promise<Identity> {
 export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
   const wrong = await whatIsWrongWithCluster(lab);
   if (wrong !== undefined) return wrong;
+  const machines = await lab.machines();
+  for (const machine of machines)
+    if (!(await hasSharedHome(machine))) return `${machine.name} does not have the shared /home`;
+  if (!(await isRedundant())) return "the shared file system does not have three copies of every file";
   const states = await nodeStates(1);
-  if (states?.["idle"] !== (await lab.machines()).length) return `SLURM's nodes: ${JSON.stringify(states)}`;
+  if (states?.["idle"] !== machines.length) return `SLURM's nodes: ${JSON.stringify(states)}`;
   return undefined;
 }
 
@@ -32,15 +37,13 @@ export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
 export async function violations(
   lab: Lab,
   before: Identity,
-  kept: { readonly writes: ReadonlySet<string>; readonly jobs: readonly string[] },
+  kept: { readonly writes: readonly string[]; readonly jobs: readonly string[] },
 ): Promise<readonly string[]> {
   const after = await identityOf(Object.keys(before.indexes).length);
-  // What is acknowledged from here on may be missing in the list.
-  const writes = [...kept.writes];
   const names = (await must(["kubectl", "get", "configmaps", `--namespace=${NAMESPACE}`, "--output=name"]))
     .split("\n")
     .map((line) => line.replace("configmap/", ""));
-  const lostWrites = writes.filter((name) => !names.includes(name));
+  const lostWrites = kept.writes.filter((name) => !names.includes(name));
   const jobs = (await onMachine(1, "squeue", "--noheader", "--format=%A")).split("\n");
   const lostJobs = kept.jobs.filter((job) => !jobs.includes(job));
   const controllers = await controllersOf(lab);

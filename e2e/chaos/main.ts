@@ -8,16 +8,18 @@ import { Lab } from "@cluster-os/lab";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB, must } from "../support/cluster-os.ts";
+import { bootAnew, MINUTE_MS, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
+import { addUser } from "../support/users.ts";
 import { inflict } from "./faults.ts";
+import { HOME_USER, HomeWriter } from "./home-writer.ts";
 import { identityOf, submitJob, violations, whatIsWrong, type Identity } from "./invariants.ts";
 import { renderRun, type PlayedRound } from "./report.ts";
 import { describeFault, drawRounds, type Round } from "./schedule.ts";
 import { NAMESPACE, Writer } from "./writer.ts";
 
-const MINUTE_MS = 60_000;
 /** A worker takes a lost server's place within a round now and then. */
 const GRACE = "40s";
-const WELL_TIMEOUT_MS = 6 * MINUTE_MS;
+const WELL_TIMEOUT_MS = 12 * MINUTE_MS;
 const STEADY_MS = 20_000;
 
 const { values } = readArguments({
@@ -53,12 +55,14 @@ async function play(seed: number, minutes: number, machines: number): Promise<nu
 
 /** Machines on which all is well. */
 async function boot(machines: number): Promise<Lab> {
-  await must(["down"]);
   say(`${machines} machines boot`);
-  await must(["up", "--nodes", String(machines), "--max-servers", "3", "--failed-server-grace", GRACE]);
+  const options = ["--features", "storage", "--max-servers", "3", "--failed-server-grace", GRACE];
+  await bootAnew(machines, ...options, ...SLOW_NODES);
   const lab = new Lab({ name: LAB });
   await becomeWell(lab);
   await must(["kubectl", "create", "namespace", NAMESPACE]);
+  waitAtLeast(WELL_TIMEOUT_MS, 2_000);
+  await addUser(lab, HOME_USER, await lab.machines());
   return lab;
 }
 
@@ -73,13 +77,14 @@ async function playRounds({ seed, machines, minutes }: Playing): Promise<readonl
   const untilMs = performance.now() + minutes * MINUTE_MS;
   const identity = await identityOf(machines);
   const writer = new Writer(lab);
+  const home = await HomeWriter.prepare(await lab.machines());
   const ending = new AbortController();
-  const writing = writer.run(ending.signal);
+  const writing = Promise.all([writer.run(ending.signal), home.run(ending.signal)]);
   const jobs: string[] = [];
   const rounds: PlayedRound[] = [];
   try {
     for (const round of drawRounds(seed, machines)) {
-      const played = await playRound(round, { lab, identity, writer, jobs });
+      const played = await playRound(round, { lab, identity, writer, home, jobs });
       rounds.push(played);
       if (performance.now() > untilMs || played.violations.length > 0) break;
     }
@@ -94,12 +99,17 @@ interface Stage {
   readonly lab: Lab;
   readonly identity: Identity;
   readonly writer: Writer;
+  readonly home: HomeWriter;
   /** Submitted when all was well, and held: each is there for ever. */
   readonly jobs: string[];
 }
 
-async function playRound(round: Round, { lab, identity, writer, jobs }: Stage): Promise<PlayedRound> {
+async function playRound(round: Round, { lab, identity, writer, home, jobs }: Stage): Promise<PlayedRound> {
   const faults: string[] = [];
+  const takeWrites = (): Pick<PlayedRound, "writes" | "homeWrites"> => ({
+    writes: writer.tally.take(performance.now()),
+    homeWrites: home.tally.take(performance.now()),
+  });
   try {
     jobs.push(await submitJob());
     // What SLURM acknowledged is saved by then (docs/failure-modes.md).
@@ -107,14 +117,17 @@ async function playRound(round: Round, { lab, identity, writer, jobs }: Stage): 
     await hold(lab, round, faults);
     const endedAt = performance.now();
     const wellAfterMs = (await becomeWell(lab)) - endedAt;
-    const found = await look(() => violations(lab, identity, { writes: writer.acknowledged, jobs }));
+    const found = [
+      ...(await look(() => violations(lab, identity, { writes: writer.tally.acknowledged(), jobs }))),
+      ...(await home.violations(round.number)),
+    ];
     say(
       `round ${round.number}: well after ${(wellAfterMs / 1000).toFixed(0)} s; ${found.join("; ") || "all kept"}`,
     );
-    return { round, faults, writes: writer.take(), wellAfterMs, violations: found };
+    return { round, faults, ...takeWrites(), wellAfterMs, violations: found };
   } catch (error) {
     say(`round ${round.number}: ${String(error)}`);
-    return { round, faults, writes: writer.take(), violations: [String(error)] };
+    return { round, faults, ...takeWrites(), violations: [String(error)] };
   }
 }
 
@@ -161,7 +174,7 @@ async function look<T>(at: () => Promise<T>): Promise<T> {
       ),
     {
       what: "a look at what was kept",
-      timeoutMs: MINUTE_MS,
+      timeoutMs: 3 * MINUTE_MS,
       everyMs: 2_000,
     },
   ).then(({ found }) => found);

@@ -5,6 +5,7 @@ const ROUND: PlayedRound = {
   round: { number: 1, faults: [{ kind: "kill", machine: 1, program: "etcd" }], heldS: 12 },
   faults: ["etcd killed on m1"],
   writes: { acknowledged: 40, refused: 2, longestGapMs: 3_400 },
+  homeWrites: { acknowledged: 31, refused: 4, longestGapMs: 61_000 },
   wellAfterMs: 9_600,
   violations: [],
 };
@@ -14,7 +15,8 @@ describe("a run's report", () => {
   it("says what was done, and that nothing was lost", () => {
     const text = renderRun({ ...RUN, rounds: [ROUND] });
     expect(text).to.include("`make test-chaos SEED=7 MINUTES=30 NODES=5` at abc1234: 1 rounds");
-    expect(text).to.include("| 1 | etcd killed on m1 | 12 s | 40 / 2 | 3 s | 10 s |");
+    expect(text).to.include("| 1 | etcd killed on m1 | 12 s | 40 / 2 | 3 s | 31 / 4 | 61 s | 10 s |");
+    expect(text).to.include("Flushed writes to /home: 31; failed, or their node was off: 4.");
     expect(text).to.include("Not kept: nothing.");
   });
 

@@ -1,14 +1,15 @@
 import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
+import { FLUSHED_WRITE } from "../../support/flushed-write.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
 
 /** Writes numbered files, and records each number on the local disk once the file is flushed. Any error ends it. */
-const WRITER = `n=0
+const WRITER = `${FLUSHED_WRITE}
+n=0
 while :; do
   n=$((n + 1))
-  echo "$n" | dd of="$1/$n" conv=fsync status=none
-  sync "$1"
+  flushed_write "$1" "$n"
   echo "$n" >>"$2"
   sleep 0.05
 done`;

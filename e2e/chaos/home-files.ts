@@ -1,0 +1,24 @@
+/** Decides whether the flushed writes to /home were kept. */
+
+const MOST_NAMES = 20;
+
+/** Prints each line of each file in the working directory as `./NAME:LINE`. */
+export const LIST_FILES = ["grep", "--recursive", "--text", "--with-filename", "", "."] as const;
+
+/** The acknowledged files that are absent from the output of {@link LIST_FILES}, or contain anything but their name. */
+export function lostFiles(acknowledged: readonly string[], listing: string): readonly string[] {
+  const files = Map.groupBy(listing.split("\n"), (line) => line.slice(0, line.indexOf(":")));
+  return acknowledged.filter((name) => files.get(`./${name}`)?.join("\n") !== `./${name}:${name}`);
+}
+
+export function describeLostFiles(reader: string, lost: readonly string[]): readonly string[] {
+  if (lost.length === 0) return [];
+  const more = lost.length > MOST_NAMES ? ` and ${lost.length - MOST_NAMES} more` : "";
+  const names = lost.slice(0, MOST_NAMES).join(", ");
+  return [`flushed files in /home are missing or damaged on ${reader}: ${names}${more}`];
+}
+
+/** Two machines, so that each file is read on one that did not write it. They change with the round, because a cache could hide a loss. */
+export function readersOf<T>(machines: readonly T[], round: number): readonly T[] {
+  return [2 * round, 2 * round + 1].flatMap((at) => machines[at % machines.length] ?? []);
+}
