@@ -190,7 +190,7 @@ spec:
                         sockets:
                           type: integer
                           minimum: 1
-                          description: Number of processor packages.
+                          description: Number of CPU sockets.
                           format: int64
                         cores:
                           type: integer
@@ -237,7 +237,7 @@ spec:
                             type: string
                             maxLength: 128
                           integrated:
-                            description: Whether the GPU is a part of the processor.
+                            description: Whether the GPU is integrated into the CPU.
                             type: boolean
                           driver:
                             description: Kernel driver bound to the GPU. Absent if there is none.

@@ -524,9 +524,9 @@ spec:
                       - value
               x-kubernetes-validations:
                 - rule: self.auth == oldSelf.auth
-                  message: "auth never changes: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and apply it anew"
+                  message: "auth is immutable: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and create it again"
                 - rule: self.clusterName == oldSelf.clusterName
-                  message: clusterName never changes, because SLURM's saved state belongs to it
+                  message: clusterName is immutable, because SLURM's saved state belongs to it
               default:
                 clusterName: cluster
                 partitions:

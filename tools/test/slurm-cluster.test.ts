@@ -116,8 +116,8 @@ describe("SlurmCluster on a real API server", function () {
     ]);
     expect(table[1]?.slice(0, 7)).to.deep.equal(["default", "n-a", "3", "2/3", "5", "7", "True"]);
     for (const [spec, reason] of [
-      [{ auth: "slurm" }, "auth never changes"],
-      [{ clusterName: "other" }, "clusterName never changes"],
+      [{ auth: "slurm" }, "auth is immutable"],
+      [{ clusterName: "other" }, "clusterName is immutable"],
     ] as const) {
       const refused = await api.kubectl(["apply", "--server-side", "-f", "-"], { input: slurmCluster(spec) });
       expect(refused.stderr).to.contain(reason);

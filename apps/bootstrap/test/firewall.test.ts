@@ -143,8 +143,8 @@ describe("the firewall of a machine", () => {
     expect(report).to.deep.include({ mode: "on", isInPlace: true, sshPorts: [2222] });
     expect(report.changes.map(({ change, chain, rule }) => `${change} ${chain} ${rule}`)).to.deep.equal([
       "add input tcp dport 443 accept  # declared in openPorts",
-      "add input ct status dnat protocol tcp asked for 443 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
-      "add forward ct status dnat protocol tcp asked for 443 accept  # declared in openPorts",
+      "add input ct status dnat protocol tcp ct original proto-dst 443 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
+      "add forward ct status dnat protocol tcp ct original proto-dst 443 accept  # declared in openPorts",
     ]);
     expect(report.rules.filter(({ packets }) => packets !== undefined)).to.have.length(3);
     expect(driver.writes).to.equal(1);

@@ -290,7 +290,7 @@ const CASES: readonly Case[] = [
     name: "an access point that keeps its clients apart",
     facts: alone([WLAN0], neighbour(WLAN0, { isRouter: true })),
     expected: [
-      "client-isolation error: on wlan0 the router fe80::9 answers, and nobody else: the access point",
+      "client-isolation error: on wlan0 the router fe80::9 answers, and no other host does: the access point",
     ],
   },
   {
@@ -307,7 +307,7 @@ const CASES: readonly Case[] = [
     facts: alone([ETH0], neighbour(ETH0, { isRouter: true })),
     expected: [
       "nobody-heard error: 40 beacons",
-      "client-isolation warning: and nobody else: the other nodes are off, or the switch",
+      "client-isolation warning: and no other host does: the other nodes are off, or the switch",
     ],
   },
   {

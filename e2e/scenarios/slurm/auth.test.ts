@@ -54,7 +54,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
   it("another signer is refused while the SlurmCluster is there, with the way out", async () => {
     const { exitCode, stderr } = await patchAuth();
     expect(exitCode).not.to.equal(0);
-    expect(stderr).to.match(/auth never changes: .* delete the SlurmCluster and apply it anew/);
+    expect(stderr).to.match(/auth is immutable: .* delete the SlurmCluster and create it again/);
   });
 
   it("a SlurmCluster that is deleted and applied anew has it, and the jobs that waited; munge is not needed", async () => {

@@ -116,7 +116,7 @@ export const LOCAL_API = {
     access: "root",
     description:
       "Makes this node leave the cluster. A server first hands over its control-plane role. The node then stops its " +
-      "workloads, notifies the other members and stays out until it is told to join again. Returns 409 if no node can " +
+      "workloads, notifies the other members and stays out until it gets a request to join. Returns 409 if no node can " +
       "replace a server, unless `anyway` is true. Canceling the request cancels the departure.",
     request: LeaveRequest,
     answer: LeaveAnswer,

@@ -25,8 +25,8 @@ function describeMatch({ op, left, right }: Match): string {
 function describeSelector(selector: Selector): string {
   if ("meta" in selector) return selector.meta.key === "l4proto" ? "protocol" : selector.meta.key;
   if ("payload" in selector) return `${selector.payload.protocol} ${selector.payload.field}`;
-  if ("ct" in selector && selector.ct.key === "ip daddr") return "ct original ip daddr";
-  if ("ct" in selector) return selector.ct.dir === "original" ? "asked for" : `ct ${selector.ct.key}`;
+  if ("ct" in selector)
+    return selector.ct.dir === "original" ? `ct original ${selector.ct.key}` : `ct ${selector.ct.key}`;
   return JSON.stringify(selector);
 }
 

@@ -41,13 +41,13 @@ describe("differences", () => {
     ).to.deep.equal([
       "remove input: tcp dport 443 accept  # declared in openPorts",
       "remove input: udp dport 60000-60010 accept  # declared in openPorts",
-      "remove input: ct status dnat protocol tcp asked for 443 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
-      "remove input: ct status dnat protocol udp asked for 60000-60010 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
+      "remove input: ct status dnat protocol tcp ct original proto-dst 443 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
+      "remove input: ct status dnat protocol udp ct original proto-dst 60000-60010 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
       "add input: tcp dport 80 accept  # declared in openPorts",
-      "add input: ct status dnat protocol tcp asked for 80 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
-      "remove forward: ct status dnat protocol tcp asked for 443 accept  # declared in openPorts",
-      "remove forward: ct status dnat protocol udp asked for 60000-60010 accept  # declared in openPorts",
-      "add forward: ct status dnat protocol tcp asked for 80 accept  # declared in openPorts",
+      "add input: ct status dnat protocol tcp ct original proto-dst 80 ct original ip daddr != { 127.0.0.0/8, 10.86.0.0/16, 10.112.0.0/12, 10.87.0.0/16 } accept  # declared in openPorts",
+      "remove forward: ct status dnat protocol tcp ct original proto-dst 443 accept  # declared in openPorts",
+      "remove forward: ct status dnat protocol udp ct original proto-dst 60000-60010 accept  # declared in openPorts",
+      "add forward: ct status dnat protocol tcp ct original proto-dst 80 accept  # declared in openPorts",
     ]);
   });
 

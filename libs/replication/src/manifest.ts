@@ -119,7 +119,7 @@ export function checkTree(entries: readonly Entry[]): void {
     previous = path;
     const slash = path.lastIndexOf("/");
     if (slash >= 0 && !folders.has(path.slice(0, slash))) {
-      throw new ManifestError(`${path} is in no folder of the snapshot`);
+      throw new ManifestError(`${path} is in no directory of the snapshot`);
     }
     if (kind === "folder") folders.add(path);
   }

@@ -56,7 +56,7 @@ describe("a manifest", () => {
         { kind: "link", path: "a", target: "/etc" },
         { kind: "file", path: "a/passwd", mode: 0o600, size: 0, hash, blocks: [] },
       ],
-      reason: "in no folder",
+      reason: "in no directory",
     },
     {
       name: "a path twice",

@@ -254,11 +254,11 @@ export const CATALOGUE = {
     severity: "error",
     means:
       "this node cannot provide a software environment, and takes no jobs while it lacks a default version",
-    remedy: "fix the cause in the message, such as a full disk; the node tries again by itself",
+    remedy: "fix the cause in the message, such as a full disk; the node retries automatically",
   },
   "jupyterhub-not-ready": {
     severity: "warning",
-    means: "nobody can log in to the page or start a notebook",
+    means: "users cannot log in to JupyterHub or start a notebook",
     remedy:
       "wait two minutes after a start or a node failure; then run `cluster-os kubectl describe jupyterhub default`",
   },

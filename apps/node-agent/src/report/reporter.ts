@@ -94,7 +94,7 @@ export class Reporter {
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
       const refused = refusedRoles(error, [...sent, ...newer]);
       if (refused.length === 0) throw error;
-      logger.warn("the API server refuses the status of a role; reporting the rest", {
+      logger.warn("the API server rejected the status of a role; reporting the rest", {
         roles: refused,
         error: describeError(error),
       });

@@ -18,7 +18,7 @@ const Gpu = z.object({
     .max(128)
     .optional()
     .describe("Model name from the PCI ID database, for example GeForce RTX 3090."),
-  integrated: z.boolean().optional().describe("Whether the GPU is a part of the processor."),
+  integrated: z.boolean().optional().describe("Whether the GPU is integrated into the CPU."),
   driver: z.string().optional().describe("Kernel driver bound to the GPU. Absent if there is none."),
   file: z
     .string()
@@ -50,7 +50,7 @@ export const NodeCapabilities = z.object({
   cpu: z.int().min(0).describe("Number of logical CPUs."),
   cpuTopology: z
     .object({
-      sockets: z.int().min(1).describe("Number of processor packages."),
+      sockets: z.int().min(1).describe("Number of CPU sockets."),
       cores: z.int().min(1).describe("Number of physical cores in all packages."),
     })
     .optional()

@@ -100,7 +100,7 @@ function planUnderway(
   if (gone)
     return act(
       { kind: "bury", nodeId: gone.nodeId },
-      `${name(gone.nodeId)} serves no more and does not answer`,
+      `${name(gone.nodeId)} is no longer a server and does not respond`,
     );
   const [leaver] = leaving;
   // It may go only while all others are well, so a lost one among them is seen to first.

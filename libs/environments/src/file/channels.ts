@@ -35,7 +35,7 @@ function channelProblem(channel: string): string | undefined {
   if (/^file:\/\/\/\S+$/.test(channel)) return undefined;
   if (/^(file:|[./~\\]|[a-z]:[\\/]|local$)/i.test(channel))
     return (
-      "this channel is a folder on the computer that wrote the file; replace it with the channel's URL, " +
+      "this channel is a directory on the computer that wrote the file; replace it with the channel's URL, " +
       "or write file:///FULL/PATH with three slashes and use `cluster-os env build` on that computer"
     );
   if (channel.includes(":")) return urlProblem(channel);

@@ -18,19 +18,19 @@ export function workerCredentials(
 ): WorkerCredentials {
   refuseOther(nodeName, credentials, distribution);
   if (credentials.role === "worker") return credentials;
-  throw new KubernetesError(`${nodeName} has a server's credentials and was told to be a worker`);
+  throw new KubernetesError(`${nodeName} has a server's credentials, but its role is worker`);
 }
 
 export function kubeadmServerCredentials({ nodeName, credentials }: Join): KubeadmServerCredentials {
   refuseOther(nodeName, credentials, "kubeadm");
   if (credentials.role === "server" && credentials.distribution === "kubeadm") return credentials;
-  throw new KubernetesError(`${nodeName} has a worker's credentials and was told to be a server`);
+  throw new KubernetesError(`${nodeName} has a worker's credentials, but its role is server`);
 }
 
 export function k3sServerCredentials({ nodeName, credentials }: Join): K3sServerCredentials {
   refuseOther(nodeName, credentials, "k3s");
   if (credentials.role === "server" && credentials.distribution === "k3s") return credentials;
-  throw new KubernetesError(`${nodeName} has a worker's credentials and was told to be a server`);
+  throw new KubernetesError(`${nodeName} has a worker's credentials, but its role is server`);
 }
 
 function refuseOther(nodeName: string, credentials: JoinCredentials, own: "kubeadm" | "k3s"): void {

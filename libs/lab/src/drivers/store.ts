@@ -129,7 +129,7 @@ async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | un
   } catch (cause) {
     throw new LabError(`${path} is not a record of this version of the lab`, {
       cause,
-      hint: "stop its machines with the version that wrote it, or remove the folder after ending its processes",
+      hint: "stop its machines with the version that wrote it, or stop its processes and remove the directory",
     });
   }
 }

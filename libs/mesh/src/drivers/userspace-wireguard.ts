@@ -85,7 +85,7 @@ async function socketsIn(folder: string): Promise<readonly string[]> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     // Made by the first daemon that starts.
     if (error.code === "ENOENT") return [];
-    throw new WireGuardError(`cannot look for WireGuard's sockets in ${folder}`, { cause: error });
+    throw new WireGuardError(`cannot list WireGuard's sockets in ${folder}`, { cause: error });
   });
   return entries.filter((entry) => entry.endsWith(SUFFIX));
 }

@@ -97,7 +97,9 @@ export class Controller implements AsyncDisposable {
     this.#state = "stopped";
     for (const { abort } of this.#running.values()) abort.abort(new Error(`${this.name} stops`));
     if (!(await this.#idleWithin(Math.max(graceMs, 100)))) {
-      this.#logger.error("reconciles ignore that they were stopped", { keys: [...this.#running.keys()] });
+      this.#logger.error("some reconciles did not stop when they were aborted", {
+        keys: [...this.#running.keys()],
+      });
     }
     this.#stopped();
   }
@@ -180,7 +182,7 @@ export class Controller implements AsyncDisposable {
     this.#metrics.result((isTerminal ? "terminal-error" : "error") satisfies ResultKind);
     if (isTerminal) {
       this.#queue.forget(key);
-      this.#logger.error("reconcile failed for good", { key, error: describe(error) });
+      this.#logger.error("reconcile failed with a terminal error", { key, error: describe(error) });
     } else if (this.#state === "started") {
       const retryMs = this.#queue.addRateLimited(key, this.#clock.now());
       const failures = this.#queue.failures(key);

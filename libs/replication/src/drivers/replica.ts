@@ -138,7 +138,7 @@ export class Replica implements AsyncDisposable {
   /** Leads no longer. What is not yet read of the directory is not kept: `flush` first. */
   follow(): void {
     this.#step({ kind: "follow" });
-    this.#ended("it was told to follow");
+    this.#ended("it became a follower");
   }
 
   /** Brings the replica set to this, one machine at a time. Only a leader does; another one remembers it. */

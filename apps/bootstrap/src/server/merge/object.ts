@@ -48,7 +48,7 @@ export class MergerObject {
    */
   async decide(decision: MergerDecision | undefined): Promise<boolean> {
     const read = this.#read;
-    if (!read) throw new Error("a merger is decided only after it was looked at");
+    if (!read) throw new Error("the merge state must be read before a merge is decided");
     const { metadata, data } = toObject(decision, read.metadata);
     return this.#kube.replace(RESOURCES.configMap, { ...read, metadata, data: data ?? {} }).then(
       () => true,

@@ -49,7 +49,7 @@ function clientIsolation({ interfaces = [], neighbours = [], status }: MachineFa
       isWireless || hosts.length > 0,
     ];
     const asked =
-      hosts.length === 0 ? "nobody else" : `not ${hosts.map(({ address }) => address).join(", ")}`;
+      hosts.length === 0 ? "no other host does" : `not ${hosts.map(({ address }) => address).join(", ")}`;
     const answer = `on ${name} the router ${router.address} answers, and ${asked}`;
     return isCertain
       ? finding("client-isolation", `${answer}: ${link} isolates its clients`)

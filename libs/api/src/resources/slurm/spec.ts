@@ -156,11 +156,11 @@ export const SlurmClusterSpecSchema = ruled(
     {
       cel: "self.auth == oldSelf.auth",
       message:
-        "auth never changes: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and apply it anew",
+        "auth is immutable: running jobs would fail to authenticate; let all jobs finish, then delete the SlurmCluster and create it again",
     },
     {
       cel: "self.clusterName == oldSelf.clusterName",
-      message: "clusterName never changes, because SLURM's saved state belongs to it",
+      message: "clusterName is immutable, because SLURM's saved state belongs to it",
     },
   ],
 );
