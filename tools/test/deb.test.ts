@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, matchesGlob } from "node:path";
 import { expect } from "chai";
 import { parse, REPOSITORY } from "../deb/args.ts";
 import { deliver, fill, pack } from "../deb/dpkg.ts";
@@ -40,6 +40,15 @@ describe("deb: packaging scripts", () => {
   it("get their values, and no value is forgotten", () => {
     expect(fill("Version: @VERSION@ @VERSION@", { VERSION: "1" })).to.equal("Version: 1 1");
     expect(() => fill("for unit in @UNITS@", {})).to.throw("@UNITS@, which has no value");
+  });
+
+  // Another package may be unpacked while the users that its files name do not exist yet.
+  it("apply only their own package's tmpfiles.d", async () => {
+    for (const name of ALL_PACKAGES) {
+      const script = await readFile(join(REPOSITORY, "infra/deb", name, "postinst"), "utf8");
+      for (const [, pattern = ""] of script.matchAll(/systemd-tmpfiles --create \S*?([^\s/]+\.conf)/g))
+        expect(ALL_PACKAGES.filter((one) => matchesGlob(`${one}.conf`, pattern))).to.deep.equal([name]);
+    }
   });
 
   it("leave an address with an at sign alone", () => {
