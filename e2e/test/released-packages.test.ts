@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { RELEASE, releasedPackages } from "../scenarios/compat/released-packages.ts";
+import { extractRelease, RELEASE, releasedPackages } from "../scenarios/compat/released-packages.ts";
 
 describe("the released packages", () => {
   let folder = "";
@@ -19,6 +19,20 @@ describe("the released packages", () => {
     const error = await releasedPackages(folder, RELEASE, folder).catch((error: unknown) => error);
     expect(String(error)).to.include(RELEASE).and.include("git fetch --unshallow");
     expect(await readdir(folder)).to.deep.equal([".git"]);
+  });
+
+  it("are built with the checkout's script for the Debian tree", async () => {
+    const git = execa({ cwd: folder });
+    const script = "tools/root-tree/build.sh";
+    const write = (word: string) =>
+      writeFile(join(folder, script), `#!/bin/sh\necho ${word}\n`, { mode: 0o755 });
+    await mkdir(join(folder, "tools/root-tree"), { recursive: true });
+    await write("released");
+    await git`git add tools`;
+    await git`git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --message=release`;
+    await write("current");
+    await extractRelease(folder, "HEAD", join(folder, "source"));
+    expect((await execa(join(folder, "source", script))).stdout).to.equal("current");
   });
 
   it("come from the cache in the order of installation", async () => {

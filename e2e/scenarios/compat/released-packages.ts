@@ -1,15 +1,17 @@
 /** Builds the Debian packages of a released commit with that commit's own build. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rename, rm, symlink } from "node:fs/promises";
 import { homedir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { execa } from "execa";
 
 /** The release from which a cluster must be upgradable. */
 export const RELEASE = "2597a4ce92ef8485b622f04175bdb1d3a3bc18a4";
 
 /** In the order of installation. */
-const PACKAGES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"];
+export const PACKAGES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"];
+
+const TREE_SCRIPT = "tools/root-tree/build.sh";
 
 /** The cache of all builds, as in tools/deb/args.ts. The release's build shares it, and so reuses what has not changed. */
 const CACHE =
@@ -55,19 +57,30 @@ async function requireCommit(repository: string, commit: string): Promise<void> 
   );
 }
 
-/** Gives the folder with the packages, which is inside `draft`. */
-async function build(repository: string, commit: string, draft: string): Promise<string> {
-  const [archive, source, out] = [join(draft, "source.tar"), join(draft, "source"), join(draft, "packages")];
-  console.log(`    building the packages of commit ${commit.slice(0, 7)}, once`);
+/**
+ * Extracts a commit into the new directory `source`, and makes its build use the checkout's Debian tree. The packages take only a few
+ * programs from that tree. The commit's own script would build a whole lab tree, and prune the checkout's trees from the cache.
+ */
+export async function extractRelease(repository: string, commit: string, source: string): Promise<void> {
+  const archive = `${source}.tar`;
   // File modes are part of the cache keys, so they must be those of a checkout.
   await execa("git", ["-c", "tar.umask=022", "archive", `--output=${archive}`, commit], { cwd: repository });
   await mkdir(source);
   await execa("tar", ["--extract", `--file=${archive}`, `--directory=${source}`]);
+  await rm(join(source, TREE_SCRIPT));
+  await symlink(resolve(repository, TREE_SCRIPT), join(source, TREE_SCRIPT));
+}
+
+/** Gives the folder with the packages, which is inside `draft`. */
+async function build(repository: string, commit: string, draft: string): Promise<string> {
+  const [source, out] = [join(draft, "source"), join(draft, "packages")];
+  console.log(`    building the packages of commit ${commit.slice(0, 7)}, once`);
+  await extractRelease(repository, commit, source);
   // Debian's npm finds its modules only with Debian's Node, so the workspace's Node leaves the PATH.
   const system = (process.env["PATH"] ?? "")
     .split(delimiter)
     .filter((one) => !one.endsWith("node_modules/.bin"));
-  await execa("npm", ["ci", "--no-audit", "--no-fund"], {
+  await execa("npm", ["ci", "--prefer-offline", "--no-audit", "--no-fund"], {
     cwd: source,
     env: { PATH: system.join(delimiter) },
   });
