@@ -19,7 +19,7 @@ import {
 } from "../../support/slurm.ts";
 import { autopilotLeader, becomeWell, rolesOf, statuses } from "../../support/well.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
-import { RELEASE, releasedPackages } from "./released-packages.ts";
+import { PACKAGES, RELEASE, releasedPackages } from "./released-packages.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 /** Three servers and a worker. */
@@ -137,25 +137,27 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
     expect(hosts.split("\n")).to.have.members((await clusterNodes()).map(({ metadata }) => metadata.name));
   });
 
-  it("a server that returns to the released packages reads its state and is Ready", async () => {
-    const leader = await autopilotLeader(lab);
-    const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
-    for (const debs of [await releasedPackages(REPOSITORY, RELEASE), current.debs]) {
-      await upgrade(server, debs);
-      await becomeWell(lab);
-      expect(await identities(lab)).to.deep.equal(identitiesBefore);
-    }
-  });
-
   describeBundleUpgrade(lab);
+
+  describe("a downgrade by hand", () => {
+    it("a server that returns to the released packages reads its state and is Ready", async () => {
+      const leader = await autopilotLeader(lab);
+      const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
+      for (const debs of [await releasedPackages(REPOSITORY, RELEASE), current.debs]) {
+        await upgrade(server, debs);
+        await becomeWell(lab);
+        expect(await identities(lab)).to.deep.equal(identitiesBefore);
+      }
+    });
+  });
 });
 
-/** Builds what `cluster-os up` would boot. */
+/** Builds what `cluster-os up --features none` would boot. */
 async function buildCurrent(): Promise<Artifacts> {
   const options = { cwd: REPOSITORY, stderr: "inherit" } as const;
   for (const [script, ...args] of treeBuilds("nspawn", process.env))
     await execa(join(REPOSITORY, script), args, options);
-  await execa(process.execPath, ["tools/deb/build.ts"], options);
+  await execa(process.execPath, ["tools/deb/build.ts", ...PACKAGES], options);
   return findArtifacts(REPOSITORY, process.env);
 }
 
