@@ -206,7 +206,7 @@ describe("objects of libs/api on a real API server", function () {
       {
         name: "its own spec",
         args: patch("clusternodes/n-a", { spec: { unschedulable: true } }),
-        refusal: "of its ClusterNode a node-agent writes the status only",
+        refusal: "a node-agent may write only the status of its ClusterNode",
       },
       {
         name: "the deletion of another",

@@ -133,7 +133,7 @@ describe("revocation on a real API server", function () {
     const change = await api.kubectl([...target, `--patch={"data":{"wasServer":"true"}}`]);
     expect(change.stderr).to.contain("immutable");
     const deletion = ["delete", "configmap", revocationName("n-gone"), "-n", NAMESPACE];
-    expect((await api.kubectl(deletion)).stderr).to.contain("are kept for ever");
+    expect((await api.kubectl(deletion)).stderr).to.contain("are permanent");
   });
 
   it("is logged in entries that nobody changes or deletes", async () => {
@@ -146,7 +146,7 @@ describe("revocation on a real API server", function () {
       ["delete", ...target],
       ["delete", "configmap", "--all", "-n", NAMESPACE],
     ])
-      expect((await api.kubectl(args, asServer)).stderr).to.contain("are kept for ever");
+      expect((await api.kubectl(args, asServer)).stderr).to.contain("are permanent");
     const key = joinKeyObject({ sequence: 1, key: new Uint8Array(32), retired: [], createdAt: 0 });
     done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: key }));
     const read = ["get", "secrets", "-n", NAMESPACE];
@@ -167,9 +167,9 @@ describe("revocation on a real API server", function () {
     };
     done(await api.kubectl(["create", "-f", "-"], { input: role }));
     const byAgent = await dryRun(admission("Revoked"), asAgent("n-stays"));
-    expect(byAgent.stderr).to.contain("a node-agent writes the status only");
+    expect(byAgent.stderr).to.contain("a node-agent may write only the status");
     const byOperator = await dryRun(admission("Revoked"), { user: OPERATOR_USER, groups: [] });
-    expect(byOperator.stderr).to.contain("the spec of a ClusterNode is people's");
+    expect(byOperator.stderr).to.contain("clusternode-operator may not change a ClusterNode's spec");
     done(await api.kubectl(["delete", "clusterrolebinding", "too-much"]));
   });
 

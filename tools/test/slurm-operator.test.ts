@@ -147,12 +147,12 @@ describe("slurm-operator's rights on a real API server", function () {
       {
         name: "another Secret",
         input: secret("join-key-2", "Opaque"),
-        refusal: "the Secret of SLURM's keys and those of SlurmTokens only",
+        refusal: "only the Secrets of SLURM's keys and of SlurmTokens",
       },
       {
         name: "a Secret that would get somebody else's token",
         input: secret(keys, token, ofAnother),
-        refusal: "the Secret of SLURM's keys and those of SlurmTokens only",
+        refusal: "only the Secrets of SLURM's keys and of SlurmTokens",
       },
       { name: "the controller's Lease", input: lease(slurmLeaseName(SLURM_CLUSTER_NAME)) },
       { name: "its own Lease", input: lease(SLURM_OPERATOR_NAME) },
@@ -161,12 +161,12 @@ describe("slurm-operator's rights on a real API server", function () {
       {
         name: "a SlurmCluster with people",
         input: slurmCluster({ users: [{ name: "eve", uid: 2000 }] }),
-        refusal: "the default SlurmCluster only",
+        refusal: "only the default SlurmCluster",
       },
       {
         name: "a SlurmCluster with a program of its own",
         input: slurmCluster({ extraConfiguration: [{ name: "Prolog", value: "/tmp/eve" }] }),
-        refusal: "the default SlurmCluster only",
+        refusal: "only the default SlurmCluster",
       },
     ];
     for (const { name, input, refusal } of cases) {
@@ -236,7 +236,7 @@ describe("slurm-operator's rights on a real API server", function () {
             metadata: { ...owned.metadata, ownerReferences: named },
           });
           expect(isDone).to.equal(false);
-          expect(stderr).to.contain("those of SlurmTokens only");
+          expect(stderr).to.contain("only the Secrets of SLURM's keys and of SlurmTokens");
         });
 
       it("what people mark it with stays, and it is written again all the same", async () => {
@@ -252,7 +252,7 @@ describe("slurm-operator's rights on a real API server", function () {
           metadata: { ...token.metadata, name: "another" },
         });
         expect(isDone).to.equal(false);
-        expect(stderr).to.contain("those of SlurmTokens only");
+        expect(stderr).to.contain("only the Secrets of SLURM's keys and of SlurmTokens");
       });
     });
 
@@ -269,7 +269,7 @@ describe("slurm-operator's rights on a real API server", function () {
       ]) {
         const { isDone, stderr } = await apply(wrong);
         expect(isDone).to.equal(false);
-        expect(stderr).to.contain("its own Service only");
+        expect(stderr).to.contain("only the EndpointSlice of its own Service");
       }
     });
 

@@ -291,12 +291,12 @@ describe("clusternode-operator on a real API server", function () {
     {
       name: "a spec",
       act: () => operator.patch(NODES, { name: NAME }, { spec: { unschedulable: true } }),
-      message: "the spec of a ClusterNode is people's",
+      message: "clusternode-operator may not change a ClusterNode's spec",
     },
     {
       name: "node-agent's conditions",
       act: () => operator.patch(NODES, { name: NAME }, status([foreign]), { subresource: "status" }),
-      message: "writes the conditions Ready and SpecApplied only",
+      message: "may write only the conditions Ready and SpecApplied",
     },
     {
       name: "node IDs",
@@ -307,13 +307,13 @@ describe("clusternode-operator on a real API server", function () {
           { status: { roles: ["control-plane"] } },
           { subresource: "status" },
         ),
-      message: "writes the conditions Ready and SpecApplied only",
+      message: "may write only the conditions Ready and SpecApplied",
     },
     {
       name: "other objects of the cluster",
       act: () =>
         operator.patch(RESOURCES.configMap, { name: "others", namespace: NAMESPACE }, { data: { key: "x" } }),
-      message: "marks the objects of indexes only",
+      message: "may update only the ConfigMaps of node indexes",
     },
   ];
   for (const { name, act, message } of refusals) {
@@ -331,10 +331,10 @@ describe("clusternode-operator on a real API server", function () {
 
   it("cannot delete rights and leases that are not a node-agent's", async () => {
     const admins = await operator.delete(RESOURCES.clusterRole, { name: "cluster-admin" }).catch(String);
-    expect(admins).to.contain("the operator takes away the rights of node-agents only");
+    expect(admins).to.contain("clusternode-operator may delete only the RBAC objects of node-agents");
     const own = { name: "clusternode-operator", namespace: NAMESPACE };
     const lease = await operator.delete(RESOURCES.lease, own).catch(String);
-    expect(lease).to.contain("the operator deletes the leases of node-agents only");
+    expect(lease).to.contain("clusternode-operator may delete only the Leases of node-agents");
   });
 
   for (const args of [

@@ -1553,7 +1553,7 @@ spec:
     - expression: request.resource.resource != "leases" || (request.namespace == "cluster-os" && (request.name == request.userInfo.username.replace("cluster-os:node:", "node-", 1) || request.name == "slurm-default-controller" && request.operation == "UPDATE" && oldObject.?spec.?holderIdentity.orValue("") == request.userInfo.username.replace("cluster-os:node:", "", 1) && object.?spec.?holderIdentity.orValue("") in [request.userInfo.username.replace("cluster-os:node:", "", 1), ""] && object.?spec.?leaseTransitions == oldObject.?spec.?leaseTransitions && object.?spec.?leaseDurationSeconds.orValue(0) <= 60 && object.metadata.?annotations == oldObject.metadata.?annotations))
       message: a node-agent writes its own Lease, and that of SLURM's controller while it is named in it, only
     - expression: request.resource.resource != "clusternodes" || request.?subResource.orValue("") == "status"
-      message: of its ClusterNode a node-agent writes the status only
+      message: a node-agent may write only the status of its ClusterNode
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "Ready") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "Ready")
       message: condition Ready is not node-agent's to write
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "SpecApplied") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "SpecApplied")
@@ -1617,15 +1617,15 @@ spec:
       expression: request.userInfo.username == "system:serviceaccount:cluster-os:clusternode-operator"
   validations:
     - expression: request.resource.group != "rbac.authorization.k8s.io" || request.name.startsWith("cluster-os:node:")
-      message: the operator takes away the rights of node-agents only
+      message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")
-      message: the operator deletes the leases of node-agents only
+      message: clusternode-operator may delete only the Leases of node-agents
     - expression: request.resource.resource != "configmaps" || request.name.matches("^node-index-[0-9]+$")
-      message: the operator marks the objects of indexes only
+      message: clusternode-operator may update only the ConfigMaps of node indexes
     - expression: request.resource.resource != "clusternodes" || object.?spec == oldObject.?spec
-      message: the spec of a ClusterNode is people's
+      message: clusternode-operator may not change a ClusterNode's spec
     - expression: request.?subResource.orValue("") != "status" || (object.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) == oldObject.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)
-      message: of a ClusterNode's status the operator writes the conditions Ready and SpecApplied only
+      message: in a ClusterNode's status, clusternode-operator may write only the conditions Ready and SpecApplied
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1677,13 +1677,13 @@ spec:
       expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
   validations:
     - expression: request.resource.resource != "leases" || (request.namespace == "cluster-os" && request.name in ["slurm-operator","slurm-default-controller"])
-      message: slurm-operator makes its own Lease and the controller's only
+      message: slurm-operator may create only its own Lease and the controller's
     - expression: 'request.resource.resource != "secrets" || (request.namespace == "cluster-os" && request.name == "slurm-default-munge" && object.type == "Opaque" || object.type == "cluster-os.dev/slurm-token" && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion == "cluster-os.dev/v1alpha1" && owner.kind == "SlurmToken" && owner.name == request.name) && object.?data.orValue({}).all(entry, entry in ["SLURM_JWT","SLURM_USER_NAME","SLURMRESTD_URL"]) && object.metadata.?labels.orValue({}).all(mark, mark in ["app.kubernetes.io/managed-by"] || mark in (oldObject == null ? {} : oldObject.metadata.?labels.orValue({}))) && object.metadata.?annotations.orValue({}).all(mark, mark in [] || mark in (oldObject == null ? {} : oldObject.metadata.?annotations.orValue({}))))'
-      message: slurm-operator writes the Secret of SLURM's keys and those of SlurmTokens only
+      message: slurm-operator may write only the Secrets of SLURM's keys and of SlurmTokens
     - expression: request.resource.resource != "endpointslices" || (object.metadata.?labels.orValue({}).exists(label, label == "kubernetes.io/service-name") && object.metadata.labels["kubernetes.io/service-name"] == "slurmrestd" && object.?ports.orValue([]).all(port, port.?port.orValue(0) == 6820))
-      message: slurm-operator leads connections of its own Service only
+      message: slurm-operator may write only the EndpointSlice of its own Service
     - expression: request.resource.resource != "slurmclusters" || (object.?spec.?users.orValue([]).size() == 0 && object.?spec.?extraConfiguration.orValue([]).size() == 0)
-      message: slurm-operator makes the default SlurmCluster only
+      message: slurm-operator may create only the default SlurmCluster
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1740,7 +1740,7 @@ spec:
       expression: request.namespace == "cluster-os"
   validations:
     - expression: '!["audit-", "node-revoked-"].exists(prefix, oldObject.metadata.name.startsWith(prefix))'
-      message: entries of the audit log and revocations are kept for ever
+      message: audit log entries and revocations are permanent
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1770,7 +1770,7 @@ spec:
       expression: '!(request.userInfo.username in ["system:apiserver","system:kube-controller-manager","system:kube-scheduler"]) && !request.userInfo.groups.exists(group, group in ["system:nodes","system:bootstrappers","cluster-os:servers","cluster-os:node-agents","system:serviceaccounts:kube-system","system:serviceaccounts:kube-public","system:serviceaccounts:kube-node-lease","system:serviceaccounts:cluster-os"]) && !(request.?namespace.orValue("") in ["kube-system","kube-public","kube-node-lease","cluster-os"])'
   validations:
     - expression: "false"
-      message: "this cluster was empty and is dissolving into another one with the same join key; its machines are there in a few minutes: do it there"
+      message: "this cluster was empty and is dissolving into another one with the same join key; its nodes join that cluster in a few minutes: repeat the request there"
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1

@@ -57,7 +57,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
       })),
       {
         expression: `request.resource.resource != "${ClusterNode.plural}" || request.?subResource.orValue("") == "status"`,
-        message: "of its ClusterNode a node-agent writes the status only",
+        message: "a node-agent may write only the status of its ClusterNode",
       },
       ...NOT_THE_AGENTS.map((type) => ({
         expression: `request.resource.resource != "${ClusterNode.plural}" || ${conditionsOf("object", type)} == ${conditionsOf("oldObject", type)}`,

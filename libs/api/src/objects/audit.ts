@@ -39,7 +39,7 @@ export function recordPolicyObjects(): readonly PlainObject[] {
     validations: [
       {
         expression: `![${kept}].exists(prefix, oldObject.metadata.name.startsWith(prefix))`,
-        message: "entries of the audit log and revocations are kept for ever",
+        message: "audit log entries and revocations are permanent",
       },
     ],
   });

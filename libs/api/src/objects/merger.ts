@@ -31,7 +31,7 @@ export function mergerPolicyObjects(): readonly PlainObject[] {
       {
         expression: "false",
         message:
-          "this cluster was empty and is dissolving into another one with the same join key; its machines are there in a few minutes: do it there",
+          "this cluster was empty and is dissolving into another one with the same join key; its nodes join that cluster in a few minutes: repeat the request there",
       },
     ],
   });

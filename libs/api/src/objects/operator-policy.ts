@@ -33,23 +33,23 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
     validations: [
       {
         expression: `request.resource.group != "${RBAC.apiGroups[0]}" || request.name.startsWith("${agentUser("")}")`,
-        message: "the operator takes away the rights of node-agents only",
+        message: "clusternode-operator may delete only the RBAC objects of node-agents",
       },
       {
         expression: `request.resource.resource != "leases" || request.name.startsWith("${agentLeaseName("")}")`,
-        message: "the operator deletes the leases of node-agents only",
+        message: "clusternode-operator may delete only the Leases of node-agents",
       },
       {
         expression: `request.resource.resource != "configmaps" || request.name.matches("^${nodeIndexName(0).replace("0", "[0-9]+")}$")`,
-        message: "the operator marks the objects of indexes only",
+        message: "clusternode-operator may update only the ConfigMaps of node indexes",
       },
       {
         expression: `request.resource.resource != "${ClusterNode.plural}" || object.?spec == oldObject.?spec`,
-        message: "the spec of a ClusterNode is people's",
+        message: "clusternode-operator may not change a ClusterNode's spec",
       },
       {
         expression: `request.?subResource.orValue("") != "status" || (object.?status${others} == oldObject.?status${others} && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)`,
-        message: `of a ClusterNode's status the operator writes the conditions ${OWN.join(" and ")} only`,
+        message: `in a ClusterNode's status, clusternode-operator may write only the conditions ${OWN.join(" and ")}`,
       },
     ],
   });

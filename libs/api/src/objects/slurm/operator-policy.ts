@@ -54,19 +54,19 @@ export function slurmOperatorPolicyObjects(): readonly PlainObject[] {
           "leases",
           `request.namespace == "${NAMESPACE}" && request.name in ${JSON.stringify(LEASES)}`,
         ),
-        message: "slurm-operator makes its own Lease and the controller's only",
+        message: "slurm-operator may create only its own Lease and the controller's",
       },
       {
         expression: isIn("secrets", `${IS_KEYS} || ${IS_TOKEN}`),
-        message: "slurm-operator writes the Secret of SLURM's keys and those of SlurmTokens only",
+        message: "slurm-operator may write only the Secrets of SLURM's keys and of SlurmTokens",
       },
       {
         expression: isIn("endpointslices", IS_REST_SLICE),
-        message: "slurm-operator leads connections of its own Service only",
+        message: "slurm-operator may write only the EndpointSlice of its own Service",
       },
       {
         expression: isIn(SlurmCluster.plural, `${isEmpty("users")} && ${isEmpty("extraConfiguration")}`),
-        message: "slurm-operator makes the default SlurmCluster only",
+        message: "slurm-operator may create only the default SlurmCluster",
       },
     ],
   });
