@@ -20,7 +20,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
 help: ## Show this list
@@ -177,6 +177,9 @@ bench-mpi: node ## Measure MPI latency and bandwidth on the bare LAN, with mpiNe
 
 bench-jupyter: node ## Measure JupyterHub: time to the first cell beside kubectl run and sbatch, and memory (as root)
 	node --conditions=@cluster-os/source bench/src/jupyter.ts
+
+bench-addons: node ## Measure the Kubernetes add-ons: memory per node, and their effect on the time to Ready (as root)
+	node --conditions=@cluster-os/source bench/src/addons.ts
 
 bench-environments: node ## Measure software environments: import time, time to mount on three nodes, reproducibility (as root)
 	node --conditions=@cluster-os/source bench/src/environments.ts
