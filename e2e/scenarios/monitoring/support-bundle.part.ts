@@ -30,7 +30,7 @@ export function supportBundle(cluster: JupyterCluster, server: () => LabNode): v
     const missing = (await run("tar", "-tf", file))
       .split("\n")
       .filter((path) => path.endsWith("/missing.txt"));
-    expect(missing, missing.length === 0 ? "" : await run("tar", "-xOf", file, ...missing)).to.be.empty;
+    expect(missing, missing.length === 0 ? "" : await run("tar", "-xOf", file, ...missing)).to.deep.equal([]);
     expect(await read("cluster/settings.json"))
       .to.contain('"kind": "ClusterConfiguration"')
       .and.contain('"kind": "JupyterHub"');
