@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
-import { packagesOfKind } from "../deb/packages.ts";
+import { PACKAGE_NAMES } from "../deb/packages.ts";
 import { buildNodeImage, NODE_CONTEXT } from "./node.ts";
 
 const { values } = parseArgs({ options: { out: { type: "string" } } });
@@ -21,7 +21,7 @@ const { version } = JSON.parse(await readFile(join(REPOSITORY, "package.json"), 
 };
 
 const dist = join(REPOSITORY, "dist");
-const packages = packagesOfKind("core").map((name) => `${name}_${version}_amd64.deb`);
+const packages = PACKAGE_NAMES.map((name) => `${name}_${version}_amd64.deb`);
 const there = await readdir(dist).catch((): string[] => []);
 const missing = packages.filter((name) => !there.includes(name));
 if (missing.length > 0) {
@@ -29,10 +29,7 @@ if (missing.length > 0) {
   process.exit(1);
 }
 const paths = packages.map((name) => join(dist, name));
-const { stdout } = await execa(join(REPOSITORY, "tools/root-tree/build.sh"), ["--container"], {
-  stderr: "inherit",
-});
-const tree = stdout.trim();
+const tree = (await execa(join(REPOSITORY, "tools/root-tree/build.sh"), { stderr: "inherit" })).stdout;
 const own = [NODE_CONTEXT, join(import.meta.dirname, "node.ts")];
 const key = keyOf(tree, version, await keyOfFiles(...paths, ...own));
 const folder = await kept(join(CACHE, "node-image"), key, (draft) =>

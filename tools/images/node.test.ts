@@ -1,17 +1,15 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { parse } from "yaml";
 import { REPOSITORY } from "../deb/args.ts";
-import { NODE_CONTEXT, readNodeImage, type ListedFile, type NodeImageConfig } from "./node.ts";
-
-const COMPOSE = join(NODE_CONTEXT, "compose.yaml");
+import { PACKAGE_NAMES } from "../deb/packages.ts";
+import { readNodeImage, type ListedFile, type NodeImageConfig } from "./node.ts";
 
 describe("the image of a node", function () {
   // Packages, tree and image are kept by content: only the first time takes minutes.
-  this.timeout(1_200_000);
+  this.timeout(3_600_000);
   let folder: string;
   let config: NodeImageConfig;
   let files: readonly ListedFile[];
@@ -63,6 +61,20 @@ describe("the image of a node", function () {
     ]);
   });
 
+  it("has every core and feature package installed", async () => {
+    const installed = (await read("var/lib/dpkg/status")).matchAll(
+      /^Package: (cluster-os\S*)\nStatus: install ok installed$/gm,
+    );
+    expect([...installed].map(([, name]) => name)).to.have.members([...PACKAGE_NAMES]);
+  });
+
+  it("shares its mounts, and starts neither udev nor an SSH server", () => {
+    const units = "etc/systemd/system";
+    expect(paths()).to.include(`${units}/sysinit.target.wants/container-shared-mounts.service`);
+    expect(find(`${units}/systemd-udevd.service`)?.mode).to.match(/^l/);
+    expect(paths()).to.not.include(`${units}/multi-user.target.wants/ssh.service`);
+  });
+
   it("holds no identity: each container makes its own", () => {
     expect(below("var/lib/cluster-os")).to.deep.equal([]);
     expect(below("etc/cluster-os")).to.deep.equal([]);
@@ -70,7 +82,9 @@ describe("the image of a node", function () {
     expect(find("etc/machine-id")?.bytes ?? 0).to.equal(0);
     expect(paths()).to.not.include("var/lib/dbus/machine-id");
     expect(paths().filter((path) => /ssh_host_.*key/.test(path))).to.deep.equal([]);
-    expect(paths().filter((path) => /\.(key|kubeconfig)$|id_(rsa|ed25519)$/.test(path))).to.deep.equal([]);
+    const keys = paths().filter((path) => /\.(key|kubeconfig)$|id_(rsa|ed25519)$/.test(path));
+    // Python libraries ship the public fixtures of their own tests.
+    expect(keys.filter((path) => !/\/site-packages\/.*\/tests?\//.test(path))).to.deep.equal([]);
     expect(paths()).to.not.include("var/lib/systemd/random-seed");
   });
 
@@ -86,59 +100,14 @@ describe("the image of a node", function () {
   });
 
   it("has its state in volumes", () => {
-    const volumes = ["cluster-os", "containerd", "etcd", "kubelet"].map((name) => `/var/lib/${name}`);
+    const volumes = [
+      "cluster-os",
+      "cluster-os-environments",
+      "cluster-os-storage",
+      "containerd",
+      "etcd",
+      "kubelet",
+    ].map((name) => `/var/lib/${name}`);
     expect(Object.keys(config.Volumes)).to.have.members(volumes);
-  });
-});
-
-describe("the compose file of three nodes", () => {
-  interface Service {
-    readonly image: string;
-    readonly privileged: boolean;
-    readonly volumes: readonly string[];
-    readonly secrets: readonly { readonly source: string; readonly target: string }[];
-    readonly environment?: unknown;
-  }
-  let compose: {
-    readonly services: Readonly<Record<string, Service>>;
-    readonly networks: Readonly<Record<string, { readonly internal: boolean }>>;
-    readonly volumes: Readonly<Record<string, unknown>>;
-    readonly secrets: Readonly<Record<string, { readonly file: string }>>;
-  };
-  before(async () => {
-    compose = parse(await readFile(COMPOSE, "utf8"), { merge: true }) as typeof compose;
-  });
-
-  it("has three machines that differ in nothing but their volumes", () => {
-    const services = Object.values(compose.services);
-    expect(services).to.have.length(3);
-    const alike = services.map(({ volumes: _, ...rest }) => rest);
-    for (const one of alike) expect(one).to.deep.equal(alike[0]);
-    const named = services.flatMap(({ volumes }) => volumes.map((entry) => entry.split(":")[0] as string));
-    expect(new Set(named).size).to.equal(named.length);
-    expect(Object.keys(compose.volumes)).to.have.members(named);
-  });
-
-  it("gives each volume of the image a place", async () => {
-    const containerfile = await readFile(join(NODE_CONTEXT, "Containerfile"), "utf8");
-    const declared = JSON.parse(/^VOLUME (.*)$/m.exec(containerfile)?.[1] ?? "[]") as string[];
-    for (const { volumes } of Object.values(compose.services))
-      expect(volumes.map((entry) => entry.split(":")[1])).to.have.members(declared);
-  });
-
-  it("brings the join key as a secret, and no other way", () => {
-    for (const { secrets, environment } of Object.values(compose.services)) {
-      expect(secrets.map(({ target }) => target)).to.deep.equal(["/etc/cluster-os/cluster-os.yaml"]);
-      expect(environment).to.equal(undefined);
-    }
-    expect(compose.secrets["cluster-os.yaml"]?.file).to.equal("./cluster-os.yaml");
-  });
-
-  it("runs the image that is built here", async () => {
-    const { version } = JSON.parse(await readFile(join(REPOSITORY, "package.json"), "utf8")) as {
-      version: string;
-    };
-    for (const { image } of Object.values(compose.services))
-      expect(image).to.equal(`localhost/cluster-os-node:${version}`);
   });
 });

@@ -3,10 +3,13 @@ name: cluster-os
 
 x-node: &node
   image: localhost/cluster-os-node:0.1.0
-  # Not a sandbox: a node mounts, makes network interfaces and runs containers of its own.
+  # Not a sandbox: a node mounts, makes network interfaces and runs containers of its own. This also gives it /dev/fuse for
+  # /home, and loop devices for software environments.
   privileged: true
   # Its own tree of control groups (v2), which systemd in it takes over.
   cgroup: private
+  # Ceph, Kubernetes and jobs together exceed podman's default of 2048 threads.
+  pids_limit: -1
   # docker would mount /run without the right to execute, and containerd's shims start from there.
   tmpfs:
     - /run:exec,mode=755
@@ -17,52 +20,62 @@ x-node: &node
       target: /etc/cluster-os/cluster-os.yaml
       mode: 0400
   restart: unless-stopped
-  stop_grace_period: 30s
+  # Unmounting the shared file system can take a minute when the other nodes stop too.
+  stop_grace_period: 90s
 
+# Each node publishes JupyterHub to this host only.
 services:
   m1:
     <<: *node
+    ports: ["127.0.0.1:8443:443"]
     volumes:
-      [
-        "m1-state:/var/lib/cluster-os",
-        "m1-containerd:/var/lib/containerd",
-        "m1-etcd:/var/lib/etcd",
-        "m1-kubelet:/var/lib/kubelet",
-      ]
+      - m1-state:/var/lib/cluster-os
+      - m1-environments:/var/lib/cluster-os-environments
+      - m1-storage:/var/lib/cluster-os-storage
+      - m1-containerd:/var/lib/containerd
+      - m1-etcd:/var/lib/etcd
+      - m1-kubelet:/var/lib/kubelet
   m2:
     <<: *node
+    ports: ["127.0.0.1:8444:443"]
     volumes:
-      [
-        "m2-state:/var/lib/cluster-os",
-        "m2-containerd:/var/lib/containerd",
-        "m2-etcd:/var/lib/etcd",
-        "m2-kubelet:/var/lib/kubelet",
-      ]
+      - m2-state:/var/lib/cluster-os
+      - m2-environments:/var/lib/cluster-os-environments
+      - m2-storage:/var/lib/cluster-os-storage
+      - m2-containerd:/var/lib/containerd
+      - m2-etcd:/var/lib/etcd
+      - m2-kubelet:/var/lib/kubelet
   m3:
     <<: *node
+    ports: ["127.0.0.1:8445:443"]
     volumes:
-      [
-        "m3-state:/var/lib/cluster-os",
-        "m3-containerd:/var/lib/containerd",
-        "m3-etcd:/var/lib/etcd",
-        "m3-kubelet:/var/lib/kubelet",
-      ]
+      - m3-state:/var/lib/cluster-os
+      - m3-environments:/var/lib/cluster-os-environments
+      - m3-storage:/var/lib/cluster-os-storage
+      - m3-containerd:/var/lib/containerd
+      - m3-etcd:/var/lib/etcd
+      - m3-kubelet:/var/lib/kubelet
 
-# No way out: the machines need nobody.
+# Not internal: an internal network cannot publish ports, and software environments download their packages.
 networks:
   fabric:
-    internal: true
 
 volumes:
   m1-state:
+  m1-environments:
+  m1-storage:
   m1-containerd:
   m1-etcd:
   m1-kubelet:
   m2-state:
+  m2-environments:
+  m2-storage:
   m2-containerd:
   m2-etcd:
   m2-kubelet:
   m3-state:
+  m3-environments:
+  m3-storage:
   m3-containerd:
   m3-etcd:
   m3-kubelet:

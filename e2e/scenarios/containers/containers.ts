@@ -1,0 +1,98 @@
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { podmanRunArguments, type Compose } from "@cluster-os/tools/compose";
+import { execa } from "execa";
+import { LAB } from "../../support/cluster-os.ts";
+
+const REPOSITORY = join(import.meta.dirname, "../../..");
+const PROJECT = `cluster-os-${LAB}`;
+const IS_CGROUP_V2 = existsSync("/sys/fs/cgroup/cgroup.controllers");
+/** crun refuses a host that has both versions of cgroups. */
+const ENGINE_OPTIONS = IS_CGROUP_V2 ? [] : ["--cgroup-manager=cgroupfs", "--runtime=runc"];
+
+async function podman(...args: readonly string[]): Promise<string> {
+  return (await execa("podman", [...ENGINE_OPTIONS, ...args], { stdin: "ignore" })).stdout;
+}
+
+/** The services of the compose file, run by Podman. */
+export class Containers {
+  readonly #compose: Compose;
+  #directory: string | undefined;
+
+  constructor(compose: Compose) {
+    this.#compose = compose;
+  }
+
+  get names(): readonly string[] {
+    return Object.keys(this.#compose.services);
+  }
+
+  /** Builds the image and starts the containers, in place of those of an earlier run. */
+  async start(): Promise<void> {
+    await execa(join(REPOSITORY, "tools/deps/podman.sh"), { stdout: "inherit" });
+    await this.remove();
+    const directory = (this.#directory = await mkdtemp(join(tmpdir(), `${PROJECT}-`)));
+    const image = join(directory, "node.tar");
+    await execa(process.execPath, [join(REPOSITORY, "tools/images/build-node.ts"), "--out", image]);
+    await podman("load", "--quiet", "--input", image);
+    await rm(image);
+    const config = `expect: ${this.names.length}\ntimeoutScale: 3\njoinKey: ${randomBytes(32).toString("base64")}\n`;
+    await writeFile(join(directory, "cluster-os.yaml"), config, { mode: 0o400 });
+    for (const network of Object.keys(this.#compose.networks))
+      await podman("network", "create", `${PROJECT}-${network}`);
+    const options = await hostOptions();
+    for (const [name, service] of Object.entries(this.#compose.services)) {
+      const own = podmanRunArguments(service, { name: PROJECT, directory });
+      await podman("run", "--detach", "--pull=never", `--name=${PROJECT}-${name}`, ...options, ...own);
+    }
+  }
+
+  /** Runs a command that has to succeed in a container, and returns its output. */
+  run(name: string, ...argv: readonly string[]): Promise<string> {
+    return podman("exec", `${PROJECT}-${name}`, ...argv);
+  }
+
+  /** Never fails, because the containers must be removed in any case. */
+  async saveJournals(): Promise<void> {
+    const folder = join(REPOSITORY, `dist/logs/containers-${Math.round(Date.now() / 1000)}`);
+    const save = async (name: string): Promise<void> => {
+      await mkdir(folder, { recursive: true });
+      const journal = await this.run(name, "journalctl", "--no-pager", "--output=short-iso-precise").catch(
+        String,
+      );
+      await writeFile(join(folder, `${name}.log`), journal);
+    };
+    await Promise.allSettled(this.names.map(save));
+    console.log(`    the containers' journals are in ${folder}`);
+  }
+
+  /** Removes the containers, their volumes and their network. The image stays. */
+  async remove(): Promise<void> {
+    const named = (names: object): string[] => Object.keys(names).map((name) => `${PROJECT}-${name}`);
+    const { services, volumes, networks } = this.#compose;
+    await podman("stop", "--ignore", ...named(services));
+    await podman("rm", "--force", "--ignore", ...named(services));
+    for (const [kind, names] of Object.entries({ volume: volumes, network: networks })) {
+      const present = (await podman(kind, "ls", "--format={{.Name}}")).split("\n");
+      for (const name of named(names)) if (present.includes(name)) await podman(kind, "rm", name);
+    }
+    if (this.#directory !== undefined) await rm(this.#directory, { recursive: true, force: true });
+  }
+}
+
+/** Podman's default limits can be above the host's, which not every host may raise. */
+async function hostOptions(): Promise<readonly string[]> {
+  const limits = ["nofile", "nproc"].map(async (name) => {
+    const { stdout } = await execa("prlimit", [`--${name}`, "--output=HARD", "--noheadings", "--raw"]);
+    return stdout === "unlimited" ? [] : [`--ulimit=${name}=${stdout}:${stdout}`];
+  });
+  return [
+    ...(await Promise.all(limits)).flat(),
+    // Otherwise the nodes would inherit the host's proxy variables.
+    "--http-proxy=false",
+    ...(IS_CGROUP_V2 ? [] : ["--env=SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"]),
+  ];
+}
