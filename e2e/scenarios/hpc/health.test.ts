@@ -7,6 +7,7 @@ import { must, patch } from "../../support/cluster-os.ts";
 import { findingKinds, found } from "../../support/doctor.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
 import { metadataNode } from "../../support/storage.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
@@ -134,6 +135,9 @@ describe("node health and the MPI network (disruptive)", function () {
     undo.defer(async () => void (await observer.machine.exec(["scancel", job])));
     undo.defer(() => cluster.lab.heal());
     await eventually("the job runs", () => asUser(`grep -q running ${name}.${cut.name}`));
+    // `cut` may run the controller too, and the next one would repeat a start that it does not know of.
+    await timed("its start is saved", () => isStartSaved(controller.machine, job));
+    await timed("and replicated", () => isReplicated(controller.machine, node.machine));
     await cluster.lab.unplug(cut.machine.number);
     await delay(2 * MINUTE_MS);
     await cluster.lab.heal();
@@ -166,7 +170,9 @@ describe("node health and the MPI network (disruptive)", function () {
   });
 
   it("a job is requeued if the outage costs its node the metadata server, and with it the open files", async () => {
-    expect(await runThroughOutage(await metadataNode(cluster.nodes))).to.include("Restarts=1");
+    expect(await runThroughOutage(await metadataNode(cluster.nodes)))
+      .to.include("Restarts=1")
+      .and.include("lost its open files on shared storage; the job was requeued");
   });
 });
 
