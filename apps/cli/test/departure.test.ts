@@ -78,22 +78,25 @@ describe("cluster-os drain", () => {
   });
 
   it("lets one vote fewer be left only where that is asked for", async () => {
-    const [held, asked] = [server(1, { held: SECOND, reason: "no worker is well" }), server(1, {}, [FIRST])];
+    const [held, asked] = [
+      server(1, { held: SECOND, reason: "no worker is healthy" }),
+      server(1, {}, [FIRST]),
+    ];
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(held) });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include(`${SECOND} cannot be demoted: no worker is well`).and.include("--anyway");
+    expect(stderr).to.include(`${SECOND} cannot be demoted: no worker is healthy`).and.include("--anyway");
     await type(`drain ${SECOND} --anyway`, { lab: new FakeLab(asked) });
     expect(asked.ran[0]).to.equal(wish("anyway", true));
   });
 
   it("waits for a worker that is not well at the moment", async () => {
-    const machine = server(1, { held: SECOND, reason: "no worker is well" });
+    const machine = server(1, { held: SECOND, reason: "no worker is healthy" });
     const { answer: well } = server(1, {}, [FIRST, NAMES[2]]);
     // Three looks find a server for the storage check, the cordon and the eviction.
     machine.answersInTurn.push(machine.answer, machine.answer, machine.answer, machine.answer, well);
     const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
-    expect(stdout).to.include("no worker is well").and.include(`${SECOND} can be powered off`);
+    expect(stdout).to.include("no worker is healthy").and.include(`${SECOND} can be powered off`);
   });
 
   it("tells why it waits, and gives up in the end", async () => {

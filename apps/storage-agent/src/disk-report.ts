@@ -59,7 +59,7 @@ export class DiskReport {
 
 /** A partition is used again only when both of its ends are zero. */
 async function foreignDataMessage(layout: CephLayout): Promise<string> {
-  const message = `${layout.cluster} holds data of another Ceph cluster. If nobody needs it, delete it`;
+  const message = `${layout.cluster} holds data of another Ceph cluster. If you do not need it, delete it`;
   const { partition, bytes = 0 } = (await readOsdRecord(layout).catch(() => undefined)) ?? {};
   if (partition === undefined) return message;
   const zero = (offset: number): string => `blkdiscard -fz -o ${offset} -l 4MiB ${partition}`;

@@ -6,21 +6,21 @@ import { ringKeyNumber } from "./ring-key-record.ts";
 export function describeAuditEvent(event: AuditEvent): string {
   switch (event.kind) {
     case "genesis":
-      return `founded by ${names(event.founders)}; ${names(event.servers)} serve`;
+      return `founded by ${names(event.founders)}; the servers are ${names(event.servers)}`;
     case "admission":
-      return `${nodeName(event.nodeId)} is admitted under index ${event.index}`;
+      return `${nodeName(event.nodeId)} is admitted with index ${event.index}`;
     case "revocation":
       return `${nodeName(event.nodeId)} is revoked${event.wasServer ? "; it was a control-plane server" : ""}`;
     case "roles":
-      return `epoch ${event.epoch}: ${names(event.servers)} serve${event.cause === undefined ? "" : ` (${event.cause})`}`;
+      return `epoch ${event.epoch}: the servers are ${names(event.servers)}${event.cause === undefined ? "" : ` (${event.cause})`}`;
     case "authority":
-      return `${nodeName(event.nodeId)} becomes a server in epoch ${event.epoch} and is handed the authority key`;
+      return `${nodeName(event.nodeId)} becomes a server in epoch ${event.epoch} and receives the authority key`;
     case "step-down":
       return event.wish === "demote"
         ? `${nodeName(event.nodeId)} may become a worker in epoch ${event.epoch}`
-        : `${nodeName(event.nodeId)} may set aside what it has of a server in epoch ${event.epoch}`;
+        : `${nodeName(event.nodeId)} may archive its control-plane data in epoch ${event.epoch}`;
     case "removal":
-      return `${event.name} is taken out of etcd and Kubernetes in epoch ${event.epoch}`;
+      return `${event.name} is removed from etcd and Kubernetes in epoch ${event.epoch}`;
     case "renewal":
       return `${nodeName(event.nodeId)} renewed its certificates`;
     case "upgrade":
@@ -28,9 +28,9 @@ export function describeAuditEvent(event: AuditEvent): string {
     case "merger":
       return `cluster ${event.clusterId} has dissolved into ${event.into}: its machines join this one`;
     case "join-key":
-      return `join key ${event.id} takes the place of those before`;
+      return `join key ${event.id} replaces the previous ones`;
     case "ring-key":
-      return `gossip is sealed with ring key ${ringKeyNumber(event.id)}`;
+      return `gossip is encrypted with ring key ${ringKeyNumber(event.id)}`;
     default:
       return event satisfies never;
   }

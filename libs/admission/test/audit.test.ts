@@ -68,7 +68,9 @@ describe("the audit log", () => {
     const words = all.map(describeAuditEvent);
     expect(new Set(words).size).to.equal(all.length);
     expect(words.join("\n")).not.to.match(/undefined|ed25519|object/);
-    expect(words).to.include(`epoch 2: ${nodeName(alice.identity.nodeId)} serve (demote: one is enough)`);
+    expect(words).to.include(
+      `epoch 2: the servers are ${nodeName(alice.identity.nodeId)} (demote: one is enough)`,
+    );
   });
 
   it("knows a serving founder before it has any entry, and clears nobody where one is missing", () => {

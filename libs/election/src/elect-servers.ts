@@ -122,7 +122,7 @@ function removalReason(election: Election, nodeId: NodeId): string {
 
 function additionReason(election: Election): string {
   return election.dead.length > 0
-    ? "it takes the place of a dead server"
+    ? "it replaces a dead server"
     : `this number of members wants ${election.wanted} servers`;
 }
 

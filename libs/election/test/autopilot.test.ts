@@ -149,7 +149,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     silent: { 3: 100 },
     action: "none",
-    reason: `${nodeName(id(3))} has failed, and no worker that is well runs the servers' Kubernetes yet: it remains an etcd member in case it returns`,
+    reason: `${nodeName(id(3))} has failed, and no healthy worker runs the servers' Kubernetes version yet: it remains an etcd member in case it returns`,
   },
   {
     name: "a candidate that is not stable yet is waited for",
@@ -310,13 +310,13 @@ const cases: readonly Case[] = [
     held: 1,
   },
   {
-    name: "one that retires is held while no worker is well",
+    name: "one that retires is held while no worker is healthy",
     nodes: [1, 2, 3, 4],
     failed: { 4: 900 },
     retiring: [1],
     servers: [1, 2, 3],
     action: "none",
-    reason: `${nodeName(id(1))} should be demoted, but no worker is well`,
+    reason: `${nodeName(id(1))} should be demoted, but no worker is healthy`,
     held: 1,
   },
   {
@@ -327,7 +327,7 @@ const cases: readonly Case[] = [
     anyway: [1],
     servers: [1, 2, 3],
     action: "demote 1",
-    reason: "it is to go although no worker is well",
+    reason: "its demotion was forced although no worker is healthy",
   },
   {
     name: "who is let go waits all the same for one that can take its place soon",

@@ -21,7 +21,7 @@ describe("planDeparture", () => {
     plan: { reason: "n-b takes its place" },
     pause: undefined,
   };
-  const held = { reason: "no worker is well", held: SELF };
+  const held = { reason: "no worker is healthy", held: SELF };
 
   const cases: readonly [string, Partial<DepartureObserved>, string][] = [
     ["a worker goes", { role: "worker", isToServe: false }, "go"],
@@ -57,18 +57,18 @@ describe("planDeparture", () => {
     [
       "without anybody to take its place it asks",
       { plan: held },
-      "409: no worker is well; use --anyway to leave the cluster with one voter fewer",
+      "409: no worker is healthy; use --anyway to leave the cluster with one voter fewer",
     ],
     ["a person said so: it retires (and autopilot lets it)", { mayReduce: true }, "retire"],
     [
       "the last server stays whatever a person says",
       { plan: held, mayReduce: true },
-      "409: no worker is well, and this is the last server, so the control plane cannot run without it",
+      "409: no worker is healthy, and this is the last server, so the control plane cannot run without it",
     ],
     [
       "a candidate that dies meanwhile is told",
       { plan: held, isRetiring: true },
-      "409: no worker is well; use --anyway to leave the cluster with one voter fewer",
+      "409: no worker is healthy; use --anyway to leave the cluster with one voter fewer",
     ],
     [
       "without an API nothing is handed over",
@@ -182,7 +182,7 @@ describe("a departure", () => {
 
   it("that is refused begins nothing, and the machine may serve as before", async () => {
     const departure = machine.daemon();
-    machine.plan = { reason: "no worker is well", held: SELF };
+    machine.plan = { reason: "no worker is healthy", held: SELF };
     const error = await departure.leave({}, signal).catch((refusal: unknown) => refusal);
     expect(error).to.have.property("status", 409);
     expect(machine).to.include({ role: "server", isRetiring: false, ended: undefined });

@@ -36,7 +36,7 @@ export async function foundCluster(node: CephNode): Promise<void> {
   if (existing !== undefined || (await exists(`${node.layout.data("mon")}.removed`)))
     throw new Error(
       `refusing to create a Ceph cluster: this node has data of cluster ${existing ?? fsid} in ${node.roots.state}/ceph. ` +
-        "If nobody needs it, delete that directory",
+        "If you do not need it, delete that directory",
     );
   const map = `${node.layout.keys}/monmap`;
   const create = ["--create", "--clobber", "--fsid", fsid, "--set-min-mon-release", "18"];

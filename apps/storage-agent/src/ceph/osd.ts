@@ -52,7 +52,7 @@ export class Osd {
     const { layout, host, roots, logger } = this.#node;
     if (await exists(layout.data("osd")))
       throw new Error(
-        `${layout.data("osd")} exists without osd.json and is left as it is. If nobody needs it, delete it`,
+        `${layout.data("osd")} exists without osd.json and is left as it is. If you do not need it, delete it`,
       );
     const map = await this.#readMap();
     const entry = map?.osds.find(({ uuid }) => uuid === osd.uuid);

@@ -123,9 +123,9 @@ function describeLack([
 ]: readonly number[]): string {
   if (workers === 0) return "there is no other machine";
   if (eligible === 0) return "every worker has controlPlane: never or too little memory";
-  if (well === 0) return "no worker is well";
-  if (current === 0) return "no worker that is well runs the servers' Kubernetes yet";
+  if (well === 0) return "no worker is healthy";
+  if (current === 0) return "no healthy worker runs the servers' Kubernetes version yet";
   return ready === 0
-    ? "no worker has been well for long enough"
+    ? "no worker has been healthy for long enough"
     : "one more worker is too few: it would make an even number";
 }

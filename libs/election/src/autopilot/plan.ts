@@ -129,7 +129,7 @@ function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant)
   }
   const who = name(first.nodeId);
   if (live >= wanted) {
-    return act({ kind: "drop", nodeId: first.nodeId }, `${who} is lost, and ${live} voters are enough`);
+    return act({ kind: "drop", nodeId: first.nodeId }, `${who} has failed, and ${live} voters are enough`);
   }
   const [best] = found.ready;
   if (!best)
@@ -142,10 +142,10 @@ function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant)
   if (isOnlyOne && largestOdd(live + found.ready.length) > live) {
     return act(
       { kind: "replace", lost: first.nodeId, nodeId: best },
-      `${name(best)} takes the place of ${who}, which is lost`,
+      `${name(best)} replaces ${who}, which has failed`,
     );
   }
-  return act({ kind: "drop", nodeId: first.nodeId }, `${who} is lost; without it fewer votes are needed`);
+  return act({ kind: "drop", nodeId: first.nodeId }, `${who} has failed; removing it lowers the quorum`);
 }
 
 interface Size {
@@ -215,12 +215,12 @@ function planRetirement(
 ): Plan {
   const who = name(retiring);
   if (best) {
-    return act({ kind: "promote", nodeId: best }, `it takes the place of ${who}, which is to serve no more`);
+    return act({ kind: "promote", nodeId: best }, `it replaces ${who}, which is being demoted`);
   }
   const mayReduce = nodes.find(({ nodeId }) => nodeId === retiring)?.mayReduce ?? false;
   // Somebody who takes its place soon is waited for all the same.
   if (mayReduce && readyAt === undefined && live > 1) {
-    return act({ kind: "demote", nodeId: retiring }, `it is to go although ${none}`);
+    return act({ kind: "demote", nodeId: retiring }, `its demotion was forced although ${none}`);
   }
   const waiting = nothing(`${who} should be demoted, but ${none}`, readyAt);
   return waiting.waitUntil === undefined ? { ...waiting, held: retiring } : waiting;

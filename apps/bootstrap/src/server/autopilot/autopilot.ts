@@ -149,7 +149,7 @@ export class Autopilot {
     if (!isLeader) return;
     const { epoch, servers } = known();
     logger.warn("etcd has older roles than the members; updating it from the members' roles", { epoch });
-    const cause = "etcd was made anew from an older state";
+    const cause = "etcd was restored from an older state";
     await store.decide({ epoch, servers, decidedAt: Math.round(clock.wallTime()), cause });
   }
 
