@@ -188,7 +188,7 @@ describe("autopilot on a server", () => {
     scene.silent.add(c);
     await scene.run(60);
     expect(scene.roles.epoch).to.equal(0);
-    expect(scene.autopilot.view?.plan.reason).to.contain("runs the servers' Kubernetes yet");
+    expect(scene.autopilot.view?.plan.reason).to.contain("runs the servers' Kubernetes version yet");
     scene.kubelets.set(nodeName(d), "v1.35.0");
     await scene.run(2);
     expect(scene.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
