@@ -81,7 +81,9 @@ export function guide(cluster: KubernetesCluster): void {
       client.shell(`${ssh} -MfN -L ${tunnelEnd}:${tunnelEnd} ${target} >ssh.log 2>&1 || ! cat ssh.log >&2`),
     );
     try {
-      await client.run(["config", "set-cluster", "cluster-os", `--server=https://${tunnelEnd}`]);
+      // kubectl clears the TLS server name when it is given only a new server.
+      const server = [`--server=https://${tunnelEnd}`, "--tls-server-name=kubernetes.default.svc"];
+      await client.run(["config", "set-cluster", "cluster-os", ...server]);
       await eventually("kubectl works through the tunnel", () => client.run(LIST_PODS));
       await must(["kubeconfig", "--user", client.user, "--revoke"]);
       await client.isRefused();
