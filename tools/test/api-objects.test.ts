@@ -146,7 +146,7 @@ describe("objects of libs/api on a real API server", function () {
           asAgent("n-b"),
           "cluster-os-node-agent",
         );
-        return refused.stderr.includes("condition Ready is not node-agent's to write");
+        return refused.stderr.includes("node-agent may not write the condition Ready");
       },
       { what: "the refusal", timeoutMs: 30_000 },
     );
@@ -156,7 +156,7 @@ describe("objects of libs/api on a real API server", function () {
       asAgent("n-a"),
       "cluster-os-node-agent",
     );
-    expect(taken.stderr).to.contain("condition Ready is not node-agent's to write");
+    expect(taken.stderr).to.contain("node-agent may not write the condition Ready");
     done(
       await applyStatus(
         "n-b",
@@ -201,7 +201,7 @@ describe("objects of libs/api on a real API server", function () {
       {
         name: "another's status",
         args: patch("clusternodes/n-b", status, "--subresource=status"),
-        refusal: "a node-agent writes its own ClusterNode only",
+        refusal: "a node-agent may write only its own ClusterNode",
       },
       {
         name: "its own spec",
@@ -211,22 +211,22 @@ describe("objects of libs/api on a real API server", function () {
       {
         name: "the deletion of another",
         args: ["delete", "clusternode", "n-b", "--dry-run=server"],
-        refusal: "a node-agent writes its own ClusterNode only",
+        refusal: "a node-agent may write only its own ClusterNode",
       },
       {
         name: "another's Lease",
         args: patch(`leases/${agentLeaseName("n-b")}`, lease, "-n", NAMESPACE),
-        refusal: "a node-agent writes its own Lease, and that of SLURM's controller",
+        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
         name: "a Lease of the system",
         args: ["create", "-f", "-"],
-        refusal: "a node-agent writes its own Lease, and that of SLURM's controller",
+        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
         name: "the kubelet's Lease",
         args: patch("leases/n-a", lease, "-n", "kube-node-lease"),
-        refusal: "a node-agent writes its own Lease, and that of SLURM's controller",
+        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
         name: "its own status",

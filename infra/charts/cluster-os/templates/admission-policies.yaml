@@ -35,21 +35,21 @@ spec:
       expression: '"cluster-os:node-agents" in request.userInfo.groups'
   validations:
     - expression: request.resource.resource != "clusternodes" || (request.name == request.userInfo.username.replace("cluster-os:node:", "", 1))
-      message: a node-agent writes its own ClusterNode only
+      message: a node-agent may write only its own ClusterNode
     - expression: request.resource.resource != "leases" || (request.namespace == "cluster-os" && (request.name == request.userInfo.username.replace("cluster-os:node:", "node-", 1) || request.name == "slurm-default-controller" && request.operation == "UPDATE" && oldObject.?spec.?holderIdentity.orValue("") == request.userInfo.username.replace("cluster-os:node:", "", 1) && object.?spec.?holderIdentity.orValue("") in [request.userInfo.username.replace("cluster-os:node:", "", 1), ""] && object.?spec.?leaseTransitions == oldObject.?spec.?leaseTransitions && object.?spec.?leaseDurationSeconds.orValue(0) <= 60 && object.metadata.?annotations == oldObject.metadata.?annotations))
-      message: a node-agent writes its own Lease, and that of SLURM's controller while it is named in it, only
+      message: a node-agent may write only its own Lease, and the SLURM controller's Lease while it holds that
     - expression: request.resource.resource != "clusternodes" || request.?subResource.orValue("") == "status"
       message: a node-agent may write only the status of its ClusterNode
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "Ready") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "Ready")
-      message: condition Ready is not node-agent's to write
+      message: node-agent may not write the condition Ready
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "SpecApplied") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "SpecApplied")
-      message: condition SpecApplied is not node-agent's to write
+      message: node-agent may not write the condition SpecApplied
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "Member") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "Member")
-      message: condition Member is not node-agent's to write
+      message: node-agent may not write the condition Member
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "IdentityVerified") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "IdentityVerified")
-      message: condition IdentityVerified is not node-agent's to write
+      message: node-agent may not write the condition IdentityVerified
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "RootKeysExposed") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "RootKeysExposed")
-      message: condition RootKeysExposed is not node-agent's to write
+      message: node-agent may not write the condition RootKeysExposed
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -18,7 +18,7 @@ const RENEWS_CONTROLLER = [
   `oldObject.?spec.?holderIdentity.orValue("") == ${NODE}`,
   `object.?spec.?holderIdentity.orValue("") in [${NODE}, ""]`,
   "object.?spec.?leaseTransitions == oldObject.?spec.?leaseTransitions",
-  // It lasts longer while its node-agent begins anew.
+  // The lease is extended while node-agent restarts.
   `object.?spec.?leaseDurationSeconds.orValue(0) <= ${LEASE_SECONDS_MAX}`,
   "object.metadata.?annotations == oldObject.metadata.?annotations",
 ].join(" && ");
@@ -28,7 +28,7 @@ const WRITTEN = {
   clusternodes: { name: nameAfter(""), what: "its own ClusterNode" },
   leases: {
     name: `request.namespace == "${NAMESPACE}" && (${nameAfter(agentLeaseName(""))} || ${RENEWS_CONTROLLER})`,
-    what: "its own Lease, and that of SLURM's controller while it is named in it,",
+    what: "its own Lease, and the SLURM controller's Lease while it holds that",
   },
 } as const;
 
@@ -53,7 +53,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
     validations: [
       ...Object.entries(WRITTEN).map(([resource, { name, what }]) => ({
         expression: `request.resource.resource != "${resource}" || (${name})`,
-        message: `a node-agent writes ${what} only`,
+        message: `a node-agent may write only ${what}`,
       })),
       {
         expression: `request.resource.resource != "${ClusterNode.plural}" || request.?subResource.orValue("") == "status"`,
@@ -61,7 +61,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
       },
       ...NOT_THE_AGENTS.map((type) => ({
         expression: `request.resource.resource != "${ClusterNode.plural}" || ${conditionsOf("object", type)} == ${conditionsOf("oldObject", type)}`,
-        message: `condition ${type} is not node-agent's to write`,
+        message: `node-agent may not write the condition ${type}`,
       })),
     ],
   });
