@@ -1,4 +1,5 @@
 import { apiVersionOf, type ResourceDefinition } from "@cluster-os/api";
+import { ApiOutageError, isOutage, reasonOf } from "./api-outage.ts";
 import { CommandError } from "./command.ts";
 import { ADMIN_KUBECONFIG } from "./kubectl.ts";
 import type { Machine } from "./machines.ts";
@@ -23,5 +24,6 @@ export async function readObject<T>(machine: Machine, query: ObjectQuery): Promi
   ]);
   if (exitCode === 0) return JSON.parse(stdout) as T;
   if (stderr.includes("(NotFound)")) return undefined;
-  throw new CommandError(`cannot read ${resource.plural}: ${stderr.trim().split("\n").at(-1) ?? ""}`);
+  const Failure = isOutage(stderr) ? ApiOutageError : CommandError;
+  throw new Failure(`cannot read ${resource.plural}: ${reasonOf(stderr)}`);
 }

@@ -1,7 +1,10 @@
+import { randomUUID } from "node:crypto";
 import type { ClusterNodeObject } from "@cluster-os/api";
+import { ApiOutageError, hasStartingServer, isOutage, reasonOf } from "./api-outage.ts";
 import { CommandError, type Context } from "./command.ts";
 import { observe } from "./site.ts";
 import type { Captured, Machine, Observation } from "./machines.ts";
+import { waitForApi } from "./wait-for-api.ts";
 import { isMember } from "./witness.ts";
 
 /** Where kubeadm keeps the administrator's access; servers only. */
@@ -9,21 +12,76 @@ export const ADMIN_KUBECONFIG = "/etc/kubernetes/admin.conf";
 /** The only access that a worker has. */
 export const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 
+/** Identifies the command that created an object. */
+const REQUEST_ANNOTATION = "cluster-os.dev/request-id";
+
+interface NewObject {
+  readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
+}
+
 /** kubectl as the administrator, with these arguments. */
 export function kubectlCommand(args: readonly string[]): readonly string[] {
   return ["kubectl", `--kubeconfig=${ADMIN_KUBECONFIG}`, ...args];
 }
 
-/** Runs kubectl as the administrator, with `input` as JSON on its standard input. */
-export function captureKubectl(server: Machine, args: readonly string[], input?: object): Promise<Captured> {
+/** Runs kubectl as the administrator, with `input` as JSON on its standard input. Throws if the API does not answer. */
+export async function tryKubectl(
+  server: Machine,
+  args: readonly string[],
+  input?: object,
+): Promise<Captured> {
   const command = kubectlCommand([...args, "--request-timeout=30s"]);
-  return server.capture(command, input && { input: JSON.stringify(input) });
+  const result = await server.capture(command, input && { input: JSON.stringify(input) });
+  if (result.exitCode !== 0 && isOutage(result.stderr)) throw new ApiOutageError(reasonOf(result.stderr));
+  return result;
+}
+
+/**
+ * The same, but repeats the request during an outage. An attempt without an answer may have been applied, so Conflict,
+ * AlreadyExists and NotFound can be the result of the caller's own change.
+ */
+export function captureKubectl(
+  server: Machine,
+  context: Context,
+  args: readonly string[],
+  input?: object,
+): Promise<Captured> {
+  return waitForApi(context, () => tryKubectl(server, args, input));
+}
+
+/** Creates a cluster-scoped object. AlreadyExists is an error only if the object is not from an earlier attempt of this call. */
+export async function createObject(
+  server: Machine,
+  context: Context,
+  resource: string,
+  object: NewObject,
+): Promise<Captured> {
+  const id = randomUUID();
+  const { metadata } = object;
+  const marked = {
+    ...object,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [REQUEST_ANNOTATION]: id } },
+  };
+  const created = await captureKubectl(server, context, ["create", "--filename=-"], marked);
+  if (!created.stderr.includes("(AlreadyExists)")) return created;
+  const live = await captureKubectl(server, context, ["get", resource, metadata.name, "--output=json"]);
+  if (live.exitCode !== 0) return live;
+  return (JSON.parse(live.stdout) as NewObject).metadata.annotations?.[REQUEST_ANNOTATION] === id
+    ? live
+    : created;
+}
+
+/** Passes on what kubectl printed, and returns its exit code. */
+export function relay({ exitCode, stdout, stderr }: Captured, context: Context): number {
+  context.stdout.write(stdout);
+  context.stderr.write(stderr);
+  return exitCode;
 }
 
 /** The output of a command that succeeded. Otherwise throws "cannot WHAT" with the reason. */
 export function outputOf(what: string, { exitCode, stdout, stderr }: Captured, program: string): string {
   if (exitCode === 0) return stdout;
-  const reason = stderr.trim().split("\n").at(-1) ?? "";
+  const reason = reasonOf(stderr);
   let hint = `${program} status`;
   if (/permission denied/i.test(reason)) hint = "run the command as root";
   if (reason.includes("doesn't have a resource type")) hint = "upgrade the package cluster-os on all servers";
@@ -54,9 +112,15 @@ export async function findServer(machines: readonly Machine[], context: Context)
     });
   }
   const silence = observations.length === 1 ? only?.silence : undefined;
-  throw new CommandError(silence ?? "cannot run kubectl: no server is ready", {
+  const Failure = hasStartingServer(observations) ? ApiOutageError : CommandError;
+  throw new Failure(silence ?? "cannot run kubectl: no server is ready", {
     hint: `${context.program} status`,
   });
+}
+
+/** The same, but waits for a server that is starting. */
+export function waitForServer(machines: readonly Machine[], context: Context): Promise<Machine> {
+  return waitForApi(context, () => findServer(machines, context));
 }
 
 /** All ClusterNodes; undefined while the API does not answer. */

@@ -1,4 +1,6 @@
+import { ApiOutageError, hasStartingServer } from "./api-outage.ts";
 import { CommandError, type Context } from "./command.ts";
+import { waitForApi } from "./wait-for-api.ts";
 import { isMember } from "./witness.ts";
 import type { LocalApi, Machine, LabMachine, Observation } from "./machines.ts";
 
@@ -71,9 +73,15 @@ export async function findServer(context: Context, except?: string): Promise<Loc
       Number(isExcepted(site.machines.indexOf(left))) - Number(isExcepted(site.machines.indexOf(right))),
   );
   if (server) return server.api();
-  throw new CommandError("this command needs a server, and none in the lab is ready", {
+  const Failure = hasStartingServer(observations) ? ApiOutageError : CommandError;
+  throw new Failure("this command needs a server, and none in the lab is ready", {
     hint: `${context.program} status`,
   });
+}
+
+/** The same, but waits for a server that is starting. */
+export function waitForServer(context: Context, except?: string): Promise<LocalApi> {
+  return waitForApi(context, () => findServer(context, except));
 }
 
 /** The node's name that a word means: in a lab people say "m3". A public key stays one. */

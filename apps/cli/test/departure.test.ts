@@ -23,7 +23,8 @@ const wish = (retiring: string | null, unschedulable: true | null) =>
   JSON.stringify({
     metadata: { labels: { "cluster-os.dev/retiring": retiring } },
     spec: { unschedulable },
-  });
+  }) +
+  " --request-timeout=30s";
 const EVICT = `kubectl --kubeconfig=/etc/kubernetes/admin.conf drain ${SECOND} --ignore-daemonsets --delete-emptydir-data --timeout=300s`;
 
 describe("cluster-os leave", () => {

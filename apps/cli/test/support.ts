@@ -147,6 +147,8 @@ export class FakeMachine implements LabMachine {
     this.ran.push(argv.join(" "));
     for (const [words, stdout] of this.outputs)
       if (argv.join(" ").startsWith(words)) return Promise.resolve({ exitCode: 0, stdout, stderr: "" });
+    if (argv.includes("patch") || argv.includes("annotate"))
+      return Promise.resolve({ exitCode: this.exitCode, stdout: "", stderr: "" });
     return Promise.resolve(this.captured);
   };
   lastNodeName = (): Promise<string | undefined> => Promise.resolve(NAMES[this.number - 1]);

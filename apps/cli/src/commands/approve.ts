@@ -1,6 +1,6 @@
 import { parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
-import { findServer } from "../site.ts";
+import { waitForServer } from "../site.ts";
 
 export const approve: Command = {
   name: "approve",
@@ -12,7 +12,7 @@ export const approve: Command = {
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["NODE"] });
-    const { name, nodeId } = await (await findServer(context)).approve(positionals[0] ?? "");
+    const { name, nodeId } = await (await waitForServer(context)).approve(positionals[0] ?? "");
     context.stdout.write(`${name} is approved (${nodeId}): it joins at its next attempt\n`);
     return 0;
   },

@@ -1,8 +1,11 @@
 import { GIVEN_UP_ANNOTATION, MERGER_OBJECT, NAMESPACE } from "@cluster-os/api";
+import { ApiOutageError } from "../api-outage.ts";
 import { parseWords } from "../arguments.ts";
-import { CommandError, type Command } from "../command.ts";
-import { findServer, kubectlCommand } from "../kubectl.ts";
+import { CommandError, type Command, type Context } from "../command.ts";
+import { relay, tryKubectl, waitForServer } from "../kubectl.ts";
+import type { Machine } from "../machines.ts";
 import { findMachine, observe } from "../site.ts";
+import { waitForApi } from "../wait-for-api.ts";
 
 export const dissolve: Command = {
   name: "dissolve",
@@ -25,7 +28,7 @@ export const dissolve: Command = {
       { yes: { type: "boolean" } },
       { names: ["N"], optional: 1 },
     );
-    const server = await findServer([await findMachine(positionals[0], context)], context);
+    const server = await waitForServer([await findMachine(positionals[0], context)], context);
     const [seen] = await observe([server]);
     const { clusterId = "", problems = [], members } = seen?.status ?? {};
     if (!problems.some(({ kind }) => kind === "other-cluster")) {
@@ -42,11 +45,19 @@ export const dissolve: Command = {
       );
       return 0;
     }
-    const change = `${GIVEN_UP_ANNOTATION}=by-hand`;
-    const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];
-    const exitCode = await server.run(kubectlCommand(words));
+    const exitCode = await waitForApi(context, () => giveUp(server, clusterId, context));
     if (exitCode === 0)
       context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
     return exitCode;
   },
 };
+
+/** An attempt without an answer may have been applied. The next one must then not reach the cluster that the node has joined. */
+async function giveUp(server: Machine, clusterId: string, context: Context): Promise<number> {
+  const [seen] = await observe([server]);
+  if (seen?.status === undefined) throw new ApiOutageError(seen?.silence ?? `${server.name} is off`);
+  if (seen.status.clusterId !== clusterId) return 0;
+  const change = `${GIVEN_UP_ANNOTATION}=by-hand`;
+  const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];
+  return relay(await tryKubectl(server, words), context);
+}

@@ -2,10 +2,11 @@ import { RETIRING_LABEL, type Retiring } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
-import { findServer, kubectlCommand } from "../kubectl.ts";
+import { findServer, kubectlCommand, relay, tryKubectl } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
 import { findNode, findSite, observe } from "../site.ts";
 import { StopGuard } from "../storage/guards.ts";
+import { waitForApi } from "../wait-for-api.ts";
 import type { Observation } from "../machines.ts";
 
 /** A promotion and a demotion, and the time for which a candidate has to be well. */
@@ -73,21 +74,31 @@ async function want(node: string, retiring: Retiring | undefined, context: Conte
     metadata: { labels: { [RETIRING_LABEL]: retiring ?? null } },
     spec: { unschedulable: retiring === undefined ? null : true },
   };
-  return kubectl(["patch", "clusternode", node, "--type=merge", `--patch=${JSON.stringify(patch)}`], context);
+  const words = ["patch", "clusternode", node, "--type=merge", `--patch=${JSON.stringify(patch)}`];
+  const { machines } = await findSite(context);
+  const result = await waitForApi(context, async () =>
+    tryKubectl(await findServer(machines, context), words),
+  );
+  const exitCode = relay(result, context);
+  if (exitCode !== 0) throw kubectlFailure("patch", exitCode);
+  return exitCode;
 }
 
 async function evict(node: string, context: Context): Promise<void> {
-  const words = ["--ignore-daemonsets", "--delete-emptydir-data", "--timeout=300s"];
-  await kubectl(["drain", node, ...words], context);
+  const words = ["drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=300s"];
+  const { machines } = await findSite(context);
+  await waitForApi(context, async () => {
+    const server = await findServer(machines, context);
+    const exitCode = await server.run(kubectlCommand(words));
+    if (exitCode === 0) return;
+    // kubectl's progress and error went to the terminal, so another request has to show whether the API is the cause.
+    await tryKubectl(server, ["get", "node", node]);
+    throw kubectlFailure("drain", exitCode);
+  });
 }
 
-async function kubectl(words: readonly string[], context: Context): Promise<number> {
-  const { machines } = await findSite(context);
-  const server = await findServer(machines, context);
-  const exitCode = await server.run(kubectlCommand(words));
-  if (exitCode !== 0)
-    throw new CommandError(`kubectl ${words[0]} failed with exit code ${exitCode}; its error is shown above`);
-  return exitCode;
+function kubectlFailure(verb: string, exitCode: number): CommandError {
+  return new CommandError(`kubectl ${verb} failed with exit code ${exitCode}; its error is shown above`);
 }
 
 async function handOver(node: string, context: Context, tell: (what: string) => void): Promise<void> {

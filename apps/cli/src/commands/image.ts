@@ -90,9 +90,12 @@ async function list(args: readonly string[], context: Context): Promise<void> {
 
 async function remove(args: readonly string[], context: Context): Promise<void> {
   const name = fullName(parseWords(args, {}, { names: ["NAME"] }).positionals[0] ?? "");
+  // The change is computed again after a conflict, when an attempt without an answer may have removed the image.
+  let wasListed = false;
   await changeImages(await Server.find(context), (images) => {
     const rest = images.filter((one) => one.name !== name);
-    if (rest.length < images.length) return rest;
+    wasListed ||= rest.length < images.length;
+    if (wasListed) return rest;
     throw new CommandError(`cannot remove ${name}: no imported image has that name`, {
       hint: `${context.program} image list`,
     });

@@ -3,7 +3,7 @@ import { parseWords } from "../arguments.ts";
 import { newJoinKey } from "../cluster-config.ts";
 import { UsageError, type Command } from "../command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
+import { findServer, waitForServer } from "../site.ts";
 
 export const joinKey: Command = {
   name: "join-key",
@@ -27,7 +27,7 @@ export const joinKey: Command = {
         context.stdout.write(render(await (await findServer(context)).joinKeys()));
         return 0;
       case "rotate":
-        context.stdout.write(render(await (await findServer(context)).rotateJoinKey()));
+        context.stdout.write(render(await (await waitForServer(context)).rotateJoinKey()));
         return 0;
       default:
         throw new UsageError(`unknown subcommand "${word}": expected "show" or "rotate"`);

@@ -1,7 +1,7 @@
 import { AUTOPILOT_PAUSE_ANNOTATION, NAMESPACE, ROLES_OBJECT, type AutopilotStatus } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
-import { findServer, kubectlCommand } from "../kubectl.ts";
+import { captureKubectl, relay, waitForServer } from "../kubectl.ts";
 import { findSite, observe } from "../site.ts";
 import { renderAutopilot } from "../views.ts";
 
@@ -51,9 +51,9 @@ export const resume: Command = {
 
 async function annotate(change: string, context: Context): Promise<number> {
   const { machines } = await findSite(context);
-  const server = await findServer(machines, context);
+  const server = await waitForServer(machines, context);
   const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", ROLES_OBJECT, change];
-  return server.run(kubectlCommand(words));
+  return relay(await captureKubectl(server, context, words), context);
 }
 
 /** The word of the server that acts, or else of any that knows. */

@@ -1,7 +1,7 @@
 import type { RevokeAnswer } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
-import { findNode, findServer } from "../site.ts";
+import { findNode, waitForServer } from "../site.ts";
 
 export const revoke: Command = {
   name: "revoke",
@@ -23,7 +23,7 @@ export const revoke: Command = {
     );
     const format = parseFormat(values.output);
     const node = await findNode(positionals[0] ?? "", context);
-    const answer = await (await findServer(context, node)).revoke(node);
+    const answer = await (await waitForServer(context, node)).revoke(node);
     const text = format === "json" ? JSON.stringify(answer, undefined, 2) : describe(answer);
     context.stdout.write(`${text}\n`);
     return 0;

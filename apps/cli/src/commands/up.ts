@@ -4,7 +4,7 @@ import { parseWhole, parseWords } from "../arguments.ts";
 import { UsageError, CommandError, type Command, type Context } from "../command.ts";
 import { describeMachine, isFormed, readyNodes, remember, whatHappened } from "../formation.ts";
 import { showFirstLogin } from "../jupyter/summary.ts";
-import { findServer, kubectlCommand, listClusterNodes, pickServer } from "../kubectl.ts";
+import { kubectlCommand, listClusterNodes, pickServer, waitForServer } from "../kubectl.ts";
 import { useLabMirror } from "../lab-mirror.ts";
 import { parseLan } from "../lab-network.ts";
 import { openProgress, type Progress } from "../output/progress.ts";
@@ -122,7 +122,7 @@ export const up: Command = {
     } finally {
       progress.end();
     }
-    const server = await findServer(machines, context);
+    const server = await waitForServer(machines, context);
     await showCluster(server, context);
     await useLabMirror(server, context);
     if (values.mpi) await runMpiJob(machines, patience, context);

@@ -4,7 +4,7 @@ import { delay } from "@cluster-os/std/drivers";
 import { UsageError, type Context } from "../command.ts";
 import type { Machine } from "../machines.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
+import { findServer, waitForServer } from "../site.ts";
 
 export function parseTimeout(text: string | undefined): Pick<ReleaseRequest, "timeoutSeconds"> {
   if (text === undefined) return {};
@@ -19,7 +19,7 @@ export async function upgradeRelease(
   format: "text" | "json",
   context: Context,
 ): Promise<number> {
-  let report = await (await findServer(context)).upgradeRelease(request);
+  let report = await (await waitForServer(context)).upgradeRelease(request);
   let printed = "";
   while (report.state === "upgrading" || report.state === "waiting") {
     if (format === "text" && report.what !== printed) context.stdout.write(lineOf(report));

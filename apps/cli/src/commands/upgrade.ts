@@ -4,7 +4,7 @@ import { delay } from "@cluster-os/std/drivers";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { UsageError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
+import { findServer, waitForServer } from "../site.ts";
 import { parseTimeout, showRelease, upgradeRelease } from "./upgrade-release.ts";
 
 const OPTIONS = {
@@ -54,7 +54,7 @@ export const upgrade: Command = {
     if (word === "status") return showStatus(values.release === true, format, context);
     if (word === "cancel") {
       if (!confirmed) throw new UsageError("cancel has no --dry-run");
-      return showRelease(await (await findServer(context)).cancelRelease(), format, context);
+      return showRelease(await (await waitForServer(context)).cancelRelease(), format, context);
     }
     const request = { bundle: resolve(word), confirmed, debian: values.debian === true, acceptStall: yes };
     return upgradeRelease({ ...request, ...parseTimeout(values.timeout) }, format, context);
@@ -84,7 +84,7 @@ async function upgradeKubernetes(
 ): Promise<number> {
   if (file === undefined)
     throw new UsageError("FILE.deb is missing: name the cluster-os-kubernetes package to upgrade to");
-  const server = await findServer(context);
+  const server = await waitForServer(context);
   const report = await server.upgradeKubernetes({ package: resolve(file), confirmed });
   if (confirmed) return watch(format, context);
   const code = show(report, format, context);

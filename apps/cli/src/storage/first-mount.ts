@@ -2,7 +2,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import type { Machine } from "../machines.ts";
 import { hasStorage, readFilesystem, readReport } from "./read.ts";
-import { findServer } from "../kubectl.ts";
+import { waitForServer } from "../kubectl.ts";
 
 const TIMEOUT_MS = 300_000;
 
@@ -15,7 +15,7 @@ export async function waitForSharedHome(
   const installed = await Promise.all(machines.map(hasStorage));
   const expected = machines.filter((_, index) => installed[index]);
   if (expected.length === 0) return;
-  const server = await findServer(machines, context);
+  const server = await waitForServer(machines, context);
   const filesystem = await readFilesystem(server, "server").catch(() => undefined);
   if (filesystem?.spec?.disabled === true) return;
   const { stdout, program, pollMs } = context;

@@ -5,6 +5,7 @@ import { CommandError, type Context } from "../command.ts";
 import { findServer } from "../kubectl.ts";
 import type { Machine } from "../machines.ts";
 import { findSite, observe } from "../site.ts";
+import { waitForApi } from "../wait-for-api.ts";
 import { hasStorage, readFilesystem, readReport } from "./read.ts";
 
 const STOP_TIMEOUT_MS = 1_800_000;
@@ -25,7 +26,7 @@ export class StopGuard {
 
   /** Call it before anything is changed, so that a refusal leaves nothing to undo. */
   async confirmOutage(): Promise<void> {
-    const { verdict, reason } = await this.#verdict();
+    const { verdict, reason } = await waitForApi(this.#context, () => this.#verdict());
     if (verdict === "confirm") await this.#confirm(reason, "was not drained");
   }
 
@@ -73,13 +74,15 @@ export async function requireOtherCopies(machine: Machine, context: Context): Pr
   // Without a running cluster to leave, bootstrap gives the better explanation.
   if (status?.clusterId === undefined) return;
   const ask = async (): Promise<StorageVerdict> => {
-    const filesystem = await readFilesystem(machine, status.role).catch((cause: unknown) => {
-      if (!(cause instanceof CommandError)) throw cause;
-      throw new CommandError(`${status.name} may hold the last copy of shared files; ${cause.message}`, {
-        hint: `run it as root while the Kubernetes API is up; see ${program} doctor`,
-        cause,
-      });
-    });
+    const filesystem = await waitForApi(context, () => readFilesystem(machine, status.role)).catch(
+      (cause: unknown) => {
+        if (!(cause instanceof CommandError)) throw cause;
+        throw new CommandError(`${status.name} may hold the last copy of shared files; ${cause.message}`, {
+          hint: `run it as root while the Kubernetes API is up; see ${program} doctor`,
+          cause,
+        });
+      },
+    );
     // The operator creates the object again within seconds.
     if (filesystem === undefined && report?.fsid !== undefined)
       return { verdict: "wait", reason: "the node has Ceph data, but there is no SharedFilesystem" };

@@ -6,7 +6,7 @@ import {
 } from "@cluster-os/api";
 import { CommandError, type Context } from "../../command.ts";
 import { hasEnvironments } from "../../environments/read.ts";
-import { captureKubectl, findServer, listClusterNodes, outputOf } from "../../kubectl.ts";
+import { captureKubectl, createObject, listClusterNodes, outputOf, waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 
@@ -17,15 +17,15 @@ export type Spec = SoftwareEnvironmentObject["spec"];
 /** The SoftwareEnvironments in the Kubernetes API, through kubectl on a server. */
 export class EnvironmentApi {
   readonly server: Machine;
-  readonly #program: string;
+  readonly #context: Context;
 
-  constructor(server: Machine, program: string) {
+  constructor(server: Machine, context: Context) {
     this.server = server;
-    this.#program = program;
+    this.#context = context;
   }
 
   static async open(context: Context): Promise<EnvironmentApi> {
-    return new EnvironmentApi(await findServer((await findSite(context)).machines, context), context.program);
+    return new EnvironmentApi(await waitForServer((await findSite(context)).machines, context), context);
   }
 
   async list(): Promise<readonly SoftwareEnvironmentObject[]> {
@@ -43,7 +43,7 @@ export class EnvironmentApi {
     const names = (await this.list()).map(({ metadata }) => metadata.name);
     const meant = nearest(name, names);
     throw new CommandError(`there is no environment ${name}${meant ? `; did you mean ${meant}?` : ""}`, {
-      hint: `${this.#program} env list`,
+      hint: `${this.#context.program} env list`,
     });
   }
 
@@ -51,7 +51,7 @@ export class EnvironmentApi {
   async checkCanBuild(live: SoftwareEnvironmentObject | undefined): Promise<void> {
     if (live?.metadata.deletionTimestamp !== undefined)
       throw new CommandError(`the environment ${live.metadata.name} is being removed`, {
-        hint: `use another name, or see what it waits for with \`${this.#program} env show ${live.metadata.name}\``,
+        hint: `use another name, or see what it waits for with \`${this.#context.program} env show ${live.metadata.name}\``,
       });
     if (await hasEnvironments(this.server)) return;
     if ((await listClusterNodes(this.server))?.every(({ status }) => status?.environments === undefined))
@@ -67,24 +67,31 @@ export class EnvironmentApi {
       metadata: { name },
       spec,
     };
-    await this.#kubectl(`create ${name}`, ["create", "--filename=-"], object);
+    const result = await createObject(this.server, this.#context, ENVIRONMENTS, object);
+    outputOf(`create ${name}`, result, this.#context.program);
   }
 
   /** Changes the given fields of the spec, and deletes those that are undefined. */
   async change(name: string, fields: Spec): Promise<void> {
     const live = await this.get(name);
     const object = { ...live, spec: { ...live.spec, ...fields } };
-    const result = await captureKubectl(this.server, ["replace", "--filename=-"], object);
-    // The operator wrote the status in the meantime.
+    const result = await captureKubectl(this.server, this.#context, ["replace", "--filename=-"], object);
+    // The operator wrote the status in the meantime, or an attempt without an answer was applied.
     if (result.stderr.includes("(Conflict)")) return this.change(name, fields);
-    outputOf(`change ${name}`, result, this.#program);
+    outputOf(`change ${name}`, result, this.#context.program);
   }
 
   async remove(name: string): Promise<void> {
-    await this.#kubectl(`remove ${name}`, ["delete", ENVIRONMENTS, name, "--wait=false"]);
+    await this.#kubectl(`remove ${name}`, [
+      "delete",
+      ENVIRONMENTS,
+      name,
+      "--wait=false",
+      "--ignore-not-found",
+    ]);
   }
 
-  async #kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
-    return outputOf(what, await captureKubectl(this.server, args, input), this.#program);
+  async #kubectl(what: string, args: readonly string[]): Promise<string> {
+    return outputOf(what, await captureKubectl(this.server, this.#context, args), this.#context.program);
   }
 }

@@ -1,8 +1,11 @@
+import { SoftwareEnvironment, type SoftwareEnvironmentObject } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import { readObject } from "../../api-objects.ts";
 import { CommandError, type Context } from "../../command.ts";
 import { viewOf, type EnvironmentView } from "../../environments/view.ts";
-import { EnvironmentApi } from "./api.ts";
+import { findServer } from "../../kubectl.ts";
+import { findSite } from "../../site.ts";
 import { withStages } from "./progress.ts";
 
 /** Longer than the failover of a server. */
@@ -41,7 +44,11 @@ async function poll(name: string, context: Context): Promise<EnvironmentView | u
   const end = context.clock.now() + API_TIMEOUT_MS;
   for (;;) {
     try {
-      const live = await (await EnvironmentApi.open(context)).find(name);
+      const server = await findServer((await findSite(context)).machines, context);
+      const query = { resource: SoftwareEnvironment, timeoutSeconds: 30 };
+      const list = await readObject<{ readonly items: readonly SoftwareEnvironmentObject[] }>(server, query);
+      if (list === undefined) throw new CommandError(`the API does not serve ${SoftwareEnvironment.plural}`);
+      const live = list.items.find(({ metadata }) => metadata.name === name);
       return live && viewOf(live);
     } catch (error) {
       if (context.clock.now() >= end) throw stoppedWaiting(name, describeError(error), context);

@@ -55,7 +55,7 @@ export async function changeImages(server: Server, change: (images: Images) => I
     metadata: { resourceVersion: metadata.resourceVersion },
     spec: { importedImages: images.length > 0 ? images : null },
   });
-  const result = await captureKubectl(server.machine, [
+  const result = await captureKubectl(server.machine, server.context, [
     "patch",
     CONFIGURATION,
     "--type=merge",

@@ -26,7 +26,7 @@ export interface Token {
 }
 
 function findUser({ machine, context }: Server, name: string): Promise<ClusterUserObject> {
-  return requireUser(new UserApi(machine, context.program), name, context);
+  return requireUser(new UserApi(machine, context), name, context);
 }
 
 /** Waits for the account of a user who was just added. */
@@ -64,7 +64,7 @@ export async function issueToken(
     async () => {
       // Never an update, which would pass a removed namesake's tokens to this user. The operator deletes such an account.
       await createIfMissing(server, userServiceAccount(user));
-      return (await captureKubectl(server.machine, question)).exitCode === 0;
+      return (await captureKubectl(server.machine, server.context, question)).exitCode === 0;
     },
     new CommandError(`cannot issue a kubeconfig: ${WORKSPACE_OPERATOR_NAME} has not granted the access`, {
       log: `${server.context.program} kubectl logs -n ${NAMESPACE} deployment/${WORKSPACE_OPERATOR_NAME} --all-pods`,
@@ -101,7 +101,7 @@ async function refuseForeignNamespace(server: Server, name: string, account: str
 
 async function installPodDefaults({ machine, context }: Server): Promise<void> {
   const apply = ["apply", "--server-side", "--force-conflicts", "--validate=false", "--filename=-"];
-  const result = await captureKubectl(machine, apply, {
+  const result = await captureKubectl(machine, context, apply, {
     apiVersion: "v1",
     kind: "List",
     items: userPodDefaults(),
@@ -114,7 +114,12 @@ async function installPodDefaults({ machine, context }: Server): Promise<void> {
 }
 
 async function createIfMissing({ machine, context }: Server, object: PlainObject): Promise<void> {
-  const result = await captureKubectl(machine, ["create", "--validate=false", "--filename=-"], object);
+  const result = await captureKubectl(
+    machine,
+    context,
+    ["create", "--validate=false", "--filename=-"],
+    object,
+  );
   if (!result.stderr.includes("(AlreadyExists)"))
     outputOf(`create the ${object.kind} ${object.metadata.name}`, result, context.program);
 }

@@ -131,7 +131,7 @@ async function configure(server: Server, access: ApiAccess | undefined): Promise
       openPorts: ports.size > 0 ? [...ports] : null,
     },
   });
-  const result = await captureKubectl(server.machine, [
+  const result = await captureKubectl(server.machine, server.context, [
     "patch",
     CONFIGURATION,
     "--type=merge",

@@ -1,6 +1,6 @@
 import { delay } from "@cluster-os/std/drivers";
 import type { CommandError, Context } from "../../command.ts";
-import { captureKubectl, findServer, outputOf } from "../../kubectl.ts";
+import { captureKubectl, outputOf, waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 
@@ -17,11 +17,15 @@ export class Server {
   }
 
   static async find(context: Context): Promise<Server> {
-    return new Server(await findServer((await findSite(context)).machines, context), context);
+    return new Server(await waitForServer((await findSite(context)).machines, context), context);
   }
 
   async kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
-    return outputOf(what, await captureKubectl(this.machine, args, input), this.context.program);
+    return outputOf(
+      what,
+      await captureKubectl(this.machine, this.context, args, input),
+      this.context.program,
+    );
   }
 
   /** Undefined if kubectl prints nothing, as with --ignore-not-found. */

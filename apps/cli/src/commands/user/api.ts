@@ -14,24 +14,25 @@ import {
 } from "@cluster-os/api";
 import { readObject } from "../../api-objects.ts";
 import type { Context } from "../../command.ts";
-import { captureKubectl, findServer, outputOf } from "../../kubectl.ts";
+import { captureKubectl, createObject, outputOf, waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
+import { waitForApi } from "../../wait-for-api.ts";
 
 const USERS = `${ClusterUser.plural}.${ClusterUser.group}`;
 
 /** The users in the Kubernetes API, through kubectl on a server. */
 export class UserApi {
   readonly #server: Machine;
-  readonly #program: string;
+  readonly #context: Context;
 
-  constructor(server: Machine, program: string) {
+  constructor(server: Machine, context: Context) {
     this.#server = server;
-    this.#program = program;
+    this.#context = context;
   }
 
   static async open(context: Context): Promise<UserApi> {
-    return new UserApi(await findServer((await findSite(context)).machines, context), context.program);
+    return new UserApi(await waitForServer((await findSite(context)).machines, context), context);
   }
 
   async list(): Promise<readonly ClusterUserObject[]> {
@@ -46,7 +47,8 @@ export class UserApi {
   }
 
   async create(user: ClusterUserObject): Promise<void> {
-    await this.#kubectl(`add ${userNameOf(user)}`, ["create", "--filename=-"], user);
+    const result = await createObject(this.#server, this.#context, USERS, user);
+    outputOf(`add ${userNameOf(user)}`, result, this.#context.program);
   }
 
   async setDisabled(user: ClusterUserObject, isDisabled: boolean): Promise<void> {
@@ -56,7 +58,12 @@ export class UserApi {
   }
 
   async remove(user: ClusterUserObject): Promise<void> {
-    await this.#kubectl(`remove ${userNameOf(user)}`, ["delete", USERS, user.metadata.name]);
+    await this.#kubectl(`remove ${userNameOf(user)}`, [
+      "delete",
+      USERS,
+      user.metadata.name,
+      "--ignore-not-found",
+    ]);
   }
 
   async isInSlurmCluster(name: string): Promise<boolean> {
@@ -69,7 +76,8 @@ export class UserApi {
 
   /** Undefined if the cluster has none. */
   jupyterHub(): Promise<JupyterHubObject | undefined> {
-    return readObject(this.#server, { resource: JupyterHub, name: JUPYTERHUB_NAME, timeoutSeconds: 30 });
+    const query = { resource: JupyterHub, name: JUPYTERHUB_NAME, timeoutSeconds: 30 };
+    return waitForApi(this.#context, () => readObject<JupyterHubObject>(this.#server, query));
   }
 
   /** Sets or deletes a password hash. */
@@ -98,13 +106,18 @@ export class UserApi {
     const data = change(live?.data ?? {});
     if (data === undefined) return;
     const object = { apiVersion: "v1", kind: "Secret", metadata, ...live, data };
-    const result = await captureKubectl(this.#server, [live ? "replace" : "create", "--filename=-"], object);
-    // Another writer was faster.
+    const result = await captureKubectl(
+      this.#server,
+      this.#context,
+      [live ? "replace" : "create", "--filename=-"],
+      object,
+    );
+    // Another writer was faster, or an attempt without an answer was applied.
     if (/\((Conflict|AlreadyExists)\)/.test(result.stderr)) return this.updateSecret(what, name, change);
-    outputOf(what, result, this.#program);
+    outputOf(what, result, this.#context.program);
   }
 
-  async #kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
-    return outputOf(what, await captureKubectl(this.#server, args, input), this.#program);
+  async #kubectl(what: string, args: readonly string[]): Promise<string> {
+    return outputOf(what, await captureKubectl(this.#server, this.#context, args), this.#context.program);
   }
 }

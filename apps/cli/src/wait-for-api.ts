@@ -1,0 +1,35 @@
+import { delay } from "@cluster-os/std/drivers";
+import { ApiOutageError } from "./api-outage.ts";
+import { CommandError, type Context, type Output } from "./command.ts";
+
+const WAIT_SECONDS = 90;
+/** Each attempt starts kubectl, on machines that may be overloaded already. */
+const POLL_FACTOR = 4;
+
+/** A command makes many requests, and says only once that it waits. */
+const notified = new WeakSet<Output>();
+
+/** Repeats `attempt` while it throws {@link ApiOutageError}, for a limited time. It must be safe to apply twice. */
+export async function waitForApi<T>(context: Context, attempt: () => Promise<T>): Promise<T> {
+  const { clock, pollMs, program, stderr } = context;
+  let deadline: number | undefined;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof ApiOutageError)) throw error;
+      const now = clock.now();
+      deadline ??= now + WAIT_SECONDS * 1000;
+      if (now >= deadline) {
+        const reason = error.message.split("\n", 1).join("");
+        throw new CommandError(`the Kubernetes API was unavailable for ${WAIT_SECONDS} s: ${reason}`, {
+          hint: `${program} doctor; when the API is back, check whether the change was made before you repeat it`,
+          cause: error,
+        });
+      }
+    }
+    if (!notified.has(stderr)) stderr.write(`Waiting up to ${WAIT_SECONDS} s for the Kubernetes API ...\n`);
+    notified.add(stderr);
+    await delay(POLL_FACTOR * pollMs);
+  }
+}
