@@ -2,7 +2,9 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Lab, labOptionsFrom, type Machine } from "@cluster-os/lab";
 import { execa } from "execa";
+import { retryWhile } from "./outages.ts";
 import { findReadyServer } from "./ready-server.ts";
+import { isApiUnavailable, isRepeatable } from "./transient.ts";
 
 /** The lab of these scenarios, beside whatever else runs on this host; CLUSTER_OS_LAB names another. */
 export const LAB = process.env["CLUSTER_OS_LAB"] ?? "e2e";
@@ -34,13 +36,16 @@ export async function clusterOs(
 }
 
 /** The same for what has to succeed: gives what it wrote to standard output. */
-export async function must(
-  args: readonly string[],
-  options: { readonly input?: string } = {},
-): Promise<string> {
-  const { exitCode, stdout, stderr } = await clusterOs(args, options);
-  if (exitCode === 0) return stdout;
-  throw new Error(`cluster-os ${args.join(" ")} ended with ${exitCode}:\n${stderr}${stdout}`);
+export function must(args: readonly string[], options: { readonly input?: string } = {}): Promise<string> {
+  const attempt = async (): Promise<string> => {
+    const { exitCode, stdout, stderr } = await clusterOs(args, options);
+    if (exitCode === 0) return stdout;
+    throw new Error(`cluster-os ${args.join(" ")} ended with ${exitCode}:\n${stderr}${stdout}`);
+  };
+  // Other commands wait for the API themselves.
+  return args[0] === "kubectl" && isRepeatable(args.slice(1))
+    ? retryWhile(isApiUnavailable, attempt)
+    : attempt();
 }
 
 /** Scenarios poll through the lab itself: starting `cluster-os` for each poll would take a whole core from the cluster under test. */
@@ -54,14 +59,19 @@ export function labMachine(number: number): Promise<Machine> {
 
 /** Runs kubectl on a ready server and returns its output. */
 export function kubectl(...args: readonly string[]): Promise<string> {
-  return runKubectl(args, {});
+  const attempt = (): Promise<string> => runKubectl(args, {});
+  return isRepeatable(args) ? retryWhile(isApiUnavailable, attempt) : attempt();
 }
 
 /** Creates an object on a ready server. */
 export async function create(object: object): Promise<void> {
-  await runKubectl(["create", "--validate=false", "--filename=-"], {
-    stdin: Buffer.from(JSON.stringify(object)),
-  });
+  const stdin = Buffer.from(JSON.stringify(object));
+  await retryWhile(isApiUnavailable, (isRepeat) =>
+    runKubectl(["create", "--validate=false", "--filename=-"], { stdin }).catch((error: unknown) => {
+      // The attempt that got no answer was applied.
+      if (!isRepeat || !String(error).includes("(AlreadyExists)")) throw error;
+    }),
+  );
 }
 
 async function runKubectl(

@@ -2,7 +2,7 @@
 import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { must } from "./cluster-os.ts";
-import { timed } from "./scenario.ts";
+import { answerOf, timed } from "./scenario.ts";
 
 const MUNGE_KEY = "/etc/munge/munge.key";
 
@@ -35,7 +35,9 @@ export async function expectNewRingKey(revoked: string): Promise<void> {
     const { number, stage, members } = await keyStatus();
     return number > 1 && stage === "active" && members.length > 0 && members.every((one) => one.isNewest);
   });
-  expect((await keyStatus()).members.map(({ name }) => name)).to.not.include(revoked);
+  expect((await answerOf("the ring keys", keyStatus)).members.map(({ name }) => name)).to.not.include(
+    revoked,
+  );
 }
 
 /** Waits until the remaining machines share a munge key that the revoked one does not have. */

@@ -100,3 +100,8 @@ export async function eventually(
 ): Promise<void> {
   await timed(what, () => check().then(() => true), timeoutMs);
 }
+
+/** Waits until `read` returns a value instead of throwing or returning undefined. The caller then asserts on that first answer. */
+export function answerOf<T>(what: string, read: () => Promise<T | undefined>): Promise<T> {
+  return waitFor(read, { what, timeoutMs: Math.max(MINUTE_MS, leastTimeoutMs), everyMs });
+}

@@ -1,7 +1,10 @@
+import { randomUUID } from "node:crypto";
 import type { SlurmClusterObject } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { kubectlJson, labMachine } from "./cluster-os.ts";
+import { retryWhile } from "./outages.ts";
 import { timed } from "./scenario.ts";
+import { isControllerUnavailable } from "./transient.ts";
 
 /** A user of docs/examples/slurmcluster.yaml. */
 export const USER = "ada";
@@ -44,6 +47,21 @@ export async function waitForIdle(machines: readonly Machine[]): Promise<void> {
 /** Submits a job on a machine, and gives its number. */
 export function submit(machine: Machine, ...args: readonly string[]): Promise<string> {
   return onMachine(machine.number, "sbatch", "--parsable", "--chdir=/tmp", ...args);
+}
+
+/** Repeats a SLURM command while slurmctld does not answer, if the scenario tolerates outages. */
+export function withController<T>(attempt: (isRepeat: boolean) => Promise<T>): Promise<T> {
+  return retryWhile(isControllerUnavailable, attempt);
+}
+
+/** Like {@link submit}, but through an outage of slurmctld. A submission that got no answer does not cause a second job. */
+export function submitOnce(machine: Machine, ...args: readonly string[]): Promise<string> {
+  const name = randomUUID();
+  const squeue = ["squeue", "--noheader", "--states=all", `--name=${name}`, "--format=%i"];
+  return withController(async (isRepeat) => {
+    const accepted = isRepeat ? await onMachine(machine.number, ...squeue) : "";
+    return accepted || submit(machine, `--job-name=${name}`, ...args);
+  });
 }
 
 /** SLURM's word for what a job does, asked on a machine; undefined while nobody answers. */

@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { must } from "./cluster-os.ts";
 import type { LabNode } from "./machines.ts";
 import { eventually, timed } from "./scenario.ts";
+import { withController } from "./slurm.ts";
 
 /** A name that no earlier run on a kept lab has used. */
 export function uniqueName(prefix: string): string {
@@ -58,8 +59,8 @@ export async function expectJobFromNewDirectory(
   const user = uniqueName("grace");
   await addUser(lab, user, [login.machine, compute.machine]);
   const submit = `sbatch --parsable --nodelist=${compute.name} --wrap='cat input; hostname'`;
-  const script = `mkdir project && cd project && echo hello >input && ${submit}`;
-  const job = (await ssh(lab, user, login.machine, script)).trim();
+  const script = `mkdir -p project && cd project && echo hello >input && ${submit}`;
+  const job = (await withController(() => ssh(lab, user, login.machine, script))).trim();
   const output = { path: `/home/${user}/project/slurm-${job}.out`, text: `hello\n${compute.name}\n` };
   await eventually("the output, where the job was submitted", async () => {
     expect(await ssh(lab, user, login.machine, `cat project/slurm-${job}.out`)).to.equal(output.text);

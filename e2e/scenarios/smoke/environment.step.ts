@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { applyExample } from "../../support/cluster-os.ts";
 import { environmentStatus, SCIENCE_EXAMPLE, waitForVersion } from "../../support/environments.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
-import { asUser, waitForIdle } from "../../support/slurm.ts";
+import { asUser, waitForIdle, withController } from "../../support/slurm.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 /** Comes early, so that the build runs during the next steps. */
@@ -24,7 +24,9 @@ export function environment(cluster: SmokeCluster): void {
     await waitForIdle(cluster.survivors);
     const program = "import numpy, os, sys; print(os.uname().nodename, sys.prefix, numpy.arange(5).sum())";
     const script = `module load science && srun --chdir=/tmp --nodes=${NODES} python -c '${program}'`;
-    const printed = await asUser(cluster.survivor.number, "bash", "--login", "-c", script);
+    const printed = await withController(() =>
+      asUser(cluster.survivor.number, "bash", "--login", "-c", script),
+    );
     expect(printed.split("\n")).to.have.members(cluster.nodes.map(({ name }) => `${name} ${prefix} 10`));
   });
 }

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { findParts } from "../../support/machines.ts";
 import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { timed } from "../../support/scenario.ts";
+import { answerOf, timed } from "../../support/scenario.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function formation(cluster: SmokeCluster): void {
@@ -12,7 +12,7 @@ export function formation(cluster: SmokeCluster): void {
     expect(names).to.have.length(3);
     const { number } = servers[0] ?? expect.fail("no server");
     await timed("three voters", async () => (await etcdVoters(number)).length === 3);
-    expect(await etcdVoters(number)).to.have.members(names);
+    expect(await answerOf("the voters", () => etcdVoters(number))).to.have.members(names);
   });
 
   it("runs an MPI job with one rank on each node", () => {

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { namesOf } from "../../support/cluster-os.ts";
 import { allReady, etcdVoters } from "../../support/nodes.ts";
-import { timed } from "../../support/scenario.ts";
+import { answerOf, timed } from "../../support/scenario.ts";
 import { statusOf } from "../../support/well.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
@@ -16,8 +16,11 @@ export function nodeReturn(cluster: SmokeCluster): void {
     });
     await timed("its Node is back", async () => (await namesOf("nodes")).includes(name));
     await timed("all Ready", () => allReady(NODES));
-    expect((await statusOf(machine)).clusterId).to.equal((await statusOf(cluster.survivor)).clusterId);
-    expect(await etcdVoters(cluster.survivor.number))
+    const [own, other] = await answerOf("both statuses", () =>
+      Promise.all([statusOf(machine), statusOf(cluster.survivor)]),
+    );
+    expect(own.clusterId).to.equal(other.clusterId);
+    expect(await answerOf("the voters", () => etcdVoters(cluster.survivor.number)))
       .to.have.length(3)
       .and.not.include(name);
   });

@@ -3,9 +3,16 @@ import { patch } from "../../support/cluster-os.ts";
 import { findParts, type LabNode } from "../../support/machines.ts";
 import { etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { writes } from "../../support/own-api.ts";
-import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { answerOf, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
-import { findSlurmctld, jobState, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
+import {
+  findSlurmctld,
+  jobState,
+  onMachine,
+  slurmCluster,
+  submitOnce,
+  withController,
+} from "../../support/slurm.ts";
 import { isRedundant } from "../../support/storage.ts";
 import type { SmokeCluster } from "./cluster.ts";
 
@@ -20,21 +27,26 @@ export function powerCut(cluster: SmokeCluster): void {
   before("the server with SLURM's controller loses its power", async () => {
     worker = cluster.node(await nodeNameOf((await findParts(cluster.lab)).worker.number));
     cluster.lost = await controllerOnServer(cluster, worker);
-    const controller = cluster.lost.machine;
-    held = await submit(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
-    running = await submit(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
+    held = await submitOnce(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
+    running = await submitOnce(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
     await timed("a job runs", async () => (await jobState(worker.machine, running)) === "RUNNING");
-    await timed("its start is saved", () => isStartSaved(controller, running));
-    await timed("both replicas have that", async () => {
-      const have = await Promise.all(cluster.survivors.map((machine) => isReplicated(controller, machine)));
-      return have.filter(Boolean).length >= 2;
-    });
     await timed("the shared files have all their copies", isRedundant);
-    await controller.kill();
+    await timed("the job's start is saved, and both replicas have that", async () => {
+      // An outage of the API may have moved the controller in the meantime.
+      if ((await activeController()) !== cluster.lost.name)
+        cluster.lost = await controllerOnServer(cluster, worker);
+      const controller = cluster.lost.machine;
+      if (!(await isStartSaved(controller, running))) return false;
+      const have = await Promise.all(cluster.survivors.map((machine) => isReplicated(controller, machine)));
+      return have.filter(Boolean).length >= 2 && (await isRedundant());
+    });
+    await cluster.lost.machine.kill();
   });
 
   const server = () =>
     cluster.survivors.find((machine) => machine !== worker.machine) ?? expect.fail("no server is left");
+  const slurm = (...command: readonly string[]): Promise<string> =>
+    withController(() => onMachine(server().number, ...command));
 
   it("the API keeps taking writes", async () => {
     await timed("a write", () => writes(server()));
@@ -43,7 +55,7 @@ export function powerCut(cluster: SmokeCluster): void {
   it("SLURM fails over and keeps its jobs", async () => {
     const isRunning = async () => (await jobState(server(), running)) === "RUNNING";
     await timed("the running job", isRunning, FAILOVER_MS);
-    expect(await jobState(server(), held)).to.equal("PENDING");
+    expect(await answerOf("the held job", () => jobState(server(), held))).to.equal("PENDING");
     await timed("another controller", async () => {
       const node = await activeController();
       return node !== undefined && node !== cluster.lost.name;
@@ -60,9 +72,9 @@ export function powerCut(cluster: SmokeCluster): void {
 
   it("the running job was never restarted, and the held job runs", async () => {
     await timed("the running job", async () => (await jobState(server(), running)) === "RUNNING");
-    expect(await onMachine(server().number, "scontrol", "show", "job", running)).to.include(" Restarts=0 ");
-    await onMachine(server().number, "scancel", running);
-    await onMachine(server().number, "scontrol", "release", held);
+    expect(await slurm("scontrol", "show", "job", running)).to.include(" Restarts=0 ");
+    await slurm("scancel", running);
+    await slurm("scontrol", "release", held);
     await timed("the held job's end", async () => (await jobState(server(), held)) === "COMPLETED");
   });
 
@@ -78,7 +90,7 @@ export function powerCut(cluster: SmokeCluster): void {
 
 /** The server that runs SLURM's controller. If the worker runs it, it is moved first, so that one power cut hits etcd and SLURM. */
 async function controllerOnServer(cluster: SmokeCluster, worker: LabNode): Promise<LabNode> {
-  if ((await activeController()) === worker.name) {
+  if ((await answerOf("a controller", activeController)) === worker.name) {
     const { replicas = [] } = (await slurmCluster()).status ?? {};
     const { name, machine } = cluster.node(replicas.find(({ node }) => node !== worker.name)?.node);
     await patch("slurmcluster", "default", { spec: { controller: { preference: [name] } } });
@@ -90,7 +102,8 @@ async function controllerOnServer(cluster: SmokeCluster, worker: LabNode): Promi
     await patch("slurmcluster", "default", { spec: { controller: { preference: [] } } });
   }
   await timed("SLURM is ready for a failover", isFailoverReady);
-  return cluster.node(await activeController());
+  const name = await answerOf("a controller", activeController);
+  return name === worker.name ? controllerOnServer(cluster, worker) : cluster.node(name);
 }
 
 async function activeController(): Promise<string | undefined> {

@@ -5,7 +5,8 @@ import { expect } from "chai";
 import { kubectlJson } from "../../support/cluster-os.ts";
 import { readySince } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { timed } from "../../support/scenario.ts";
+import { repeatAfterOutage } from "../../support/outages.ts";
+import { answerOf, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { slurmCluster, slurmctld } from "../../support/slurm.ts";
 import { changesSince, tracesOf } from "../../support/traces.ts";
@@ -20,32 +21,35 @@ const MANAGED =
 const RENEWALS = 3;
 
 export function restart(cluster: SmokeCluster): void {
-  it("restarting bootstrap and node-agent on SLURM's controller changes nothing", async () => {
-    await timed("SLURM is ready for a failover", isFailoverReady);
-    await timed("all Ready", () => allReady(NODES));
-    const { machine, name } = cluster.node((await slurmCluster()).status?.activeController?.node);
-    const before = await observe(machine);
-    expect(Object.keys(before.units)).to.include("slurmd.service");
-    expect(before.units).to.have.any.keys("kubelet.service", "k3s.service", "k3s-agent.service");
-    const since = Number(await machine.run(["date", "+%s.%N"]));
+  it("restarting bootstrap and node-agent on SLURM's controller changes nothing", () =>
+    // An outage of the API changes the Ready conditions and can move the controller, whatever the restart does.
+    repeatAfterOutage(cluster.lab, () => expectHarmlessRestart(cluster)));
+}
 
-    await machine.run(["systemctl", "restart", "cluster-os-bootstrap"]);
-    await timed("bootstrap is back", async () => {
-      const { members, kubernetes } = await statusOf(machine);
-      return members.alive === NODES && kubernetes.state === "ready";
-    });
-    await machine.run(["systemctl", "restart", "cluster-os-node-agent"]);
-    const renewals = new Set<string>();
-    await timed(
-      "node-agent renews its Lease",
-      async () => renewals.add(await renewedAt(name)).size > RENEWALS,
-    );
-
-    expect(await observe(machine)).to.deep.equal(before);
-    // A new node-agent takes over the replication of SLURM's state, and logs that as a change.
-    const changes = (await changesSince(machine, since)).filter((change) => change[CHANGE_FIELD] !== "slurm");
-    expect(changes).to.deep.equal([]);
+async function expectHarmlessRestart(cluster: SmokeCluster): Promise<void> {
+  await timed("SLURM is ready for a failover", isFailoverReady);
+  await timed("all Ready", () => allReady(NODES));
+  const { machine, name, before } = await answerOf("a running slurmctld", async () => {
+    const node = cluster.node((await slurmCluster()).status?.activeController?.node);
+    return { ...node, before: await observe(node.machine) };
   });
+  expect(Object.keys(before.units)).to.include("slurmd.service");
+  expect(before.units).to.have.any.keys("kubelet.service", "k3s.service", "k3s-agent.service");
+  const since = Number(await machine.run(["date", "+%s.%N"]));
+
+  await machine.run(["systemctl", "restart", "cluster-os-bootstrap"]);
+  await timed("bootstrap is back", async () => {
+    const { members, kubernetes } = await statusOf(machine);
+    return members.alive === NODES && kubernetes.state === "ready";
+  });
+  await machine.run(["systemctl", "restart", "cluster-os-node-agent"]);
+  const renewals = new Set<string>();
+  await timed("node-agent renews its Lease", async () => renewals.add(await renewedAt(name)).size > RENEWALS);
+
+  expect(await observe(machine)).to.deep.equal(before);
+  // A new node-agent takes over the replication of SLURM's state, and logs that as a change.
+  const changes = (await changesSince(machine, since)).filter((change) => change[CHANGE_FIELD] !== "slurm");
+  expect(changes).to.deep.equal([]);
 }
 
 async function observe(machine: Machine) {

@@ -2,6 +2,7 @@
  * The cluster of `make test`: one boot, then one step per feature. To cover a new feature, add a step file and list it below. Put it
  * before the power cut unless it is about the loss of a node. Steps wait for conditions and never sleep.
  */
+import { tolerateOutages } from "../../support/outages.ts";
 import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
 import { environment, environmentBuild } from "./environment.step.ts";
@@ -46,10 +47,13 @@ describe("smoke: the life of a four-node cluster", function () {
     this.timeout(25 * MINUTE_MS);
     // The nodes' own timeouts are three times the default. Each check starts kubectl, which takes CPU time from them.
     waitAtLeast(6 * MINUTE_MS, 1500);
+    // On a busy host, the API can be away for a minute at any time.
+    tolerateOutages(4 * MINUTE_MS);
     await cluster.boot();
   });
 
   after(() => waitAtLeast(0));
+  after(() => tolerateOutages(0));
   after(endLab);
 
   for (const [name, step] of Object.entries(STEPS)) describe(name, () => step(cluster));

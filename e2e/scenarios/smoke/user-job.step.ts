@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { applyExample } from "../../support/cluster-os.ts";
-import { asUser, USER, waitForUser } from "../../support/slurm.ts";
+import { asUser, USER, waitForUser, withController } from "../../support/slurm.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function userJob(cluster: SmokeCluster): void {
@@ -8,7 +8,9 @@ export function userJob(cluster: SmokeCluster): void {
     await applyExample("slurmcluster.yaml");
     await waitForUser(cluster.survivors);
     const srun = ["srun", "--chdir=/tmp", `--nodes=${NODES}`];
-    const users = await asUser(cluster.survivor.number, ...srun, "id", "--user", "--name");
+    const users = await withController(() =>
+      asUser(cluster.survivor.number, ...srun, "id", "--user", "--name"),
+    );
     expect(users.split("\n")).to.deep.equal(Array<string>(NODES).fill(USER));
   });
 }

@@ -32,7 +32,7 @@ export async function probe(
     { what: `the end of pod ${name} on ${node}`, timeoutMs, everyMs: 1000 },
   );
   const output = (await kubectl("logs", name)).trim();
-  await kubectl("delete", "pod", name, "--wait=false");
+  await kubectl("delete", "pod", name, "--wait=false", "--ignore-not-found");
   return { succeeded: phase === "Succeeded", output };
 }
 

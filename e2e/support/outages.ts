@@ -1,0 +1,70 @@
+/** Lets a scenario that does not test availability continue after an outage of the API or of slurmctld. */
+import type { Lab } from "@cluster-os/lab";
+import { describeError } from "@cluster-os/std";
+import { delay } from "@cluster-os/std/drivers";
+import { findReadyServer } from "./ready-server.ts";
+
+const PAUSE_MS = 3000;
+/** How long the hub and slurmctld may need to recover after the API is back. */
+const RECOVERY_MS = 60_000;
+const MOST_ATTEMPTS = 3;
+
+let toleratedMs = 0;
+
+/** Sets for how long {@link retryWhile}, and so each repeatable kubectl call, waits. By default, nothing is retried. */
+export function tolerateOutages(timeoutMs: number): void {
+  toleratedMs = timeoutMs;
+}
+
+/** Repeats `attempt` while its error is transient. `isRepeat` tells it that an earlier attempt may have been applied. */
+export async function retryWhile<T>(
+  isTransient: (message: string) => boolean,
+  attempt: (isRepeat: boolean) => Promise<T>,
+  pauseMs = PAUSE_MS,
+): Promise<T> {
+  const deadline = performance.now() + toleratedMs;
+  for (let isRepeat = false; ; isRepeat = true) {
+    try {
+      return await attempt(isRepeat);
+    } catch (error) {
+      const message = describeError(error);
+      if (!isTransient(message) || performance.now() >= deadline) throw error;
+      if (!isRepeat) console.log(`        (retrying after: ${message.trim().split("\n").at(-1)})`);
+    }
+    await delay(pauseMs);
+  }
+}
+
+/** For a check whose errors do not name their cause. Repeats it only if there was a moment without a ready server while it ran. */
+export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean) => Promise<T>): Promise<T> {
+  let lastOutage = Number.NEGATIVE_INFINITY;
+  const look = async (): Promise<void> => {
+    if ((await findReadyServer(lab)) === undefined) lastOutage = performance.now();
+  };
+  const ended = new AbortController();
+  const watch = async (): Promise<void> => {
+    while (!ended.signal.aborted)
+      await delay(PAUSE_MS, ended.signal)
+        .then(look)
+        .catch(() => undefined);
+  };
+  const watching = watch();
+  try {
+    for (let count = 1; ; count += 1) {
+      const started = performance.now();
+      try {
+        return await attempt(count > 1);
+      } catch (error) {
+        // Bootstrap reports an outage some seconds after the first request fails.
+        await delay(3 * PAUSE_MS);
+        if (lastOutage < started || count === MOST_ATTEMPTS) throw error;
+        console.log(`        (repeating after an outage of the API: ${describeError(error)})`);
+      }
+      const deadline = performance.now() + toleratedMs;
+      while (performance.now() < Math.min(lastOutage + RECOVERY_MS, deadline)) await delay(PAUSE_MS);
+    }
+  } finally {
+    ended.abort();
+    await watching;
+  }
+}
