@@ -30,13 +30,16 @@ export class CephConnectError extends Error {
   }
 }
 
+/** The named arguments of an admin socket's command. */
+export type DaemonArguments = Readonly<Record<string, string | readonly string[]>>;
+
 export interface Host {
   /** Resolves to the program's output. Without a timeout it waits for as long as the program takes. */
   run(program: string, args: readonly string[], timeoutMs?: number): Promise<string>;
   /** Connects for the duration of `use`. Throws a {@link CephConnectError} if it cannot. */
   withCeph<T>(login: CephLogin, use: (send: CephSend) => Promise<T>): Promise<T>;
   /** The JSON answer of a daemon's admin socket, or undefined if the daemon does not answer. */
-  askDaemon(socket: string, prefix: string, timeoutMs: number): Promise<unknown>;
+  askDaemon(socket: string, prefix: string, timeoutMs: number, args?: DaemonArguments): Promise<unknown>;
   hasAddress(address: string): boolean;
   readProc(name: "self/mountinfo" | "filesystems"): Promise<string>;
   diskSpace(path: string): Promise<{ totalBytes: number; freeBytes: number }>;

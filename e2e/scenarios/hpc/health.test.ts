@@ -170,9 +170,30 @@ describe("node health and the MPI network (disruptive)", function () {
   });
 
   it("a job is requeued if the outage costs its node the metadata server, and with it the open files", async () => {
-    expect(await runThroughOutage(await metadataNode(cluster.nodes)))
+    await using undo = new AsyncDisposableStack();
+    const cut = await metadataNode(cluster.nodes);
+    const holder = uniqueName("lock");
+    const file = `/home/${user}/${holder}`;
+    const tryLock = () => cut.machine.exec(["flock", "--nonblock", "--conflict-exit-code=100", file, "true"]);
+    await cut.machine.run(["systemd-run", `--unit=${holder}`, "flock", file, "sleep", "infinity"]);
+    undo.defer(async () => void (await cut.machine.exec(["systemctl", "stop", holder])));
+    await eventually("the file is locked", async () => expect((await tryLock()).exitCode).to.equal(100));
+
+    expect(await runThroughOutage(cut))
       .to.include("Restarts=1")
       .and.include("lost its open files on shared storage; the job was requeued");
+
+    await cut.machine.run(["systemctl", "stop", holder]);
+    await eventually(
+      "a file that was locked during the eviction can be locked there again",
+      async () => {
+        // ceph-fuse cannot drop a file that is opened every second.
+        await delay(3_000);
+        const { exitCode, stderr } = await tryLock();
+        expect(exitCode, stderr).to.equal(0);
+      },
+      PATIENT_MS,
+    );
   });
 });
 

@@ -2,6 +2,7 @@
 import { clientEntity, monitorEntities } from "@cluster-os/storage";
 import { makeDirectory } from "../drivers/files.ts";
 import { MountKeeper } from "../mount/keeper.ts";
+import { LockRecovery } from "../mount/lost-locks.ts";
 import { watchOpenFiles } from "../mount/open-files.ts";
 import { prepareNode, writeConfiguration } from "./configuration.ts";
 import { Leader } from "./leader.ts";
@@ -44,6 +45,7 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
     monitorAddresses,
     beforeUnmount: () => options.beforeUnmount(),
   });
+  const locks = new LockRecovery(node);
   const adminPath = `${roots.run}/admin/root`;
   const admin = new MountKeeper(node, {
     target: { name: "admin", path: adminPath, entity: monitorEntities(name).quota.name },
@@ -84,6 +86,10 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
       },
       "open-files": async () =>
         mount.status()?.state === "Mounted" ? watchOpenFiles(node, options.mountPoint) : BUSY_MS,
+      "lost-locks": async () => {
+        const status = mount.status();
+        return status?.state === "Mounted" && status.client === "fuse" ? locks.round() : IDLE_MS;
+      },
       "admin-mount": async () => {
         if (monitor.isLeader() && !isDisabled()) {
           ledAt = clock.now();

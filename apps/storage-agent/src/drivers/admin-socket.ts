@@ -1,10 +1,18 @@
 import { connect } from "node:net";
+import type { DaemonArguments } from "../host.ts";
 
 /** Ceph's admin socket takes a JSON command that ends in a zero byte, and answers with a 32-bit length and that many bytes. */
-export function askAdminSocket(path: string, prefix: string, timeoutMs: number): Promise<unknown> {
+export function askAdminSocket(
+  path: string,
+  prefix: string,
+  timeoutMs: number,
+  args: DaemonArguments = {},
+): Promise<unknown> {
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
-    const socket = connect(path, () => socket.write(`${JSON.stringify({ prefix, format: "json" })}\0`));
+    const socket = connect(path, () =>
+      socket.write(`${JSON.stringify({ ...args, prefix, format: "json" })}\0`),
+    );
     socket.setTimeout(timeoutMs, () => socket.destroy());
     socket.on("data", (chunk: Buffer) => chunks.push(chunk));
     socket.on("error", () => {});

@@ -3,7 +3,13 @@ import { mkdir } from "node:fs/promises";
 import { CEPH_FILESYSTEM_NAME } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { delay, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { keyOfKeyring, MONITOR_PORT, mountTypeAt, type MountProbe } from "@cluster-os/storage";
+import {
+  keyOfKeyring,
+  MONITOR_PORT,
+  mountTypeAt,
+  type MountProbe,
+  type StorageRoots,
+} from "@cluster-os/storage";
 import { z } from "zod";
 import { systemctl } from "../ceph/daemon.ts";
 import type { CephNode } from "../ceph/node.ts";
@@ -31,6 +37,11 @@ export interface MountTarget {
 const MOUNT_TIMEOUT_S = 30;
 const PROBE_WAIT_MS = 3_000;
 const UMOUNT = ["--lazy", "--no-canonicalize", "--internal-only"];
+
+/** The admin socket that cluster-os-ceph-fuse@.service gives ceph-fuse. */
+export function fuseSocket(roots: StorageRoots, name: MountTarget["name"]): string {
+  return `${roots.run}/fuse-${name}.asok`;
+}
 
 /** Whether the kernel has the CephFS client, built in or as a module. */
 export async function hasKernelClient(host: Host): Promise<boolean> {
@@ -82,7 +93,7 @@ export class CephMount {
   async clientState(): Promise<Record<string, unknown>> {
     const { host, roots } = this.#node;
     const ask = (prefix: string): Promise<unknown> =>
-      host.askDaemon(`${roots.run}/fuse-${this.#target.name}.asok`, prefix, PROBE_WAIT_MS);
+      host.askDaemon(fuseSocket(roots, this.#target.name), prefix, PROBE_WAIT_MS);
     return { status: await ask("status"), sessions: await ask("mds_sessions") };
   }
 

@@ -4,6 +4,7 @@ export * from "./health.ts";
 export * from "./layout.ts";
 export * from "./local-mount.ts";
 export * from "./local-osd.ts";
+export * from "./lost-locks.ts";
 export * from "./osds.ts";
 export * from "./output.ts";
 export * from "./plan-keys.ts";
