@@ -57,6 +57,8 @@ systemctl start --no-block slurmd.service
 `;
 
 let machine: Machine;
+/** The output of `slurmd -C`. */
+let detected = "";
 const node = () => ({ machine, name: NODE.name });
 
 if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
@@ -93,7 +95,7 @@ if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
 
 function itBindsToCores(): void {
   it("registers the topology that slurmd finds, and withholds one whole core", async () => {
-    expect(await on(1, "slurmd", "-C")).to.contain("SocketsPerBoard=1 CoresPerSocket=3 ThreadsPerCore=2");
+    expect(detected).to.contain("SocketsPerBoard=1 CoresPerSocket=3 ThreadsPerCore=2");
     expect(await on(1, "sinfo", "--noheader", "--format=%z")).to.equal("1:3:2");
     expect(await outputOf(node(), `taskset --cpu-list 0-5 ${SHOW_CPUS}`, "--exclusive")).to.deep.equal([
       "0-3",
@@ -138,6 +140,8 @@ async function startSlurm(): Promise<void> {
   for (const [name, text] of Object.entries(files)) await write(`${CONTROLLER}/${name}`, text);
   const variables = slurmdVariables(NODE.name, nodes[NODE.name] ?? expect.fail("the node has no settings"));
   await write("/var/lib/cluster-os/slurmd.env", `${variables.join("\n")}\n`);
+  // It crashes on the dummy GPUs, which lack files that NVIDIA's driver provides.
+  detected = await on(1, "slurmd", "-C");
   await plugDummyGpus(machine);
   await on(1, "sh", "-ec", START);
   await eventually("an idle node", async () => (await nodeStates(1))?.["idle"] === 1, 3 * MINUTE_MS);
