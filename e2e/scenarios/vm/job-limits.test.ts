@@ -140,7 +140,7 @@ async function startSlurm(): Promise<void> {
   for (const [name, text] of Object.entries(files)) await write(`${CONTROLLER}/${name}`, text);
   const variables = slurmdVariables(NODE.name, nodes[NODE.name] ?? expect.fail("the node has no settings"));
   await write("/var/lib/cluster-os/slurmd.env", `${variables.join("\n")}\n`);
-  // It crashes on the dummy GPUs, which lack files that NVIDIA's driver provides.
+  // It crashes while the dummy GPUs are plugged in.
   detected = await on(1, "slurmd", "-C");
   await plugDummyGpus(machine);
   await on(1, "sh", "-ec", START);
