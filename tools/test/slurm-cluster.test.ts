@@ -216,7 +216,7 @@ describe("SlurmCluster on a real API server", function () {
         const input = slurmLeaseObject(SLURM_CLUSTER_NAME, lease, await version());
         const { isDone, stderr } = await api.kubectl(["replace", "-f", "-"], { ...asAgent(node), input });
         expect(isDone, stderr).to.equal(isTaken);
-        if (!isTaken) expect(stderr).to.contain("while it is named in it");
+        if (!isTaken) expect(stderr).to.contain("Lease while it holds that");
       });
     }
 
