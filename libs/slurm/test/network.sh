@@ -111,7 +111,9 @@ direct on_a eth0
 direct on_b eth1
 cat "$root/root/sum.py" - >"$root/root/path.py" <<'END'
     import subprocess
-    print("LAN" if subprocess.check_output("ss -Htn state established dst 10.99.0.2".split()) else "mesh")
+    # Rank 0 runs on the node that registered first, which can be either.
+    between = "( src 10.99.0.1 and dst 10.99.0.2 ) or ( src 10.99.0.2 and dst 10.99.0.1 )"
+    print("LAN" if subprocess.check_output(["ss", "-Htn", "state", "established", between]) else "mesh")
 MPI.COMM_WORLD.barrier()
 END
 path="python3 /root/path.py"
