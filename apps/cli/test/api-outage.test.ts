@@ -114,7 +114,7 @@ describe("commands during an outage of the API", () => {
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: "ada was added\n" });
   });
 
-  it("`user add` does not take over a user that somebody else created meanwhile", async () => {
+  it("`user add` does not take over a user that another client created first", async () => {
     const site = interruptedCreate(() => ({ metadata: { name: "ada" }, spec: {} }));
     const { exitCode, stderr } = await type("user add ada --no-wait", site);
     expect(exitCode).to.equal(1);
