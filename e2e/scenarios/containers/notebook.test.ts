@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { JUPYTERHUB_NAME, STORAGE_REPORT_PATH, StorageNodeStatus } from "@cluster-os/api";
 import { readCompose } from "@cluster-os/tools/compose";
-import { JupyterClient, type Runner } from "@cluster-os/tools/jupyter-client";
+import { JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { execa } from "execa";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
@@ -14,11 +14,6 @@ import { Containers } from "./containers.ts";
 /** Where the compose file publishes the front door of m1. */
 const HUB = "https://127.0.0.1:8443";
 const USER = "hedy";
-
-const HOST: Runner = {
-  run: async ([program = "", ...args], { stdin, env }) =>
-    (await execa(program, args, { input: stdin, env, extendEnv: false })).stdout,
-};
 
 const MOUNT_IMAGE = `cd /var/lib/cluster-os-environments
 mkdir -p /tmp/source /tmp/mounted
@@ -68,7 +63,12 @@ describe("three containers of the node image", function () {
 
     const added = await containers.run("m1", "cluster-os", "user", "add", USER, "-o", "json");
     const { passwordLink } = JSON.parse(added) as { readonly passwordLink: string };
-    const user = await new JupyterClient(HOST, caFile).redeemLink(HUB, USER, passwordLink, newPassword());
+    const user = await new JupyterClient(localRunner(), caFile).redeemLink(
+      HUB,
+      USER,
+      passwordLink,
+      newPassword(),
+    );
     await user.start("pod");
     const file = `/home/${USER}/from-notebook`;
     const printed = await user.runCell(

@@ -1,10 +1,12 @@
-import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { NodeStatus } from "@cluster-os/api";
 import { Pc, runJob, Site, statusOf, Stick, untilReady } from "@cluster-os/lab-pc";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { ACCESS_POINT, addWifi, untilWifiLease } from "../../support/pc/access-point.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { notebook } from "./notebook.part.ts";
 
 const site = new Site("usb");
 const stick = new Stick(site);
@@ -12,6 +14,10 @@ const a = new Pc(site, "a", 1, "bios");
 const b = new Pc(site, "b", 2, "secure-boot");
 const c = new Pc(site, "c", 3, "bios");
 
+/** A's status, in a file so that a later run can continue with kept PCs. */
+const BEFORE_POWER_CUT = join(site.folder, "a-status.json");
+
+// An emulated server needs two host cores, so the PCs run together only to form their cluster.
 describe("PCs that boot from one USB stick", function () {
   usePcs(this, site, [a, b, c]);
 
@@ -43,17 +49,38 @@ describe("PCs that boot from one USB stick", function () {
     expect(await a.run("sh", "-c", "test -d /sys/firmware/efi || echo BIOS")).to.equal("BIOS");
   });
 
+  it("A is Ready", async () => {
+    await untilReady(a);
+  });
+
+  it("A runs a SLURM job", async () => {
+    expect(await runJob(a, "hostname")).to.equal((await statusOf(a)).name);
+  });
+
+  notebook(site, a);
+
   it("B installs by UEFI from the same stick, with the same join key", async () => {
     const { joinKey } = await stick.settings();
+    if (await a.isOn()) await writeFile(BEFORE_POWER_CUT, JSON.stringify(await statusOf(a)));
+    await a.powerOff();
     // The firmware falls back to the stick while the disk is blank. Afterwards, B boots with its own loader.
     await install(b, "disk");
     expect((await stick.settings()).joinKey).to.equal(joinKey);
+    // A must be back before B stops looking for a cluster.
+    await a.powerOn();
   });
 
   it("B boots its installation with Secure Boot on", async () => {
     await b.untilSsh();
     await expectInstalledSystem(b);
     expect(await b.run("mokutil", "--sb-state")).to.include("SecureBoot enabled");
+  });
+
+  it("A boots without the stick after the power cut, as the same node", async () => {
+    const { nodeId, clusterId } = JSON.parse(await readFile(BEFORE_POWER_CUT, "utf8")) as NodeStatus;
+    await a.untilSsh();
+    await a.until("its cluster", async () => (await statusOf(a)).clusterId !== undefined, 15);
+    expect(await statusOf(a)).to.include({ nodeId, clusterId });
   });
 
   it("A and B have their own machine IDs, host keys and file system UUIDs", async () => {
@@ -83,17 +110,10 @@ describe("PCs that boot from one USB stick", function () {
     );
   });
 
-  it("A is Ready", async () => {
-    await untilReady(a, [a, b]);
-  });
-
-  it("A runs a SLURM job", async () => {
-    expect(await runJob(a, "hostname")).to.equal((await statusOf(a)).name);
-  });
-
   it("B joins the default WiFi network and gets an address there, but prefers its cable", async () => {
     const { ssid, password = "" } =
       (await stick.settings()).wifi ?? expect.fail("the stick names no WiFi network");
+    await a.powerOff();
     await addWifi(b, ssid, password);
     await untilWifiLease(b);
     await b.run("ping", "-c1", "-W20", ACCESS_POINT);
@@ -103,15 +123,6 @@ describe("PCs that boot from one USB stick", function () {
       " dev en",
       " dev wl",
     ]);
-  });
-
-  it("A boots without the stick after a power cut, as the same node", async () => {
-    const { nodeId, clusterId } = await statusOf(a);
-    await a.powerOff();
-    await a.powerOn();
-    await a.untilSsh();
-    await a.until("its cluster", async () => (await statusOf(a)).clusterId !== undefined, 15);
-    expect(await statusOf(a)).to.include({ nodeId, clusterId });
   });
 });
 

@@ -16,14 +16,12 @@ export function kubectl(pc: Pc, ...args: readonly string[]): Promise<string> {
   return pc.run("kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=60s", ...args);
 }
 
-/** Waits until a node's ClusterNode is Ready. `cluster` must include a control-plane node, because only those can run kubectl. */
-export async function untilReady(pc: Pc, cluster: readonly Pc[] = [pc]): Promise<void> {
+/** Waits until a server's ClusterNode is Ready. */
+export async function untilReady(pc: Pc): Promise<void> {
   await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 45, SELDOM_MS);
   const { name } = await statusOf(pc);
-  const roles = await Promise.all(cluster.map(async (member) => (await statusOf(member)).role));
-  const server = cluster[roles.indexOf("server")] ?? pc;
   const clusterNode = async (): Promise<ClusterNodeObject> =>
-    JSON.parse(await kubectl(server, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
+    JSON.parse(await kubectl(pc, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
   const isReady = async (): Promise<boolean> =>
     findCondition((await clusterNode()).status?.conditions, "Ready")?.status === "True";
   await pc.until("Ready", isReady, 30, SELDOM_MS);

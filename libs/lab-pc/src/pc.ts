@@ -124,10 +124,16 @@ export class Pc {
     await this.until("SSH", async () => (await this.run("true")) === "", 20);
   }
 
-  /** Runs a command as root, by SSH from the LAN's laptop, and returns its output. Throws if it fails. */
-  async run(...argv: readonly string[]): Promise<string> {
+  /** The PC's address on the LAN. Throws until it has one. */
+  async address(): Promise<string> {
     const address = await this.#site.lan.leaseOf(this.#port);
     if (address === undefined) throw new Error(`${this.name} has no DHCP lease`);
+    return address;
+  }
+
+  /** Runs a command as root, by SSH from the LAN's laptop, and returns its output. Throws if it fails. */
+  async run(...argv: readonly string[]): Promise<string> {
+    const address = await this.address();
     const options = [
       ...["BatchMode=yes", "LogLevel=ERROR", "StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"],
       // A login takes an emulated PC several seconds, so all commands share one connection.

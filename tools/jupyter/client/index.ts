@@ -1,6 +1,7 @@
 /** A JupyterHub client for scenarios and benchmarks. Each call runs in a child process, so that it can be on the lab's network. */
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { execa } from "execa";
 import type { Actions } from "./actions.ts";
 import { authorized, type HttpResponse } from "./http.ts";
 import type { Session } from "./login.ts";
@@ -12,6 +13,16 @@ export interface Runner {
     argv: readonly string[],
     options: { readonly stdin: Uint8Array; readonly env: Readonly<Record<string, string>> },
   ): Promise<string>;
+}
+
+/** Runs programs on this host, behind a command prefix such as one that enters a network namespace. */
+export function localRunner(prefix: readonly string[] = []): Runner {
+  return {
+    run: async (argv, { stdin, env }) => {
+      const [program = "", ...args] = [...prefix, ...argv];
+      return (await execa(program, args, { input: stdin, env, extendEnv: false })).stdout;
+    },
+  };
 }
 
 export class JupyterClient {

@@ -1,0 +1,67 @@
+import { join } from "node:path";
+import { JUPYTERHUB_NAME, STORAGE_REPORT_PATH, StorageNodeStatus } from "@cluster-os/api";
+import { kubectl, type Pc, type Site } from "@cluster-os/lab-pc";
+import { HubUser, JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
+import { expect } from "chai";
+import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
+
+const USER = "ada";
+/** Each check takes CPU time from the services that the test waits for. */
+const SELDOM_MS = 30_000;
+
+/** The steps of the deployment guide from a Ready PC to a notebook, as a browser on the LAN takes them. */
+export function notebook(site: Site, pc: Pc): void {
+  const laptop = localRunner(site.lan.laptop);
+  const caFile = join(site.folder, "ca.crt");
+  const curl = (...args: readonly string[]): Promise<string> =>
+    laptop.run(["curl", "--silent", "--show-error", "--fail", "--max-time", "60", ...args], {
+      stdin: new Uint8Array(),
+      env: { PATH: process.env["PATH"] ?? "" },
+    });
+
+  it("A mounts the shared /home with the kernel's client", async () => {
+    const report = async (): Promise<StorageNodeStatus> =>
+      StorageNodeStatus.parse(JSON.parse(await pc.run("cat", STORAGE_REPORT_PATH)));
+    await pc.until("the shared /home", async () => (await report()).home?.state === "Shared", 30, SELDOM_MS);
+    expect(await pc.run("stat", "--file-system", "--format=%T", "/home")).to.equal("ceph");
+  });
+
+  it("A serves JupyterHub to the LAN", async () => {
+    const address = await pc.address();
+    const answers = async (): Promise<boolean> => {
+      await curl("--output", caFile, `http://${address}/ca.crt`);
+      await curl("--cacert", caFile, `https://${address}/hub/health`);
+      return true;
+    };
+    await pc.until("JupyterHub", answers, 60, SELDOM_MS);
+    const ready = ["wait", "--for=condition=Ready", "--timeout=0", `jupyterhub/${JUPYTERHUB_NAME}`];
+    await pc.until("its trial servers", async () => (await kubectl(pc, ...ready)) !== "", 30, SELDOM_MS);
+  });
+
+  it("the setup code on A's screen creates an administrator, who runs a cell in a SLURM job", async () => {
+    const codeOnScreen = async (): Promise<string | undefined> =>
+      /Setup code +(\S+)/.exec(await pc.run("cat", "/dev/vcs1"))?.[1];
+    await pc.until("the setup code", async () => (await codeOnScreen()) !== undefined, 10, SELDOM_MS);
+    const code = (await codeOnScreen()) ?? expect.fail("the setup code left the screen");
+    await pc.screenshot("setup-code");
+    expect(await pc.serial(), "the serial port").not.to.include(code);
+
+    const hub = `https://${await pc.address()}`;
+    const client = new JupyterClient(laptop, caFile);
+    const password = newPassword();
+    const fields = { code, username: USER, fullname: "Cluster Administrator", password, confirm: password };
+    const { status, session } = await client.call("submitForm", {
+      hub,
+      path: "/hub/setup",
+      user: USER,
+      fields,
+    });
+    const user = new HubUser(client, hub, USER, session ?? expect.fail(`the setup page returned ${status}`));
+
+    await user.start("slurm");
+    const printed = await user.runCell(`${WHO_AND_WHERE}\nwith open("cell.txt", "w") as f: f.write("hello")`);
+    expect(printed).to.match(new RegExp(`^${await pc.run("id", "--user", USER)} \\d+\\n$`));
+    expect(await pc.run("cat", `/home/${USER}/cell.txt`)).to.equal("hello");
+    await user.stop();
+  });
+}
