@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { IsolatedLan, raiseHostSettings, restoreHostSettings } from "@cluster-os/lab";
 import { podmanRunArguments, type Compose } from "@cluster-os/tools/compose";
 import { execa } from "execa";
 import { LAB } from "../../support/cluster-os.ts";
@@ -13,14 +13,21 @@ const IS_CGROUP_V2 = existsSync("/sys/fs/cgroup/cgroup.controllers");
 /** crun refuses a host that has both versions of cgroups. */
 const ENGINE_OPTIONS = IS_CGROUP_V2 ? [] : ["--cgroup-manager=cgroupfs", "--runtime=runc"];
 
+/** Removed with the LAN. */
+export const FOLDER = `/var/tmp/${PROJECT}-containers`;
+/** Podman runs on this LAN's laptop. The nodes therefore have no uplink, and the host gets no bridge or packet rules. */
+export const LAN = new IsolatedLan("podman", FOLDER);
+/** The nodes change kernel settings that they share with the host. */
+const SAVED_SETTINGS = { record: `/run/${PROJECT}-containers.json` };
+
 async function podman(...args: readonly string[]): Promise<string> {
-  return (await execa("podman", [...ENGINE_OPTIONS, ...args], { stdin: "ignore" })).stdout;
+  const [program = "", ...rest] = [...LAN.laptop, "podman", ...ENGINE_OPTIONS, ...args];
+  return (await execa(program, rest, { stdin: "ignore" })).stdout;
 }
 
 /** The services of the compose file, run by Podman. */
 export class Containers {
   readonly #compose: Compose;
-  #directory: string | undefined;
 
   constructor(compose: Compose) {
     this.#compose = compose;
@@ -34,18 +41,19 @@ export class Containers {
   async start(): Promise<void> {
     await execa(join(REPOSITORY, "tools/deps/podman.sh"), { stdout: "inherit" });
     await this.remove();
-    const directory = (this.#directory = await mkdtemp(join(tmpdir(), `${PROJECT}-`)));
-    const image = join(directory, "node.tar");
+    await LAN.up(0);
+    await raiseHostSettings(SAVED_SETTINGS);
+    const image = join(FOLDER, "node.tar");
     await execa(process.execPath, [join(REPOSITORY, "tools/images/build-node.ts"), "--out", image]);
     await podman("load", "--quiet", "--input", image);
     await rm(image);
     const config = `expect: ${this.names.length}\ntimeoutScale: 3\njoinKey: ${randomBytes(32).toString("base64")}\n`;
-    await writeFile(join(directory, "cluster-os.yaml"), config, { mode: 0o400 });
+    await writeFile(join(FOLDER, "cluster-os.yaml"), config, { mode: 0o400 });
     for (const network of Object.keys(this.#compose.networks))
       await podman("network", "create", `${PROJECT}-${network}`);
     const options = await hostOptions();
     for (const [name, service] of Object.entries(this.#compose.services)) {
-      const own = podmanRunArguments(service, { name: PROJECT, directory });
+      const own = podmanRunArguments(service, { name: PROJECT, directory: FOLDER });
       await podman("run", "--detach", "--pull=never", `--name=${PROJECT}-${name}`, ...options, ...own);
     }
   }
@@ -69,8 +77,9 @@ export class Containers {
     console.log(`    the containers' journals are in ${folder}`);
   }
 
-  /** Removes the containers, their volumes and their network. The image stays. */
+  /** Removes the containers, their volumes and their networks, also those of a run that crashed. The image stays. */
   async remove(): Promise<void> {
+    if (!(await LAN.isUp())) await LAN.up(0);
     const named = (names: object): string[] => Object.keys(names).map((name) => `${PROJECT}-${name}`);
     const { services, volumes, networks } = this.#compose;
     await podman("stop", "--ignore", ...named(services));
@@ -79,7 +88,8 @@ export class Containers {
       const present = (await podman(kind, "ls", "--format={{.Name}}")).split("\n");
       for (const name of named(names)) if (present.includes(name)) await podman(kind, "rm", name);
     }
-    if (this.#directory !== undefined) await rm(this.#directory, { recursive: true, force: true });
+    await LAN.down();
+    await restoreHostSettings(() => Promise.resolve(false), SAVED_SETTINGS);
   }
 }
 

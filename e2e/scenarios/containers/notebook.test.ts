@@ -1,15 +1,13 @@
 /** Three containers of the node image, run by Podman with the options of the compose file. CLUSTER_OS_KEEP_LAB leaves them running. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { JUPYTERHUB_NAME, STORAGE_REPORT_PATH, StorageNodeStatus } from "@cluster-os/api";
 import { readCompose } from "@cluster-os/tools/compose";
 import { JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
-import { execa } from "execa";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
+import { curl } from "../../support/laptop-curl.ts";
 import { eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
-import { Containers } from "./containers.ts";
+import { Containers, FOLDER, LAN } from "./containers.ts";
 
 /** Where the compose file publishes the front door of m1. */
 const HUB = "https://127.0.0.1:8443";
@@ -26,19 +24,17 @@ rm test.squashfs`;
 
 describe("three containers of the node image", function () {
   this.timeout(30 * MINUTE_MS);
-  let containers: Containers, directory: string;
+  let containers: Containers;
 
   before("the image is built, and the containers start", async function () {
     this.timeout(60 * MINUTE_MS);
     waitAtLeast(15 * MINUTE_MS, 5000);
-    directory = await mkdtemp(join(tmpdir(), "containers-"));
     containers = new Containers(await readCompose());
     await containers.start();
   });
   after(async function () {
     waitAtLeast(0);
     if (!this.test?.parent?.tests.every((test) => test.isPassed())) await containers.saveJournals();
-    await rm(directory, { recursive: true });
     if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await containers.remove();
   });
 
@@ -54,16 +50,15 @@ describe("three containers of the node image", function () {
     await eventually("the JupyterHub is Ready", () =>
       containers.run("m1", ...kubectl, "wait", "--for=condition=Ready", `jupyterhub/${JUPYTERHUB_NAME}`),
     );
-    const caFile = join(directory, "ca.crt");
+    const caFile = join(FOLDER, "ca.crt");
     await eventually("the hub at the published port", async () => {
-      const curl = ["--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "10"];
-      await execa("curl", [...curl, "--insecure", "--output", caFile, `${HUB}/hub/ca.crt`]);
-      await execa("curl", [...curl, "--cacert", caFile, `${HUB}/hub/health`]);
+      await curl(LAN, "--insecure", "--output", caFile, `${HUB}/hub/ca.crt`);
+      await curl(LAN, "--cacert", caFile, `${HUB}/hub/health`);
     });
 
     const added = await containers.run("m1", "cluster-os", "user", "add", USER, "-o", "json");
     const { passwordLink } = JSON.parse(added) as { readonly passwordLink: string };
-    const user = await new JupyterClient(localRunner(), caFile).redeemLink(
+    const user = await new JupyterClient(localRunner(LAN.laptop), caFile).redeemLink(
       HUB,
       USER,
       passwordLink,

@@ -4,6 +4,7 @@ import { kubectl, type Pc, type Site } from "@cluster-os/lab-pc";
 import { HubUser, JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
+import { curl } from "../../support/laptop-curl.ts";
 
 const USER = "ada";
 /** Each check takes CPU time from the services that the test waits for. */
@@ -11,13 +12,7 @@ const SELDOM_MS = 30_000;
 
 /** The steps of the deployment guide from a Ready PC to a notebook, as a browser on the LAN takes them. */
 export function notebook(site: Site, pc: Pc): void {
-  const laptop = localRunner(site.lan.laptop);
   const caFile = join(site.folder, "ca.crt");
-  const curl = (...args: readonly string[]): Promise<string> =>
-    laptop.run(["curl", "--silent", "--show-error", "--fail", "--max-time", "60", ...args], {
-      stdin: new Uint8Array(),
-      env: { PATH: process.env["PATH"] ?? "" },
-    });
 
   it("A mounts the shared /home with the kernel's client", async () => {
     const report = async (): Promise<StorageNodeStatus> =>
@@ -29,8 +24,8 @@ export function notebook(site: Site, pc: Pc): void {
   it("A serves JupyterHub to the LAN", async () => {
     const address = await pc.address();
     const answers = async (): Promise<boolean> => {
-      await curl("--output", caFile, `http://${address}/ca.crt`);
-      await curl("--cacert", caFile, `https://${address}/hub/health`);
+      await curl(site.lan, "--output", caFile, `http://${address}/ca.crt`);
+      await curl(site.lan, "--cacert", caFile, `https://${address}/hub/health`);
       return true;
     };
     await pc.until("JupyterHub", answers, 60, SELDOM_MS);
@@ -47,7 +42,7 @@ export function notebook(site: Site, pc: Pc): void {
     expect(await pc.serial(), "the serial port").not.to.include(code);
 
     const hub = `https://${await pc.address()}`;
-    const client = new JupyterClient(laptop, caFile);
+    const client = new JupyterClient(localRunner(site.lan.laptop), caFile);
     const password = newPassword();
     const fields = { code, username: USER, fullname: "Cluster Administrator", password, confirm: password };
     const { status, session } = await client.call("submitForm", {

@@ -19,6 +19,7 @@ export { DriverName, type LanSettings } from "./state.ts";
 // For tests that run QEMU themselves.
 export { startDaemon } from "./drivers/daemon.ts";
 export { runTool, toolCommand, type Tools } from "./drivers/tools.ts";
+export { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 export { IsolatedLan, type LanPort } from "./isolated-lan.ts";
 export {
   EMULATED_PROCESSOR,

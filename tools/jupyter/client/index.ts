@@ -16,7 +16,7 @@ export interface Runner {
 }
 
 /** Runs programs on this host, behind a command prefix such as one that enters a network namespace. */
-export function localRunner(prefix: readonly string[] = []): Runner {
+export function localRunner(prefix: readonly string[]): Runner {
   return {
     run: async (argv, { stdin, env }) => {
       const [program = "", ...args] = [...prefix, ...argv];
