@@ -1,4 +1,4 @@
-# Two pods that are kept on different nodes, and a Service by whose name one asks the other.
+# Two pods on different nodes. One calls the other through a Service.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,5 +1,5 @@
-# SLURM on every node, with a partition for short jobs and a user. Without any SlurmCluster, the cluster makes one itself;
-# this takes its place. Nothing but the name has to be written: everything else has a default.
+# SLURM on every node, with a partition for short jobs and a user. This replaces the SlurmCluster that the cluster
+# creates by itself. Every field of the spec is optional.
 apiVersion: cluster-os.dev/v1alpha1
 kind: SlurmCluster
 metadata:

@@ -1,4 +1,4 @@
-# A token of SLURM's REST API for ada, in Secret "ada" beside it. The SlurmCluster has to have her, and spec.rest.enabled.
+# Creates the Secret "ada" with a token for SLURM's REST API. It needs the user ada, and spec.rest.enabled in the SlurmCluster.
 apiVersion: cluster-os.dev/v1alpha1
 kind: SlurmToken
 metadata:

@@ -21,7 +21,7 @@ import { systemClock, systemRng } from "@cluster-os/std/drivers";
 
 const NAME = "greeting-controller";
 
-/** What should be there for a ConfigMap that asks for a greeting. A pure function: this is where the tables of tests are. */
+/** The desired greeting for a ConfigMap. A pure function, which table tests can cover. */
 export function greetingFor(guest: ConfigMap): ConfigMap {
   const metadata = {
     name: `${guest.metadata.name}-greeting`,
@@ -55,10 +55,10 @@ export async function runGreetings(
 
   const reconcile: Reconcile = async (key, signal) => {
     const guest = informer.store.get(key);
-    if (guest?.metadata.labels?.["greet"] === undefined) return; // gone, or does not ask
-    const wish = greetingFor(guest);
-    const live = informer.store.get(keyOf(wish.metadata));
-    const now = await applyIfNeeded(client, informer.resource, live, wish, {
+    if (guest?.metadata.labels?.["greet"] === undefined) return; // deleted, or not labeled
+    const desired = greetingFor(guest);
+    const live = informer.store.get(keyOf(desired.metadata));
+    const now = await applyIfNeeded(client, informer.resource, live, desired, {
       fieldManager: NAME,
       force: true,
       signal,
@@ -68,7 +68,7 @@ export async function runGreetings(
       type: "Normal",
       reason: "Greeted",
       action: "Greet",
-      note: wish.data?.["text"] ?? "",
+      note: desired.data?.["text"] ?? "",
     });
   };
   const controller = new Controller({
@@ -78,8 +78,8 @@ export async function runGreetings(
     metrics: metrics.ofController("greeting"),
     ...common,
   });
-  feed(informer, controller); // a guest came or changed
-  feed(informer, controller, { map: controllerKey(RESOURCES.configMap) }); // somebody touched a greeting
+  feed(informer, controller); // a guest was created or changed
+  feed(informer, controller, { map: controllerKey(RESOURCES.configMap) }); // a greeting was changed
 
   const elector = new LeaderElector({
     client,
