@@ -21,8 +21,9 @@ export async function cordonController(lab: Lab): Promise<void> {
   const names = await Promise.all((await lab.machines()).map(({ number }) => nodeNameOf(number)));
   const broken = names.find((name) => name !== before) ?? expect.fail("one machine only");
   const user = (await lab.machines())[names.indexOf(broken)] ?? expect.fail("no machine");
+  // A resumed node can keep its reason, so only that of a drained node counts.
   const reasonOf = async (node: string): Promise<string | undefined> =>
-    / Reason=(.+?) \[/.exec(
+    / State=\S*DRAIN.* Reason=(.+?) \[/.exec(
       await onMachine(user.number, "scontrol", "show", "node", node, "--oneliner"),
     )?.[1];
 

@@ -29,6 +29,10 @@ export function describeShare(machine: () => Machine, nodes: number): void {
     const { stdout } = await clusterOs(["shell", machine().name, "--", "scontrol", "show", "node", node]);
     return Number(/RealMemory=(\d+)/.exec(stdout)?.[1]);
   };
+  const defaultMib = async (): Promise<number> => {
+    const config = await onMachine(machine().number, "scontrol", "show", "config");
+    return Number(/^DefMemPerCPU\s+= (\d+)/m.exec(config)?.[1]);
+  };
   const greedy = async () => {
     const node = await onMachine(machine().number, "hostname");
     const command = ["srun", "--immediate=60", "--chdir=/tmp", `--nodelist=${node}`, "python3", "-c", GREEDY];
@@ -51,6 +55,8 @@ export function describeShare(machine: () => Machine, nodes: number): void {
     await timed("the limit of before", async () => (await memoryMax()) === bytes);
     await timed("SLURM counts with it", async () => (await countedMib()) * MIB === bytes);
     await timed("all idle", async () => (await nodeStates(machine().number))?.["idle"] === nodes);
+    // A job without --mem is limited to DefMemPerCPU, which changes only when slurmctld loads the new configuration.
+    await timed("the default memory of a job", async () => (await defaultMib()) * MIB > 2 ** 30);
     expect((await greedy()).stdout.trim()).to.equal(String(2 ** 30));
   });
 
