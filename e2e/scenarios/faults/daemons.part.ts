@@ -17,6 +17,7 @@ import {
   type MachineTraces,
   type Traces,
 } from "../../support/traces.ts";
+import { unavailableWorkloads, waitForWorkloads } from "../../support/workloads.ts";
 
 /** Two rounds of each loop, in milliseconds. */
 const ROUNDS_MS = 12_000;
@@ -26,6 +27,9 @@ const UNIT_FOLDER = join(import.meta.dirname, "../../../infra/systemd");
 
 /** Objects in which Kubernetes counts the pods that are ready. The metrics APIService exists only while its pod is ready. */
 const COUNTS = "(DaemonSet|Deployment|ReplicaSet|Endpoints|EndpointSlice|PodDisruptionBudget|APIService)";
+
+/** The API servers probe metrics-server through the mesh, and record a failed probe in this object. */
+const METRICS_PROBE = /^\/APIService \/v1beta1\.metrics\.k8s\.io:/;
 
 /**
  * A ClusterNode that was written, and is as it was, the times of its conditions too. Where node-agent asks SLURM in the second in which that
@@ -41,11 +45,16 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
     // Its access to the API, which lasts for a day.
     /kubernetes\/bootstrap\.kubeconfig/,
   ],
-  // It leads the copies of SLURM's state again: docs/adr/0023.
-  "cluster-os-node-agent.service": [/"action":"take-over"/],
+  "cluster-os-node-agent.service": [
+    // It leads the copies of SLURM's state again: docs/adr/0023.
+    /"action":"take-over"/,
+    // The exporter's unit is PartOf this one.
+    /units\/cluster-os-node-exporter\.service/,
+  ],
+  "cluster-os-node-exporter.service": [],
   "cluster-os-balancer.service": [],
   // Its interface is another one, which bootstrap gives addresses and peers again.
-  "cluster-os-wireguard.service": [/"changedPart":"mesh"/, /links\/cos0/, SLURM_WAS_SILENT],
+  "cluster-os-wireguard.service": [/"changedPart":"mesh"/, /links\/cos0/, SLURM_WAS_SILENT, METRICS_PROBE],
   // systemd binds the one to the other.
   "cluster-os-slurmctld.service": [/units\/cluster-os-completions\.socket/, SLURM_WAS_SILENT],
   "chrony.service": [],
@@ -80,6 +89,12 @@ interface Kept {
 export function describeDaemons(parts: () => Parts, some?: readonly string[]): void {
   const machines = (): readonly Machine[] => [...parts().servers, parts().worker];
   let rest: Kept | undefined;
+
+  // A node is Ready before it has imported their image, and the kubelet retries a missing image with a backoff.
+  before("the add-ons are available", async function () {
+    this.timeout(10 * MINUTE_MS);
+    await waitForWorkloads(8 * MINUTE_MS);
+  });
 
   beforeEach("everything is at rest", async () => {
     if (rest && differencesOfNodes(rest.nodes, await clusterNodes()).length === 0) return;
@@ -135,6 +150,8 @@ export function describeDaemons(parts: () => Parts, some?: readonly string[]): v
   /** After two rounds of everything: nobody did anything since then, and nothing is another one, but for what is by nature. */
   async function expectRest(since: number, byNature: readonly RegExp[]): Promise<void> {
     await delay(ROUNDS_MS);
+    // A pod that became ready later would count as a change in the next test.
+    await waitForWorkloads();
     const changes = (await Promise.all(machines().map((one) => changesSince(one, since)))).flat();
     const now = await look();
     const seen = [
@@ -204,7 +221,7 @@ async function settled(): Promise<void> {
     "all is well, and stays as it is",
     async () => {
       const before = await clusterNodes();
-      restless = unwell(before);
+      restless = [...unwell(before), ...(await unavailableWorkloads())];
       if (restless.length > 0) return false;
       const objects = await tracesOfObjects();
       await delay(ROUNDS_MS);
