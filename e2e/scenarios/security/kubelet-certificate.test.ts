@@ -57,7 +57,8 @@ describe("a machine that was off until its kubelet's certificate had ended", fun
 
 /** Puts one in the place of the kubelet's that looks like it and has ended. */
 async function endCertificate(machine: Machine, name: string): Promise<void> {
-  await machine.run(["systemctl", "stop", "kubelet"]);
+  // A running bootstrap would start the kubelet again.
+  await machine.run(["systemctl", "stop", "cluster-os-bootstrap", "kubelet"]);
   const file = (await machine.run(["readlink", "-f", CERTIFICATE])).trim();
   const made = [`${FOLDER}/ended.key`, `${FOLDER}/ended.crt`] as const;
   await machine.run([
