@@ -4,16 +4,16 @@ import { signalProgram, thaw } from "../support/programs.ts";
 import { SERVER, SmallDisk } from "../support/small-disk.ts";
 import type { Fault } from "./schedule.ts";
 
-/** A fault that lasts. */
-export interface Inflicted {
-  /** Whether anything was hit: not every program runs on every machine. */
+/** An injected fault. */
+export interface Injected {
+  /** False if the target program does not run on that machine. */
   readonly isHit: boolean;
-  /** Ends it. May be called once. */
+  /** Ends the fault. Call it only once. */
   readonly undo: () => Promise<void>;
 }
 
-/** Does it, and says how it ends. */
-export async function inflict(lab: Lab, fault: Fault): Promise<Inflicted> {
+/** Injects a fault. */
+export async function inject(lab: Lab, fault: Fault): Promise<Injected> {
   switch (fault.kind) {
     case "power-cut": {
       const machines = await machinesOf(lab, fault.machines);
@@ -66,6 +66,6 @@ async function machinesOf(lab: Lab, numbers: readonly number[]): Promise<readonl
 
 async function machineOf(lab: Lab, number: number): Promise<Machine> {
   const [machine] = await machinesOf(lab, [number]);
-  if (!machine) throw new Error(`the lab has no m${number}`);
+  if (!machine) throw new Error(`the lab has no machine m${number}`);
   return machine;
 }

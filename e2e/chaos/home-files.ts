@@ -1,6 +1,6 @@
-/** Decides whether the flushed writes to /home were kept. */
+/** Finds flushed writes to /home that were lost. */
 
-const MOST_NAMES = 20;
+const MAX_NAMES = 20;
 
 /** Prints each line of each file in the working directory as `./NAME:LINE`. */
 export const LIST_FILES = ["grep", "--recursive", "--text", "--with-filename", "", "."] as const;
@@ -13,8 +13,8 @@ export function lostFiles(acknowledged: readonly string[], listing: string): rea
 
 export function describeLostFiles(reader: string, lost: readonly string[]): readonly string[] {
   if (lost.length === 0) return [];
-  const more = lost.length > MOST_NAMES ? ` and ${lost.length - MOST_NAMES} more` : "";
-  const names = lost.slice(0, MOST_NAMES).join(", ");
+  const more = lost.length > MAX_NAMES ? ` and ${lost.length - MAX_NAMES} more` : "";
+  const names = lost.slice(0, MAX_NAMES).join(", ");
   return [`flushed files in /home are missing or damaged on ${reader}: ${names}${more}`];
 }
 

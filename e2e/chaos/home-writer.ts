@@ -37,7 +37,7 @@ export class HomeWriter {
     await Promise.race([writing, aborted]);
   }
 
-  /** For a cluster that is healthy again: every machine must write, and every acknowledged file must be intact. */
+  /** Call it after recovery: every machine must be able to write, and every acknowledged file must be intact. */
   async violations(round: number): Promise<readonly string[]> {
     const blocked = await this.#blockedMachines();
     const acknowledged = this.tally.acknowledged();

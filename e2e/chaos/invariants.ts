@@ -6,7 +6,7 @@ import { hasSharedHome, isRedundant } from "../support/storage.ts";
 import { whatIsWrong as whatIsWrongWithCluster } from "../support/well.ts";
 import { NAMESPACE } from "./writer.ts";
 
-/** What may never change, whatever happens to machines. */
+/** What no fault may change. */
 export interface Identity {
   readonly clusterId: string;
   /** Each node's index, by its name. */
@@ -16,11 +16,11 @@ export interface Identity {
 export async function identityOf(machines: number): Promise<Identity> {
   const { clusterId, nodes } = await status();
   if (clusterId === undefined || nodes.length !== machines)
-    throw new Error(`${nodes.length} of ${machines} nodes are in the cluster ${clusterId}`);
+    throw new Error(`cluster ${clusterId} has ${nodes.length} nodes instead of ${machines}`);
   return { clusterId, indexes: Object.fromEntries(nodes.map(({ name, index }) => [name, index])) };
 }
 
-/** Why the cluster is not what it should be when nothing is wrong with its machines; undefined when it is. */
+/** The first reason why the cluster, its storage or SLURM is unhealthy; undefined if all are healthy. */
 export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
   const wrong = await whatIsWrongWithCluster(lab);
   if (wrong !== undefined) return wrong;
@@ -29,33 +29,34 @@ export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
     if (!(await hasSharedHome(machine))) return `${machine.name} does not have the shared /home`;
   if (!(await isRedundant())) return "the shared file system does not have three copies of every file";
   const states = await nodeStates(1);
-  if (states?.["idle"] !== machines.length) return `SLURM's nodes: ${JSON.stringify(states)}`;
+  if (states?.["idle"] !== machines.length)
+    return `not all SLURM nodes are idle: ${states ? JSON.stringify(states) : "sinfo failed"}`;
   return undefined;
 }
 
-/** What is not as it has to be for ever, in words; nothing if all is. The cluster has to be well. */
+/** Describes each violated invariant. The cluster must be healthy. */
 export async function violations(
   lab: Lab,
   before: Identity,
-  kept: { readonly writes: readonly string[]; readonly jobs: readonly string[] },
+  acknowledged: { readonly writes: readonly string[]; readonly jobs: readonly string[] },
 ): Promise<readonly string[]> {
   const after = await identityOf(Object.keys(before.indexes).length);
   const names = (await must(["kubectl", "get", "configmaps", `--namespace=${NAMESPACE}`, "--output=name"]))
     .split("\n")
     .map((line) => line.replace("configmap/", ""));
-  const lostWrites = kept.writes.filter((name) => !names.includes(name));
+  const lostWrites = acknowledged.writes.filter((name) => !names.includes(name));
   const jobs = (await onMachine(1, "squeue", "--noheader", "--format=%A")).split("\n");
-  const lostJobs = kept.jobs.filter((job) => !jobs.includes(job));
+  const lostJobs = acknowledged.jobs.filter((job) => !jobs.includes(job));
   const controllers = await controllersOf(lab);
   return [
     ...(after.clusterId === before.clusterId
       ? []
-      : [`the cluster was ${before.clusterId}, is ${after.clusterId}`]),
+      : [`the cluster ID changed from ${before.clusterId} to ${after.clusterId}`]),
     ...Object.entries(before.indexes)
       .filter(([name, index]) => after.indexes[name] !== index)
-      .map(([name, index]) => `${name} had index ${index}, has ${after.indexes[name]}`),
-    ...(lostWrites.length === 0 ? [] : [`acknowledged writes are gone: ${lostWrites.join(", ")}`]),
-    ...(lostJobs.length === 0 ? [] : [`SLURM's jobs are gone: ${lostJobs.join(", ")}`]),
+      .map(([name, index]) => `the index of ${name} changed from ${index} to ${after.indexes[name]}`),
+    ...(lostWrites.length === 0 ? [] : [`acknowledged writes were lost: ${lostWrites.join(", ")}`]),
+    ...(lostJobs.length === 0 ? [] : [`SLURM jobs were lost: ${lostJobs.join(", ")}`]),
     ...(controllers.length === 1 ? [] : [`slurmctld runs on ${controllers.join(", ") || "no machine"}`]),
   ];
 }
@@ -69,7 +70,7 @@ async function controllersOf(lab: Lab): Promise<readonly string[]> {
   return machines.filter((_, at) => running[at]).map(({ name }) => name);
 }
 
-/** A job that waits until somebody releases it: by its number. */
+/** Submits a held job and returns its ID. */
 export async function submitJob(): Promise<string> {
   return onMachine(1, "sbatch", "--parsable", "--hold", "--chdir=/tmp", "--output=/dev/null", "--wrap=true");
 }

@@ -1,25 +1,28 @@
 /**
- * Draws faults by a seed and inflicts them on machines of the lab for some minutes, and checks after each round that nothing is
- * lost: chaos.ts --seed N --minutes N --nodes N [--report FILE]. Ends with 1 at the first thing that was not kept. The machines
- * go down at its end, unless CLUSTER_OS_KEEP_LAB is set.
+ * Injects random faults into a lab, and checks after each round that nothing was lost:
+ *
+ *     main.ts --seed N --minutes N --nodes N [--report FILE]
+ *
+ * Exits with 1 after the first round with a violation. Removes the lab at the end, unless CLUSTER_OS_KEEP_LAB is set.
  */
 import { writeFile } from "node:fs/promises";
 import { Lab } from "@cluster-os/lab";
+import { describeError } from "@cluster-os/std";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB, must } from "../support/cluster-os.ts";
 import { bootAnew, MINUTE_MS, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
 import { addUser } from "../support/users.ts";
-import { inflict } from "./faults.ts";
+import { inject } from "./faults.ts";
 import { HOME_USER, HomeWriter } from "./home-writer.ts";
 import { identityOf, submitJob, violations, whatIsWrong, type Identity } from "./invariants.ts";
-import { renderRun, type PlayedRound } from "./report.ts";
+import { renderRun, type RoundResult } from "./report.ts";
 import { describeFault, drawRounds, type Round } from "./schedule.ts";
 import { NAMESPACE, Writer } from "./writer.ts";
 
-/** A worker takes a lost server's place within a round now and then. */
+/** Short enough that a worker replaces a failed server in some rounds. */
 const GRACE = "40s";
-const WELL_TIMEOUT_MS = 12 * MINUTE_MS;
+const RECOVERY_TIMEOUT_MS = 12 * MINUTE_MS;
 const STEADY_MS = 20_000;
 
 const { values } = readArguments({
@@ -32,15 +35,13 @@ const { values } = readArguments({
 });
 const [seed, minutes, machines] = [values.seed, values.minutes, values.nodes].map(Number);
 if (!Number.isSafeInteger(seed) || !(Number(minutes) > 0) || !(Number(machines) >= 3))
-  throw new Error(
-    "chaos.ts --seed N --minutes N --nodes N: a whole number, minutes above 0, and 3 nodes or more",
-  );
+  throw new Error("invalid arguments: --seed must be an integer, --minutes above 0, and --nodes at least 3");
 
-process.exitCode = await play(seed as number, minutes as number, machines as number);
+process.exitCode = await run(seed as number, minutes as number, machines as number);
 
-async function play(seed: number, minutes: number, machines: number): Promise<number> {
+async function run(seed: number, minutes: number, machines: number): Promise<number> {
   try {
-    const rounds = await playRounds({ seed, machines, minutes });
+    const rounds = await runRounds({ seed, machines, minutes });
     const { stdout: commit } = await execa("git", ["rev-parse", "--short", "HEAD"], {
       cwd: import.meta.dirname,
     });
@@ -53,26 +54,26 @@ async function play(seed: number, minutes: number, machines: number): Promise<nu
   }
 }
 
-/** Machines on which all is well. */
+/** Boots a healthy cluster with shared storage and one user. */
 async function boot(machines: number): Promise<Lab> {
-  say(`${machines} machines boot`);
+  log(`booting ${machines} machines`);
   const options = ["--features", "storage", "--max-servers", "3", "--failed-server-grace", GRACE];
   await bootAnew(machines, ...options, ...SLOW_NODES);
   const lab = new Lab({ name: LAB });
-  await becomeWell(lab);
+  await waitUntilHealthy(lab);
   await must(["kubectl", "create", "namespace", NAMESPACE]);
-  waitAtLeast(WELL_TIMEOUT_MS, 2_000);
+  waitAtLeast(RECOVERY_TIMEOUT_MS, 2_000);
   await addUser(lab, HOME_USER, await lab.machines());
   return lab;
 }
 
-interface Playing {
+interface RunOptions {
   readonly seed: number;
   readonly machines: number;
   readonly minutes: number;
 }
 
-async function playRounds({ seed, machines, minutes }: Playing): Promise<readonly PlayedRound[]> {
+async function runRounds({ seed, machines, minutes }: RunOptions): Promise<readonly RoundResult[]> {
   const lab = await boot(machines);
   const untilMs = performance.now() + minutes * MINUTE_MS;
   const identity = await identityOf(machines);
@@ -81,12 +82,12 @@ async function playRounds({ seed, machines, minutes }: Playing): Promise<readonl
   const ending = new AbortController();
   const writing = Promise.all([writer.run(ending.signal), home.run(ending.signal)]);
   const jobs: string[] = [];
-  const rounds: PlayedRound[] = [];
+  const rounds: RoundResult[] = [];
   try {
     for (const round of drawRounds(seed, machines)) {
-      const played = await playRound(round, { lab, identity, writer, home, jobs });
-      rounds.push(played);
-      if (performance.now() > untilMs || played.violations.length > 0) break;
+      const result = await runRound(round, { lab, identity, writer, home, jobs });
+      rounds.push(result);
+      if (performance.now() > untilMs || result.violations.length > 0) break;
     }
   } finally {
     ending.abort();
@@ -95,91 +96,90 @@ async function playRounds({ seed, machines, minutes }: Playing): Promise<readonl
   return rounds;
 }
 
-interface Stage {
+interface RoundContext {
   readonly lab: Lab;
   readonly identity: Identity;
   readonly writer: Writer;
   readonly home: HomeWriter;
-  /** Submitted when all was well, and held: each is there for ever. */
+  /** The IDs of held jobs, one per round. None may ever disappear. */
   readonly jobs: string[];
 }
 
-async function playRound(round: Round, { lab, identity, writer, home, jobs }: Stage): Promise<PlayedRound> {
+async function runRound(
+  round: Round,
+  { lab, identity, writer, home, jobs }: RoundContext,
+): Promise<RoundResult> {
   const faults: string[] = [];
-  const takeWrites = (): Pick<PlayedRound, "writes" | "homeWrites"> => ({
+  const takeWrites = (): Pick<RoundResult, "writes" | "homeWrites"> => ({
     writes: writer.tally.take(performance.now()),
     homeWrites: home.tally.take(performance.now()),
   });
   try {
     jobs.push(await submitJob());
-    // What SLURM acknowledged is saved by then (docs/failure-modes.md).
+    // SLURM saves an acknowledged job within this time (docs/failure-modes.md).
     await delay(10_000);
     await hold(lab, round, faults);
     const endedAt = performance.now();
-    const wellAfterMs = (await becomeWell(lab)) - endedAt;
+    const recoveryMs = (await waitUntilHealthy(lab)) - endedAt;
     const found = [
-      ...(await look(() => violations(lab, identity, { writes: writer.tally.acknowledged(), jobs }))),
+      ...(await checkInvariants(() =>
+        violations(lab, identity, { writes: writer.tally.acknowledged(), jobs }),
+      )),
       ...(await home.violations(round.number)),
     ];
-    say(
-      `round ${round.number}: well after ${(wellAfterMs / 1000).toFixed(0)} s; ${found.join("; ") || "all kept"}`,
+    log(
+      `round ${round.number}: recovered in ${(recoveryMs / 1000).toFixed(0)} s; ${found.join("; ") || "no violations"}`,
     );
-    return { round, faults, ...takeWrites(), wellAfterMs, violations: found };
+    return { round, faults, ...takeWrites(), recoveryMs, violations: found };
   } catch (error) {
-    say(`round ${round.number}: ${String(error)}`);
-    return { round, faults, ...takeWrites(), violations: [String(error)] };
+    log(`round ${round.number} failed: ${describeError(error)}`);
+    return { round, faults, ...takeWrites(), violations: [describeError(error)] };
   }
 }
 
-/** All faults of a round, and their ends, whatever happens between. */
-async function hold(lab: Lab, { number, faults, heldS }: Round, told: string[]): Promise<void> {
+/** Injects the faults of a round, and ends them after its duration or an error. */
+async function hold(lab: Lab, { number, faults, heldS }: Round, descriptions: string[]): Promise<void> {
   const ends: (() => Promise<void>)[] = [];
   try {
     for (const fault of faults) {
-      const { isHit, undo } = await inflict(lab, fault);
+      const { isHit, undo } = await inject(lab, fault);
       ends.unshift(undo);
-      told.push(`${describeFault(fault)}${isHit ? "" : " (it does not run there)"}`);
-      say(`round ${number}: ${told.at(-1)}`);
+      descriptions.push(`${describeFault(fault)}${isHit ? "" : " (skipped: not running)"}`);
+      log(`round ${number}: ${descriptions.at(-1)}`);
     }
     await delay(heldS * 1000);
   } finally {
     const ended = await Promise.allSettled(ends.map((end) => end()));
-    for (const one of ended) if (one.status === "rejected") say(`round ${number}: ${String(one.reason)}`);
+    for (const one of ended)
+      if (one.status === "rejected") log(`round ${number}: cannot end a fault: ${describeError(one.reason)}`);
   }
 }
 
-/** Waits until nothing is wrong, for a while: what is lost is noticed after some seconds only. Gives since when; throws with what is wrong. */
-async function becomeWell(lab: Lab): Promise<number> {
-  let wrong: string | undefined = "nobody answered";
+/** Returns the time since which the cluster is healthy. It must stay so for a while, because a failure takes seconds to be detected. */
+async function waitUntilHealthy(lab: Lab): Promise<number> {
+  let problem: string | undefined;
   let since: number | undefined;
-  const isWell = async (): Promise<boolean> => {
-    const lookedAt = performance.now();
-    wrong = await whatIsWrong(lab).catch((error: unknown) => String(error));
-    since = wrong === undefined ? (since ?? lookedAt) : undefined;
+  const isHealthy = async (): Promise<boolean> => {
+    const checkedAt = performance.now();
+    problem = await whatIsWrong(lab).catch((error: unknown) => String(error));
+    since = problem === undefined ? (since ?? checkedAt) : undefined;
     return since !== undefined && performance.now() - since >= STEADY_MS;
   };
-  await waitFor(isWell, { what: "the cluster", timeoutMs: WELL_TIMEOUT_MS, everyMs: 2_000 }).catch(() => {
-    throw new Error(`not well after ${WELL_TIMEOUT_MS / MINUTE_MS} min: ${wrong}`);
+  const options = { what: "a healthy cluster", timeoutMs: RECOVERY_TIMEOUT_MS, everyMs: 2_000 };
+  await waitFor(isHealthy, options).catch(() => {
+    const reason = problem ?? `it has been healthy for less than ${STEADY_MS / 1000} s`;
+    throw new Error(
+      `the cluster did not become healthy within ${RECOVERY_TIMEOUT_MS / MINUTE_MS} min: ${reason}`,
+    );
   });
   return since ?? performance.now();
 }
 
-/** What a look finds; one that cannot be had is tried again. */
-async function look<T>(at: () => Promise<T>): Promise<T> {
-  return waitFor(
-    () =>
-      at().then(
-        (found) => ({ found }),
-        () => undefined,
-      ),
-    {
-      what: "a look at what was kept",
-      timeoutMs: 3 * MINUTE_MS,
-      everyMs: 2_000,
-    },
-  ).then(({ found }) => found);
+/** Repeats the check while it throws, for example because the API does not respond. */
+function checkInvariants(check: () => Promise<readonly string[]>): Promise<readonly string[]> {
+  return waitFor(check, { what: "the check of the invariants", timeoutMs: 3 * MINUTE_MS, everyMs: 2_000 });
 }
 
-function say(what: string): void {
-  console.log(`${new Date().toISOString().slice(11, 19)}  ${what}`);
+function log(message: string): void {
+  console.log(`${new Date().toISOString().slice(11, 19)}  ${message}`);
 }

@@ -1,17 +1,17 @@
 import type { Round } from "./schedule.ts";
 import type { Writes } from "./tally.ts";
 
-export interface PlayedRound {
+export interface RoundResult {
   readonly round: Round;
-  /** What was done, in words. */
+  /** Descriptions of the injected faults. */
   readonly faults: readonly string[];
   /** Objects in the Kubernetes API. */
   readonly writes: Writes;
   /** Flushed files in /home. */
   readonly homeWrites: Writes;
-  /** From the end of the faults until everything was well again, in milliseconds; absent if it was not in time. */
-  readonly wellAfterMs?: number;
-  /** What was not kept, or what was still wrong. */
+  /** Time from the end of the faults until the cluster was healthy; absent if it did not recover. */
+  readonly recoveryMs?: number;
+  /** Violated invariants, or the error that ended the round. */
   readonly violations: readonly string[];
 }
 
@@ -20,19 +20,19 @@ export interface Run {
   readonly machines: number;
   readonly minutes: number;
   readonly commit: string;
-  readonly rounds: readonly PlayedRound[];
+  readonly rounds: readonly RoundResult[];
 }
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
 
-/** The run as a page: what was done to the machines, what users would have noticed, and what was lost. */
+/** Renders the faults, their effect on writes and the violations as Markdown. */
 export function renderRun({ seed, machines, minutes, commit, rounds }: Run): string {
   const violated = rounds.filter(({ violations }) => violations.length > 0);
   const total = (kind: "writes" | "homeWrites", count: "acknowledged" | "refused"): number =>
     rounds.reduce((sum, round) => sum + round[kind][count], 0);
-  const times = rounds.flatMap(({ wellAfterMs }) => wellAfterMs ?? []).toSorted((a, b) => a - b);
+  const times = rounds.flatMap(({ recoveryMs }) => recoveryMs ?? []).toSorted((a, b) => a - b);
   const median = times[Math.floor(times.length / 2)];
-  const rows = rounds.map(({ round, faults, writes, homeWrites, wellAfterMs }) =>
+  const rows = rounds.map(({ round, faults, writes, homeWrites, recoveryMs }) =>
     [
       round.number,
       faults.join("; "),
@@ -41,24 +41,38 @@ export function renderRun({ seed, machines, minutes, commit, rounds }: Run): str
         `${acknowledged} / ${refused}`,
         seconds(longestGapMs),
       ]),
-      wellAfterMs === undefined ? "not in time" : seconds(wellAfterMs),
+      recoveryMs === undefined ? "not recovered" : seconds(recoveryMs),
     ].join(" | "),
   );
-  return `# Faults drawn by chance
+  const recovery =
+    median === undefined
+      ? "no round recovered"
+      : `median ${seconds(median)}, maximum ${seconds(times.at(-1) ?? 0)}`;
+  const found = violated.map(({ round, violations }) => `in round ${round.number}, ${violations.join("; ")}`);
+  return `# Chaos test report
 
-\`make test-chaos SEED=${seed} MINUTES=${minutes} NODES=${machines}\` at ${commit}: ${rounds.length} rounds on ${machines} lab machines. Each
-round draws one or two faults, holds them, ends them, and waits until every ClusterNode is Ready, etcd has the voters it is to have,
-every node has /home, every file has three copies, and every SLURM node takes jobs, for 20 s at a stretch. Meanwhile an object a second
-is created through whichever server takes it, and every node writes and flushes files in /home, 5 s apart. The same seed draws the
-same faults; what comes of them differs with the machines' speed.
+\`make test-chaos SEED=${seed} MINUTES=${minutes} NODES=${machines}\` at ${commit}: ${rounds.length} ${rounds.length === 1 ? "round" : "rounds"} on ${machines} lab machines.
 
-- Acknowledged writes: ${total("writes", "acknowledged")}; refused, or not answered within 4 s on any server: ${total("writes", "refused")}.
-- Flushed writes to /home: ${total("homeWrites", "acknowledged")}; failed, or their node was off: ${total("homeWrites", "refused")}.
-- All well again after the end of the faults: ${median === undefined ? "never" : `median ${seconds(median)}, longest ${seconds(times.at(-1) ?? 0)}`}.
-- Not kept: ${violated.length === 0 ? "nothing" : violated.map(({ round, violations }) => `in round ${round.number}, ${violations.join("; ")}`).join(". ")}. Looked at after each round: the cluster's ID, every node's index, every acknowledged
-  write, every flushed file in /home as two nodes read it, that every node writes to /home again, every SLURM job submitted at a round's begin, and that one slurmctld runs.
+Each round injects one or two random faults, ends them, and waits until the cluster has been healthy for 20 s: every ClusterNode is
+Ready, etcd has its target number of voters, every node has the shared /home, every file has three copies, and every SLURM node is idle.
+Throughout the run, the test creates one API object per second, and every node writes and flushes a file in /home every 5 s. The seed
+determines the faults, but their effects depend on timing.
 
-| round | faults | held | writes / refused | longest without a write | files in /home / failed | longest without a file | all well after |
+After each round, the test checks that:
+
+- the cluster ID and the node indexes are unchanged
+- every acknowledged API write and every submitted SLURM job exists
+- every flushed file in /home is intact on two nodes, and every node can write to /home
+- slurmctld runs on exactly one node
+
+## Results
+
+- API writes: ${total("writes", "acknowledged")} acknowledged, ${total("writes", "refused")} failed (each server rejected the write or did not respond within 4 s).
+- Flushed writes to /home: ${total("homeWrites", "acknowledged")} acknowledged, ${total("homeWrites", "refused")} failed (including those of nodes that were off).
+- Recovery time after the faults ended: ${recovery}.
+- Violations: ${found.join(". ") || "none"}.
+
+| Round | Faults | Duration | API writes / failed | Longest API gap | /home writes / failed | Longest /home gap | Recovery time |
 | ---: | --- | ---: | ---: | ---: | ---: | ---: | ---: |
 ${rows.map((row) => `| ${row} |`).join("\n")}
 `;

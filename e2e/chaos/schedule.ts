@@ -1,26 +1,26 @@
 import { randomInteger, seededRng, shuffled, type Rng } from "@cluster-os/std";
 import type { Program } from "../support/programs.ts";
 
-/** Machines by their numbers. */
+/** Machines are identified by number. */
 export type Fault =
-  /** They lose their power, and get it back at the end. */
+  /** The machines are off until the end of the round. */
   | { readonly kind: "power-cut"; readonly machines: readonly number[] }
-  /** Nothing passes between the two sides until the end. */
+  /** No traffic passes between the two sides until the end of the round. */
   | { readonly kind: "partition"; readonly sides: readonly [readonly number[], readonly number[]] }
-  /** Ended as by the kernel; whoever looks after it is to start it again. */
+  /** SIGKILL. The program's supervisor must restart it. */
   | { readonly kind: "kill"; readonly machine: number; readonly program: Program }
-  /** Stopped, and let go on at the end. */
+  /** SIGSTOP, and SIGCONT at the end of the round. */
   | { readonly kind: "freeze"; readonly machine: number; readonly program: Program }
-  /** No room for etcd's data and bootstrap's state until the end. */
+  /** The disk with etcd's data and bootstrap's state is full until the end of the round. */
   | { readonly kind: "full-disk"; readonly machine: number }
-  /** Its daemons' clock is an hour off until the end. */
+  /** The clock of bootstrap and node-agent is off by an hour until the end of the round. */
   | { readonly kind: "clock"; readonly machine: number; readonly offset: "+1h" | "-1h" };
 
 export interface Round {
   readonly number: number;
-  /** One after the other, without waiting for what comes of it. */
+  /** Injected in order, without waiting for their effects. */
   readonly faults: readonly Fault[];
-  /** From the last of them to the end of all, in seconds. */
+  /** Seconds from the last injection until the faults end. */
   readonly heldS: number;
 }
 
@@ -28,20 +28,20 @@ const KILLED: readonly Program[] = [
   ...(["cluster-os-bootstrap", "cluster-os-node-agent", "cluster-os-balancer", "containerd"] as const),
   ...(["kubelet", "slurmd", "etcd", "kube-apiserver", "cluster-os-slurmctld", "wireguard-go"] as const),
 ];
-/** Those whose silence is worse than their end. */
+/** Programs for which a hang is worse than a crash. */
 const FROZEN: readonly Program[] = [
   ...(["cluster-os-bootstrap", "cluster-os-node-agent", "etcd", "kube-apiserver"] as const),
 ];
 const SHORTEST_S = 5;
 const LONGEST_S = 75;
 
-/** The rounds of a seed, for ever: the same seed and number of machines give the same ones. */
+/** An endless sequence of rounds, determined by the seed and the number of machines. */
 export function* drawRounds(seed: number, machines: number): Generator<Round, never> {
   const rng = seededRng(seed);
   for (let number = 1; ; number += 1) {
     const first = drawFault(rng, machines);
     const second = rng.fraction() < 0.4 ? drawFault(rng, machines) : undefined;
-    // The end of one fault is not to be the end of another: one split at a time, and one other fault of a machine.
+    // Ending one fault must not end another, so a round has at most one partition, and one other fault per machine.
     const faults = second && !interfere(first, second) ? [first, second] : [first];
     yield { number, faults, heldS: SHORTEST_S + randomInteger(rng, LONGEST_S - SHORTEST_S + 1) };
   }
@@ -74,14 +74,14 @@ function interfere(one: Fault, other: Fault): boolean {
   return machines(one).some((machine) => machines(other).includes(machine));
 }
 
-/** A fault in words, with machines as people call them. */
+/** Describes a fault for the log and the report. */
 export function describeFault(fault: Fault): string {
   const names = (machines: readonly number[]): string => machines.map((one) => `m${one}`).join(", ");
   switch (fault.kind) {
     case "power-cut":
-      return `no power: ${names(fault.machines)}`;
+      return `power cut: ${names(fault.machines)}`;
     case "partition":
-      return `split: ${names(fault.sides[0])} from ${names(fault.sides[1])}`;
+      return `partition: ${names(fault.sides[0])} from ${names(fault.sides[1])}`;
     case "kill":
       return `${fault.program} killed on m${fault.machine}`;
     case "freeze":

@@ -1,4 +1,4 @@
-/** What became of the writes since the last time it was asked. */
+/** The writes of one period. */
 export interface Writes {
   readonly acknowledged: number;
   readonly refused: number;
@@ -18,7 +18,7 @@ export class Tally {
     this.#lastAtMs = nowMs;
   }
 
-  /** A copy, so that a check does not look for writes that were acknowledged after it began. */
+  /** A copy, so that a check does not expect writes that were acknowledged after it began. */
   acknowledged(): readonly string[] {
     return [...this.#acknowledged];
   }

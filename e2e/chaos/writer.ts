@@ -6,7 +6,7 @@ export const NAMESPACE = "chaos";
 const EVERY_MS = 1_000;
 const KUBECTL = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=4s"];
 
-/** Creates an object a second on whichever server takes it, and remembers those that were acknowledged: they must never be gone. */
+/** Creates one ConfigMap per second through the first server that accepts it, and records the acknowledged ones. */
 export class Writer {
   readonly #lab: Lab;
   readonly tally = new Tally(performance.now());
@@ -28,9 +28,9 @@ export class Writer {
     this.#count += 1;
     const machines = await this.#lab.machines().catch(() => []);
     for (const machine of machines) {
-      // A name of its own: what one server did not answer for may be there all the same.
+      // Each attempt has its own name, because a request that timed out may have been applied.
       const name = `write-${this.#count}-${machine.name}`;
-      // Workers have no such file, and machines without power answer nothing.
+      // This fails on workers, which have no admin.conf, and on machines that are off.
       const command = [...KUBECTL, "create", "configmap", name, `--namespace=${NAMESPACE}`];
       const ended = await machine.exec(command).catch(() => undefined);
       if (ended?.exitCode !== 0) continue;

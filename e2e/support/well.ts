@@ -54,7 +54,7 @@ async function find(
 ): Promise<Machine> {
   const seen = await statuses(lab);
   const found = seen.find(({ status }) => isMeant(status, seen));
-  if (!found) throw new Error("nobody leads at present");
+  if (!found) throw new Error("there is no leader");
   return found.machine;
 }
 
@@ -72,14 +72,14 @@ export async function haveVotersWithout(server: Machine | undefined, name: strin
 export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
   const machines = (await lab.machines()).length;
   const seen = await statuses(lab);
-  if (seen.length !== machines) return `${machines - seen.length} machines have no power`;
+  if (seen.length !== machines) return `${machines - seen.length} machines are off`;
   for (const { machine, status } of seen) {
     const wrong = wrongOn(status, machines);
     if (wrong !== undefined) return `${machine.name}: ${wrong}`;
   }
   const server = seen.find(({ status }) => status.controlPlane.autopilot !== undefined);
   const answer = await kubectlOn(server?.machine, ["get", "clusternodes", "--output=json"]);
-  if (answer === undefined) return "the API does not answer";
+  if (answer === undefined) return "the API does not respond";
   const { items } = JSON.parse(answer) as { readonly items: readonly ClusterNodeObject[] };
   const unready = items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   return items.length === machines && unready.length === 0
@@ -90,24 +90,24 @@ export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
 function wrongOn(status: NodeStatus, machines: number): string | undefined {
   const { role, members, kubernetes, controlPlane } = status;
   if (members.alive !== machines) return `sees ${members.alive} of ${machines} members alive`;
-  if (kubernetes.state !== "ready") return `its Kubernetes is ${kubernetes.state}`;
+  if (kubernetes.state !== "ready") return `Kubernetes is ${kubernetes.state}`;
   const { voters, learners, autopilot } = controlPlane;
   if (role === "worker") return undefined;
-  if (!autopilot) return "its autopilot has not looked yet";
-  const sick = voters.filter(({ healthy }) => !healthy).map(({ name }) => name);
-  if (voters.length !== autopilot.wanted || sick.length > 0 || learners.length > 0)
-    return `${voters.length} voters of ${autopilot.wanted}, sick: ${sick.join(", ")}, learners: ${learners.length}`;
-  return autopilot.action === "nothing" ? undefined : `autopilot is to ${autopilot.action}`;
+  if (!autopilot) return "autopilot has not run yet";
+  const unhealthy = voters.filter(({ healthy }) => !healthy).map(({ name }) => name);
+  if (voters.length !== autopilot.wanted || unhealthy.length > 0 || learners.length > 0)
+    return `${voters.length} voters of ${autopilot.wanted}, unhealthy: ${unhealthy.join(", ")}, learners: ${learners.length}`;
+  return autopilot.action === "nothing" ? undefined : `autopilot's next action is "${autopilot.action}"`;
 }
 
 /** Waits until nothing is wrong, and prints how long that took. */
 export async function becomeWell(lab: Lab, timeoutMs = 4 * MINUTE_MS): Promise<void> {
-  let wrong: string | undefined = "nobody answered";
+  let wrong: string | undefined = "no node responded";
   const isWell = async (): Promise<boolean> => {
     wrong = await whatIsWrong(lab).catch((error: unknown) => String(error));
     return wrong === undefined;
   };
-  await timed("all is well", isWell, timeoutMs).catch((cause: unknown) => {
-    throw new Error(`it does not become well: ${wrong}`, { cause });
+  await timed("the cluster is healthy", isWell, timeoutMs).catch((cause: unknown) => {
+    throw new Error(`the cluster did not become healthy: ${wrong}`, { cause });
   });
 }

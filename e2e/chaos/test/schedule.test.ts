@@ -15,11 +15,11 @@ const machinesOf = (fault: Fault): readonly number[] =>
       ? fault.machines
       : [fault.machine];
 
-describe("faults drawn by a seed", () => {
+describe("the fault schedule", () => {
   const seeds = fc.integer();
   const sizes = fc.integer({ min: 3, max: 9 });
 
-  it("are the same for the same seed, and others for another", () => {
+  it("is the same for the same seed, and differs for another", () => {
     fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
         expect(first(20, seed, machines)).to.deep.equal(first(20, seed, machines));
@@ -28,7 +28,7 @@ describe("faults drawn by a seed", () => {
     expect(first(20, 1, 5)).to.not.deep.equal(first(20, 2, 5));
   });
 
-  it("name machines that are there, each in one fault of a round besides a split, which has two sides and all machines", () => {
+  it("gives an existing machine at most one fault per round, apart from one partition of all machines into two sides", () => {
     fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
         for (const { faults } of first(50, seed, machines)) {
@@ -49,7 +49,7 @@ describe("faults drawn by a seed", () => {
     );
   });
 
-  it("are of every kind before long, and told in words", () => {
+  it("includes every kind of fault within 200 rounds, and describes each", () => {
     const faults = first(200, 7, 5).flatMap((round) => round.faults);
     expect(new Set(faults.map(({ kind }) => kind)).size).to.equal(6);
     expect(faults.some((fault) => fault.kind === "power-cut" && fault.machines.length === 5)).to.equal(true);
@@ -65,8 +65,8 @@ describe("faults drawn by a seed", () => {
         ] as const
       ).map(describeFault),
     ).to.deep.equal([
-      "no power: m1, m2",
-      "split: m1 from m2, m3",
+      "power cut: m1, m2",
+      "partition: m1 from m2, m3",
       "etcd killed on m3",
       "cluster-os-bootstrap frozen on m2",
       "full disk: m4",
