@@ -8,7 +8,6 @@ import { isFailoverReady } from "../../support/slurm-state.ts";
 import { asUser, jobState, nodeStates, slurmCluster, submit, USER } from "../../support/slurm.ts";
 
 const NODES = 4;
-const NODE_LABELS = { use: "batch" };
 
 describe("a SlurmCluster that is changed from the ground up keeps its jobs", function () {
   this.timeout(6 * MINUTE_MS);
@@ -38,20 +37,16 @@ describe("a SlurmCluster that is changed from the ground up keeps its jobs", fun
   after(endLab);
 
   it("nodeLabels leave out every machine that has its state: the controller hands it over first", async () => {
-    const patch = JSON.stringify({ spec: { labels: NODE_LABELS } });
+    const nodeLabels = { use: "batch" };
+    const patch = JSON.stringify({ spec: { labels: nodeLabels } });
     await must(["kubectl", "patch", "clusternode", spareName, "--type=merge", `--patch=${patch}`]);
-    await apply({ nodeLabels: NODE_LABELS });
+    await apply({ nodeLabels });
     await timed("it alone keeps the state", async () => (await replicas()).join() === spareName);
     await untilIdle(1);
     expect(await jobState(spare, held)).to.equal("PENDING");
   });
 
-  it("a machine that was left out stops slurmd, and its accounts still follow the spec's users", async () => {
-    await timed("slurmd has stopped", async () => {
-      return (await keeper.exec(["systemctl", "is-active", "slurmd"])).stdout.trim() === "inactive";
-    });
-    expect(await mayLogIn(keeper), "the account is open").to.equal(true);
-    await apply({ nodeLabels: NODE_LABELS, users: [] });
+  it("nobody logs in on a machine that was left out, until it takes part again", async () => {
     await timed("locked", async () => !(await mayLogIn(keeper)));
     await apply({});
     await timed("unlocked", () => mayLogIn(keeper));

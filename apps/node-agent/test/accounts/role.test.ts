@@ -1,15 +1,17 @@
 import {
   encodeSecretJson,
+  slurmConfigObject,
   USER_ACCOUNTS_KEY,
   type AccountList,
   type ListedAccount,
   type SlurmClusterObject,
 } from "@cluster-os/api";
-import type { Secret } from "@cluster-os/kube";
+import type { KubeObject, Secret } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Account } from "../../src/roles/accounts/plan.ts";
 import { AccountsRole } from "../../src/roles/accounts/role.ts";
+import { SlurmMembership } from "../../src/roles/accounts/slurm-membership.ts";
 import { applied, HASH } from "./support.ts";
 
 const ada = { name: "ada", uid: 10_000, revision: 1 };
@@ -30,10 +32,15 @@ class TestNode {
     isRefused: false,
     value: undefined as SlurmClusterObject | undefined,
   };
+  readonly config = { hasSynced: false, isRefused: false, value: undefined as KubeObject | undefined };
   #now = 0;
   readonly role = new AccountsRole({
     secret: this.secret,
     slurmCluster: this.slurmCluster,
+    membership: new SlurmMembership({
+      watchConfig: () => this.config,
+      nodeName: () => Promise.resolve("self"),
+    }),
     clock: { now: () => this.#now, wallTime: () => this.#now },
     logger: silentLogger,
     host: {
@@ -53,8 +60,15 @@ class TestNode {
     Object.assign(this.secret, { hasSynced: true, isRefused: false, value: { metadata: {}, data } });
   }
 
-  declare(users: unknown): void {
-    Object.assign(this.slurmCluster, { value: { metadata: {}, spec: { users } } });
+  declare(users: unknown, nodeLabels?: object): void {
+    Object.assign(this.slurmCluster, { value: { metadata: {}, spec: { users, nodeLabels } } });
+  }
+
+  /** Publishes a SLURM configuration with one node. */
+  configure(name: string): void {
+    const nodes = { [name]: { cpus: 1, memoryMib: 1, features: [] } };
+    const value = slurmConfigObject("default", { hash: "", files: {}, nodes });
+    Object.assign(this.config, { hasSynced: true, value });
   }
 
   /** Runs a pass, and returns the accounts that can log in. */
@@ -105,6 +119,39 @@ describe("accounts: role", () => {
     expect(node.accounts[0]).to.include({ fullName: "Bob", isAdmin: true, passwordHash: HASH });
     node.declare([]);
     expect(await node.pass()).to.deep.equal([]);
+  });
+
+  describe("with nodeLabels", () => {
+    const nodeLabels = { use: "batch" };
+    beforeEach(() => {
+      node.publish([ada, listedBob]);
+      node.declare([bob], nodeLabels);
+    });
+
+    it("locks only the SlurmCluster's users while the node is left out", async () => {
+      node.configure("self");
+      expect(await node.pass()).to.deep.equal(["ada", "bob"]);
+      node.configure("other");
+      expect(await node.pass()).to.deep.equal(["ada"]);
+      node.declare("unreadable", nodeLabels);
+      expect(await node.pass()).to.deep.equal(["ada"]);
+      node.declare([bob]);
+      expect(await node.pass()).to.deep.equal(["ada", "bob"]);
+    });
+
+    it("keeps an administrator's account open", async () => {
+      node.publish([{ ...listedBob, admin: true }]);
+      node.configure("other");
+      expect(await node.pass()).to.deep.equal(["bob"]);
+    });
+
+    it("waits for the configuration, and changes nothing when it is lost", async () => {
+      expect(await node.pass()).to.deep.equal([]);
+      node.configure("self");
+      expect(await node.pass()).to.deep.equal(["ada", "bob"]);
+      node.config.value = undefined;
+      expect(await node.pass()).to.deep.equal(["ada", "bob"]);
+    });
   });
 
   it("does not let spec.users take a ClusterUser's name or UID", async () => {

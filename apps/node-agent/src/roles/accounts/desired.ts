@@ -10,22 +10,30 @@ export interface AccountSources {
   readonly savedList: AccountList | undefined;
   /** SlurmCluster.spec.users. */
   readonly slurmUsers: readonly SlurmUser[] | undefined;
+  /** Whether SlurmCluster.spec.nodeLabels leaves this node out. */
+  readonly isOutsideSlurm: boolean;
 }
 
 /**
  * Returns all accounts that should exist, or undefined if the sources do not tell. SlurmCluster.spec.users applies
  * directly, so that it works without workspace-operator. A ClusterUser of its own has precedence over an entry there.
+ * On a node outside SLURM, the entries' accounts are locked, except those of administrators.
  */
 export function desiredAccounts(sources: AccountSources): readonly DesiredAccount[] | undefined {
-  const { list, savedList, slurmUsers } = sources;
-  if (slurmUsers === undefined) return list?.accounts;
+  const { list, savedList, slurmUsers, isOutsideSlurm } = sources;
+  const restrict = (account: DesiredAccount): DesiredAccount =>
+    isOutsideSlurm && account.admin !== true ? { ...account, disabled: true } : account;
+  if (slurmUsers === undefined)
+    return list?.accounts.map((account) =>
+      account.isFromSlurmCluster === true ? restrict(account) : account,
+    );
   const listed = (list ?? savedList)?.accounts ?? [];
   const own = listed.filter(({ isFromSlurmCluster }) => isFromSlurmCluster !== true);
   const fromSlurm = slurmUsers
     .filter((user) => !own.some(({ name, uid }) => name === user.name || uid === user.uid))
     .map((user): DesiredAccount => {
       const { admin, disabled, passwordHash } = listed.find(({ name }) => name === user.name) ?? {};
-      return { ...user, admin, disabled, passwordHash };
+      return restrict({ ...user, admin, disabled, passwordHash });
     });
   return [...own, ...fromSlurm];
 }

@@ -1,6 +1,7 @@
 import {
   SLURM_CLUSTER_NAME,
   SlurmCluster,
+  slurmConfigName,
   USER_ACCOUNTS_SECRET,
   type SlurmClusterObject,
 } from "@cluster-os/api";
@@ -8,6 +9,7 @@ import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import type { OpenRole } from "../role.ts";
 import { systemHost } from "./drivers/host.ts";
 import { AccountsRole } from "./role.ts";
+import { SlurmMembership } from "./slurm-membership.ts";
 
 /** Accounts belong to the base package, so every node has this role. */
 export const openAccountsRole: OpenRole = (context) =>
@@ -15,6 +17,10 @@ export const openAccountsRole: OpenRole = (context) =>
     new AccountsRole({
       secret: context.watch(RESOURCES.secret, USER_ACCOUNTS_SECRET),
       slurmCluster: context.watch(resourceOfDefinition<SlurmClusterObject>(SlurmCluster), SLURM_CLUSTER_NAME),
+      membership: new SlurmMembership({
+        watchConfig: () => context.watch(RESOURCES.configMap, slurmConfigName(SLURM_CLUSTER_NAME)),
+        nodeName: async (signal) => (await context.self(signal)).name,
+      }),
       host: systemHost(context.patience),
       clock: context.clock,
       logger: context.logger,

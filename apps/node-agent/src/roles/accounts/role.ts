@@ -20,6 +20,7 @@ import {
   type ObservedAccounts,
 } from "./plan.ts";
 import { reportIds } from "./report.ts";
+import type { SlurmMembership } from "./slurm-membership.ts";
 
 /** What the role reads and changes on the node. */
 export interface AccountsHost {
@@ -37,6 +38,7 @@ export interface AccountsHost {
 export interface AccountsRoleOptions {
   readonly secret: Watched<Secret | undefined>;
   readonly slurmCluster: Watched<SlurmClusterObject | undefined>;
+  readonly membership: SlurmMembership;
   readonly host: AccountsHost;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -81,12 +83,14 @@ export class AccountsRole implements NodeRole {
   }
 
   async round(signal: AbortSignal): Promise<void> {
-    const { secret, slurmCluster, clock, logger } = this.#options;
+    const { secret, slurmCluster, membership, clock, logger } = this.#options;
     if (![secret, slurmCluster].every(({ hasSynced, isRefused }) => hasSynced || isRefused)) return;
+    const isOutsideSlurm = await membership.isOutside(slurmCluster.value, signal);
+    if (isOutsideSlurm === undefined) return;
     const { uid, generation } = slurmCluster.value?.metadata ?? {};
-    const inputs = JSON.stringify([secret.value?.metadata.resourceVersion, uid, generation]);
+    const inputs = JSON.stringify([secret.value?.metadata.resourceVersion, uid, generation, isOutsideSlurm]);
     if (this.#lastPass?.inputs === inputs && clock.now() - this.#lastPass.at < ACCOUNTS_INTERVAL_MS) return;
-    const status = await this.#pass(signal).catch((error: unknown): AccountsNodeStatus => {
+    const status = await this.#pass(isOutsideSlurm, signal).catch((error: unknown): AccountsNodeStatus => {
       signal.throwIfAborted();
       return {
         ...this.#status,
@@ -100,7 +104,7 @@ export class AccountsRole implements NodeRole {
     this.#lastPass = { at: clock.now(), inputs };
   }
 
-  async #pass(signal: AbortSignal): Promise<AccountsNodeStatus> {
+  async #pass(isOutsideSlurm: boolean, signal: AbortSignal): Promise<AccountsNodeStatus> {
     const { secret, slurmCluster, host } = this.#options;
     const list = parseSecretJson(AccountList, secret.value?.data?.[USER_ACCOUNTS_KEY]);
     const spec = slurmCluster.value && ((slurmCluster.value.spec ?? {}) as { readonly users?: unknown });
@@ -109,7 +113,8 @@ export class AccountsRole implements NodeRole {
       throw new Error(
         `the Secret ${USER_ACCOUNTS_SECRET} is damaged or of a newer version; upgrade this node, or delete the Secret to have it written again`,
       );
-    const users = desiredAccounts({ list, savedList: list ? undefined : await host.loadList(), slurmUsers });
+    const savedList = list ? undefined : await host.loadList();
+    const users = desiredAccounts({ list, savedList, slurmUsers, isOutsideSlurm });
     if (users === undefined) return {};
     const failures: string[] = [];
     // A full disk must not keep an account from being locked, so each step runs whatever became of the others.
