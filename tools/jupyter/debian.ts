@@ -22,8 +22,14 @@ const PACKAGES = [
   "tini",
 ];
 
-/** Files that describe the build host. */
-const HOST_FILES = ["etc/hostname", "etc/resolv.conf", "etc/apt/sources.list"];
+/** Files that describe the build or its host. */
+const HOST_FILES = [
+  "etc/hostname",
+  "etc/resolv.conf",
+  "etc/apt/sources.list",
+  "etc/apt/apt.conf.d/99mmdebstrap",
+  "etc/dpkg/dpkg.cfg.d/99mmdebstrap",
+];
 const EMPTIED = [
   "etc/apt/sources.list.d",
   "var/cache/apt",
