@@ -166,6 +166,7 @@ export class KubernetesPart implements AsyncDisposable {
     });
     this.images = new ImagesPart({
       ...options,
+      runtimeRoot: settings.runtimeRoot,
       self: this.#self,
       peers: this.#peers,
       isSettled: () => this.state === "ready" && !!this.settledRole && !this.upgrade.machine.isPending,

@@ -27,6 +27,8 @@ export interface Settings {
   readonly manifestsPath: string;
   /** The local API for all who may look, and the one for root. */
   readonly sockets: { readonly group: string; readonly root: string };
+  /** The directory under which the container runtime's settings are written: `/` on a node. */
+  readonly runtimeRoot: string;
   readonly logLevel: string;
 }
 
@@ -36,6 +38,8 @@ export function settingsUnder(roots: {
   readonly state: string;
   readonly run: string;
   readonly lib: string;
+  /** Default: a directory in `state`, so that a test never changes the host's container runtime. */
+  readonly runtime?: string;
 }): Settings {
   return {
     configPath: join(roots.etc, "cluster-os.yaml"),
@@ -51,6 +55,7 @@ export function settingsUnder(roots: {
     kubeconfigPath: join(roots.state, "kubernetes/bootstrap.kubeconfig"),
     manifestsPath: join(roots.lib, "manifests.json"),
     sockets: { group: join(roots.run, "bootstrap.sock"), root: join(roots.run, "root.sock") },
+    runtimeRoot: roots.runtime ?? join(roots.state, "runtime"),
     logLevel: "info",
   };
 }
@@ -60,4 +65,5 @@ export const SYSTEM_SETTINGS = settingsUnder({
   state: "/var/lib/cluster-os",
   run: "/run/cluster-os",
   lib: "/usr/lib/cluster-os",
+  runtime: "/",
 });

@@ -13,7 +13,7 @@ import { Containerd } from "./containerd.ts";
 import { importImages } from "./importer.ts";
 import { applyProxy, applyRegistries } from "./registry-files.ts";
 import { renderProxy } from "./render.ts";
-import { runtimeOf, type Runtime } from "./runtime.ts";
+import { runtimeOf, runtimeUnder, type Runtime } from "./runtime.ts";
 import { SettingsSync } from "./settings-sync.ts";
 
 const SETTINGS_TOPIC = "image-settings";
@@ -28,6 +28,7 @@ export interface ImagesPartOptions {
   readonly view: View;
   readonly peers: Pick<PeerApiClient, "ask">;
   readonly distribution: { readonly name: string };
+  readonly runtimeRoot: string;
   readonly clusterSettings: Pick<ClusterSettings, "onRead">;
   /** Whether Kubernetes runs on this node, with no role change or upgrade under way. */
   readonly isSettled: () => boolean;
@@ -51,7 +52,7 @@ export class ImagesPart {
   constructor(options: ImagesPartOptions) {
     const { view, clock, patience } = options;
     this.#options = options;
-    this.#runtime = runtimeOf(options.distribution.name);
+    this.#runtime = runtimeUnder(options.runtimeRoot, runtimeOf(options.distribution.name));
     this.#settings = new SettingsSync({
       servers: () => this.#others().filter(({ nodeId }) => view.isServer(nodeId)),
       ask: (server, signal) => this.#ask(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),

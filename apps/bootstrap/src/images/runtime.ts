@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { IMAGES_DIRECTORY } from "@cluster-os/api";
 
 /** Where a distribution's containerd is, and how it is configured. */
@@ -36,4 +37,11 @@ export function runtimeOf(distribution: string): Runtime {
     variablePrefix: "",
     kubeletKubeconfig: "/etc/kubernetes/kubelet.conf",
   };
+}
+
+/** Moves the runtime's settings under `root`. No unit reads them there, so none is restarted. */
+export function runtimeUnder(root: string, runtime: Runtime): Runtime {
+  if (root === "/") return runtime;
+  const { unit: _unit, hostsDirectory, stateDirectory, ...rest } = runtime;
+  return { ...rest, hostsDirectory: join(root, hostsDirectory), stateDirectory: join(root, stateDirectory) };
 }
