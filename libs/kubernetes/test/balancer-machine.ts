@@ -14,6 +14,8 @@ const ON_DEBIAN = join(import.meta.dirname, "on-debian.sh");
 export class BalancerMachine extends FakeMachine {
   /** A host that does much else is a slow one: what is late there is no fault. */
   override readonly patience = Math.max(1, (loadavg()[0] ?? 0) / availableParallelism() / 3);
+  /** Changes the script before haproxy reads it, to inject a fault. */
+  editScript = (script: string): string => script;
   readonly #root: string;
   readonly #tree: string | undefined;
   #haproxy: ReturnType<typeof startHaproxy> | undefined;
@@ -28,7 +30,7 @@ export class BalancerMachine extends FakeMachine {
   override async writeFile(path: string, content: string, mode: number): Promise<boolean> {
     const file = join(this.#root, path);
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, this.#here(content));
+    await writeFile(file, this.#here(path === PATHS.balancerScript ? this.editScript(content) : content));
     return super.writeFile(path, content, mode);
   }
 

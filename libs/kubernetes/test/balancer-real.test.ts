@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { chmod, mkdtemp, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, type TLSSocket } from "node:tls";
@@ -321,6 +321,30 @@ describe("a real haproxy in front of API servers", function () {
     await waitFor(async () => !(await refused()), { what: "a connection", timeoutMs: 60_000 });
     expect((await open()).server).to.equal(2);
   });
+
+  const scriptFaults = {
+    // Lua cannot yield inside gsub, so haproxy sees one long step, as it does when the machine stalls.
+    "a step of more than a second": `string.gsub("x", ".", function() local t = os.clock() while os.clock() - t < 1.2 do end end)`,
+    "an error": `error("injected")`,
+  };
+  for (const [name, fault] of Object.entries(scriptFaults)) {
+    it(`takes connections again after its script met ${name} while it refused them`, async () => {
+      const marker = `injecting ${name}`;
+      const hook = "local function count_servers()";
+      machine.editScript = (script) =>
+        script.replace(
+          hook,
+          `local calls = 0\n${hook}\ncalls = calls + 1\nif calls == 3 then core.Alert("${marker}") ${fault} end`,
+        );
+      await point();
+      const hasMet = async () => (await readFile(join(root, "haproxy.log"), "utf8")).includes(marker);
+      await waitFor(hasMet, { what: "the fault", timeoutMs: 30_000 });
+      await point(1);
+      await waitFor(async () => !(await refused()), { what: "a connection", timeoutMs: 30_000 });
+      await openToAll([1]);
+      expect((await open()).server).to.equal(1);
+    });
+  }
 });
 
 /** Nothing reaches an address any more, and nobody is told. The rule is nft's own, and goes with it, also when the test is killed. */

@@ -75,6 +75,10 @@ global
     # After a reload the old process checks servers no longer, so connections must not stay with it for long. A change of the
     # servers needs no reload.
     hard-stop-after 3s
+    # haproxy would end the script for good after one slow step, and paused frontends would then stay paused.
+.if version_atleast(2.8)
+    tune.lua.burst-timeout 0
+.endif
     lua-load ${PATHS.balancerScript}
 
 defaults
@@ -185,24 +189,33 @@ local function prefer_the_prompt()
   end
 end
 
+local is_listening, is_alone, waited = true, false, 0
+
+local function round()
+  prefer_the_prompt()
+  local has_servers = count_servers() > 0
+  if has_servers ~= is_listening then
+    set_listening(has_servers)
+    is_listening = has_servers
+  end
+  -- Workers share their sockets: one that was told to go just as it paused them has paused them for us.
+  if not is_alone and waited >= ALONE_AFTER_MS then
+    if is_listening then
+      set_listening(false)
+      set_listening(true)
+    end
+    is_alone = true
+  end
+  end_what_began_alone()
+end
+
+-- haproxy does not restart a task, so an error must not end this one.
 core.register_task(function()
-  local is_listening, is_alone, waited = true, false, 0
+  local last_error
   while true do
-    prefer_the_prompt()
-    local has_servers = count_servers() > 0
-    if has_servers ~= is_listening then
-      set_listening(has_servers)
-      is_listening = has_servers
-    end
-    -- Workers share their sockets: one that was told to go just as it paused them has paused them for us.
-    if not is_alone and waited >= ALONE_AFTER_MS then
-      is_alone = true
-      if is_listening then
-        set_listening(false)
-        set_listening(true)
-      end
-    end
-    end_what_began_alone()
+    local is_done, message = pcall(round)
+    if not is_done and message ~= last_error then core.Warning("the balancer's script failed: " .. tostring(message)) end
+    last_error = message
     core.msleep(LOOK_MS)
     waited = waited + LOOK_MS
   end
