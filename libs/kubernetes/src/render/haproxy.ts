@@ -75,7 +75,7 @@ global
     # After a reload the old process checks servers no longer, so connections must not stay with it for long. A change of the
     # servers needs no reload.
     hard-stop-after 3s
-    # haproxy would end the script for good after one slow step, and paused frontends would then stay paused.
+    # Otherwise haproxy terminates the script after one slow step, and paused frontends never resume.
 .if version_atleast(2.8)
     tune.lua.burst-timeout 0
 .endif
