@@ -1,4 +1,5 @@
 import type { AutopilotStatus, ClusterStatus, MemberList, MeshStatus } from "@cluster-os/api";
+import { quantity } from "@cluster-os/std";
 import { renderTable } from "./output/table.ts";
 import type { Observation } from "./machines.ts";
 
@@ -74,7 +75,7 @@ function renderHead(cluster: ClusterStatus | undefined): string {
   const { voters, leader } = cluster.controlPlane;
   const healthy = voters.filter((voter) => voter.healthy).length;
   const led = leader === undefined ? "no leader known" : `led by ${leader}`;
-  const nodes = `${cluster.nodes.length} ${cluster.nodes.length === 1 ? "node" : "nodes"}`;
+  const nodes = quantity(cluster.nodes.length, "node");
   return `Cluster ${cluster.clusterId}: ${nodes}, ${healthy} of ${voters.length} voters healthy, ${led}\n`;
 }
 
@@ -84,7 +85,7 @@ export function renderAutopilot(autopilot: AutopilotStatus | undefined): string 
   const { epoch, action, reason, waitMs, wanted } = autopilot;
   const wait = waitMs === undefined ? "" : ` (${age(waitMs)} more)`;
   const act = action === "nothing" ? "" : `${action}: `;
-  return `Autopilot (roles epoch ${epoch}, target of ${wanted} ${wanted === 1 ? "voter" : "voters"}): ${act}${reason}${wait}\n`;
+  return `Autopilot (roles epoch ${epoch}, target of ${quantity(wanted, "voter")}): ${act}${reason}${wait}\n`;
 }
 
 /** Machines with their nodes, then nodes that no machine here is. */

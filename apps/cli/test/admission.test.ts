@@ -70,7 +70,7 @@ describe("cluster-os audit", () => {
     );
     const { stdout, exitCode } = await onLab("audit verify", server());
     expect([stdout, exitCode]).to.deep.equal([
-      "the audit log is intact: 1 entries, back to the genesis record\n",
+      "the audit log is intact: 1 entry, back to the genesis record\n",
       0,
     ]);
   });

@@ -9,5 +9,6 @@ export * from "./clock.ts";
 export * from "./format.ts";
 export * from "./invariant.ts";
 export * from "./logger.ts";
+export * from "./plural.ts";
 export * from "./remembered.ts";
 export * from "./rng.ts";

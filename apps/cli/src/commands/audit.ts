@@ -5,6 +5,7 @@ import {
   verifyAudit,
   type AuditPayload,
 } from "@cluster-os/admission";
+import { quantity } from "@cluster-os/std";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
@@ -35,7 +36,7 @@ export const audit: Command = {
     if (word === "verify") {
       if (!verdict.isWhole) throw new CommandError(`entry ${verdict.brokenAt} is broken: ${verdict.reason}`);
       context.stdout.write(
-        `the audit log is intact: ${verdict.entries.length} entries, back to the genesis record\n`,
+        `the audit log is intact: ${quantity(verdict.entries.length, "entry", "entries")}, back to the genesis record\n`,
       );
       return 0;
     }

@@ -1,4 +1,5 @@
 import type { FirewallReport } from "@cluster-os/api";
+import { quantity } from "@cluster-os/std";
 import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { findMachine } from "../site.ts";
@@ -48,7 +49,7 @@ function renderFirewall(report: FirewallReport): string {
     ...(report.frontDoorPorts ?? []).map((port) => `open port ${port}: JupyterHub`),
     ...(changes.length === 0
       ? []
-      : [`${changes.length} rules would change at the next start: --dry-run lists them`]),
+      : [`${quantity(changes.length, "rule")} would change at the next start: --dry-run lists them`]),
   ]);
 }
 

@@ -1,4 +1,5 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
+import { quantity } from "@cluster-os/std";
 import { clusterConfig } from "../cluster-config.ts";
 import { parseWhole, parseWords } from "../arguments.ts";
 import { UsageError, CommandError, type Command, type Context } from "../command.ts";
@@ -172,7 +173,7 @@ async function bootOrFind(
   }
   if (found.length !== nodes) {
     throw new UsageError(
-      `${found.length} machines are already running, not ${nodes}; stop them first: ${context.program} down`,
+      `${quantity(found.length, "machine is", "machines are")} already running, not ${nodes}; stop them first: ${context.program} down`,
     );
   }
   progress.step(`found ${nodes} machines running`);

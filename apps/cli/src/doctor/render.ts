@@ -1,4 +1,5 @@
 import type { DoctorReport } from "@cluster-os/api";
+import { quantity } from "@cluster-os/std";
 
 /** `cluster-os doctor` for people: machine by machine, the worst first. */
 export function renderReport(reports: DoctorReport): string {
@@ -7,7 +8,7 @@ export function renderReport(reports: DoctorReport): string {
 
 function renderMachine({ machine, node, findings, advice = [], unread }: DoctorReport[number]): string {
   const called = node === undefined ? machine : `${machine} (${node})`;
-  const count = findings.length === 1 ? "1 finding" : `${findings.length} findings`;
+  const count = quantity(findings.length, "finding");
   const lines = [
     findings.length === 0 ? `${called}: no problems found` : `${called}: ${count}`,
     ...findings.flatMap(({ severity, kind, what, why, remedy }) => [

@@ -1,5 +1,6 @@
 /** The storage section of `cluster-os status`. */
 import { findCondition, type SharedFilesystemObject, type StorageNodeStatus } from "@cluster-os/api";
+import { quantity } from "@cluster-os/std";
 import type { Machine, Observation } from "../machines.ts";
 import { pickWitness } from "../witness.ts";
 import { hasStorage, readFilesystem, readReport } from "./read.ts";
@@ -31,7 +32,7 @@ function summarize(filesystem: SharedFilesystemObject | undefined): readonly str
     ready.status === "True" ? "available" : `not available (${ready.message || ready.reason})`,
     ...(capacity === undefined ? [] : [`${used ?? "0"} of ${capacity} used`]),
     ...(findCondition(conditions, "NearFull")?.status === "True" ? ["nearly full"] : []),
-    ...(replicas ? [`${count(replicas, "copy", "copies")} on ${count(storing, "node", "nodes")}`] : []),
+    ...(replicas ? [`${quantity(replicas, "copy", "copies")} on ${quantity(storing, "node")}`] : []),
     ...(replicas ? [isRedundant ? "redundant" : "not redundant"] : []),
   ];
   return [
@@ -47,8 +48,4 @@ function mountProblem(machine: string, report: StorageNodeStatus | undefined): r
     return [`  ${machine}: /home is not mounted: ${mount.message ?? mount.state}`];
   if (home === undefined || home.state === "Shared") return [];
   return [`  ${machine}: /home is not shared yet: ${home.message ?? home.state}`];
-}
-
-function count(number: number, one: string, many: string): string {
-  return `${number} ${number === 1 ? one : many}`;
 }

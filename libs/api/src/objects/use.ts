@@ -1,3 +1,4 @@
+import { quantity } from "@cluster-os/std";
 import type { ListedObject } from "../features/feature.ts";
 import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
@@ -54,7 +55,7 @@ function useOf(object: ListedObject): string | undefined {
   if (kind === "PersistentVolume") return `${kind} ${name}`;
   if (kind === ClusterNode.kind && hasLocalFiles(object)) return `users' files on ${name}`;
   const jobs = kind === SlurmCluster.kind ? jobsOf(object) : 0;
-  if (jobs > 0) return `${jobs} ${jobs === 1 ? "job" : "jobs"} of SLURM`;
+  if (jobs > 0) return `${quantity(jobs, "job")} of SLURM`;
   if (EDITED.includes(kind) && isEdited(object)) return `the changed spec of ${kind} ${name}`;
   const isOurs = Object.entries(MANAGED_BY).every(([label, value]) => labels?.[label] === value);
   if (isOurs || isBorn(object)) return undefined;
