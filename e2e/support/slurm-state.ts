@@ -3,7 +3,8 @@ import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import { BLOCK_BYTES } from "@cluster-os/replication";
 import { machineOf } from "./machines.ts";
-import { onMachine, slurmCluster } from "./slurm.ts";
+import { timed } from "./scenario.ts";
+import { onMachine, slurmCluster, submit } from "./slurm.ts";
 
 const SLURM_STATE = "/var/lib/slurm/slurmctld";
 const SLURM_REPLICA = "/var/lib/cluster-os/replicas/slurmctld";
@@ -17,6 +18,16 @@ export async function isStartSaved(controller: Machine, id: string): Promise<boo
   };
   const savedAt = await onMachine(controller.number, "stat", "--format=%Y", `${SLURM_STATE}/job_state`);
   return Number(savedAt) > (jobs[0]?.start_time.number ?? Number.POSITIVE_INFINITY);
+}
+
+/** Makes slurmctld save its jobs by submitting a held one, whose ID is returned. The next save is at least five seconds away. */
+export async function awaitSave(controller: Machine, login: Machine): Promise<string> {
+  const savedAt = (): Promise<string> =>
+    onMachine(controller.number, "stat", "--format=%.Y", `${SLURM_STATE}/job_state`);
+  const before = await savedAt();
+  const held = await submit(login, "--hold", "--wrap=true");
+  await timed("slurmctld has saved its jobs", async () => (await savedAt()) !== before);
+  return held;
 }
 
 /** Of the file with the jobs: those that came last are at its end. */

@@ -7,7 +7,8 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { endLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { awaitSave, copiesBeside, isReplicated } from "../../support/slurm-state.ts";
 import { slurmCluster } from "../../support/slurm.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
 import { StorageCluster } from "../storage/cluster.ts";
@@ -188,6 +189,10 @@ function disruptive(): void {
     const [lost, login] = cluster.three(await controller());
     const earlier = await submit("--wrap='exit 5'");
     await expectRecord(earlier, "FAILED|5:0");
+    // The next controller requeues a job whose end it has not received, which changes the record.
+    await login.machine.run(["scancel", await awaitSave(lost.machine, login.machine)]);
+    for (const copy of await copiesBeside(cluster.lab, lost.machine))
+      await timed("the job's end is replicated", () => isReplicated(lost.machine, copy));
     await lost.machine.kill();
     try {
       let during = "";

@@ -1,10 +1,15 @@
-import type { Lab, Machine } from "@cluster-os/lab";
+import type { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
 import { machineOf } from "../../support/machines.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
 import { timed } from "../../support/scenario.ts";
-import { SAVED_JOBS } from "../../support/slurm-burst.ts";
-import { copiesBeside, isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
+import {
+  awaitSave,
+  copiesBeside,
+  isFailoverReady,
+  isReplicated,
+  isStartSaved,
+} from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
 /** The job ends once this is there. */
@@ -38,12 +43,4 @@ export function describeEnded(lab: Lab, nodes: number): void {
     await timed("three copies", isFailoverReady);
     await onMachine(user.number, "scancel", "--user=root");
   });
-}
-
-/** slurmctld has just saved its jobs: it does so again in five seconds at the earliest. */
-async function awaitSave(controller: Machine, user: Machine): Promise<void> {
-  const savedAt = () => onMachine(controller.number, "stat", "--format=%.Y", SAVED_JOBS);
-  const before = await savedAt();
-  await submit(user, "--hold", "--wrap=true");
-  await timed("saved anew", async () => (await savedAt()) !== before);
 }
