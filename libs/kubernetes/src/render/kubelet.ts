@@ -15,7 +15,7 @@ export const IMMEDIATE_SHUTDOWN = {
   shutdownGracePeriodCriticalPods: "0s",
 } as const;
 
-/** What kubelets are told whatever starts them, on machines that are `patience` times slower than usual ones. */
+/** The kubelet's settings with kubeadm and with k3s. `patience` is the node's `timeoutScale`. */
 export function kubeletSettings(patience: number): Readonly<Record<string, unknown>> {
   return {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
@@ -24,6 +24,8 @@ export function kubeletSettings(patience: number): Readonly<Record<string, unkno
     // A dead node is seen within 20 s, in which it had four chances to say otherwise.
     nodeStatusUpdateFrequency: duration(4 * patience),
     nodeLeaseDurationSeconds: Math.round(20 * patience),
+    // A container that starts more slowly than this is deleted and started again, which adds to the load. The default is 2 minutes.
+    ...(patience > 1 && { runtimeRequestTimeout: duration(120 * patience) }),
     // In bytes, not per cent: a tenth of a large disk is no shortage. Named images are never deleted, they are pinned.
     evictionHard: {
       "memory.available": "100Mi",

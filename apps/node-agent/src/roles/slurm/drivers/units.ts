@@ -13,6 +13,9 @@ const STATES: readonly string[] = [
   "failed",
 ] satisfies UnitState[];
 
+/** Long, because repeating a query that a busy systemd is still answering only adds to its load. */
+const QUERY_TIMEOUT_MS = 60_000;
+
 /** systemd's word for the state of each unit; one that it does not know is inactive. */
 export async function unitStates<Unit extends string>(
   units: readonly Unit[],
@@ -43,7 +46,7 @@ async function show(
 ): Promise<Shown> {
   const args = ["show", `--property=${["Id", ...properties].join()}`, ...units];
   const ask = async (): Promise<Shown> => {
-    const { stdout } = await execa("systemctl", args, { cancelSignal: signal, timeout: 10_000 });
+    const { stdout } = await execa("systemctl", args, { cancelSignal: signal, timeout: QUERY_TIMEOUT_MS });
     const blocks = stdout.split("\n\n").map((block) => new Map(block.split("\n").map((line) => split(line))));
     return new Map(blocks.map((block) => [block.get("Id") ?? "", block]));
   };
@@ -93,7 +96,7 @@ function statesOf<Unit extends string>(
 /** Process ID of a unit's main process; 0 where none runs. */
 export async function mainPid(unit: string, signal: AbortSignal): Promise<number> {
   const args = ["show", "--property=MainPID", "--value", unit];
-  const { stdout } = await execa("systemctl", args, { cancelSignal: signal, timeout: 10_000 });
+  const { stdout } = await execa("systemctl", args, { cancelSignal: signal, timeout: QUERY_TIMEOUT_MS });
   return Number(stdout);
 }
 
