@@ -1,4 +1,4 @@
-import { EMULATED_PROCESSOR, EMULATOR, type LanPort } from "@cluster-os/lab";
+import { EMULATED_PROCESSOR, EMULATOR, machineSizeFrom, type LanPort } from "@cluster-os/lab";
 
 /** UEFI firmware that enforces Secure Boot, and variables with Microsoft's keys, as in a PC from a shop. */
 export const OVMF = {
@@ -29,12 +29,12 @@ export interface Hardware extends Media {
   readonly qmpSocket: string;
 }
 
-/** The QEMU command for a PC that boots from its own firmware. */
-export function qemuCommand(hardware: Hardware): readonly string[] {
+/** The QEMU command for a PC that boots from its own firmware. `env` sets its size, as for the lab's virtual machines. */
+export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonly string[] {
   const { name, port, disk, variables, serialLog, qmpSocket, stick, first, seed } = hardware;
   return [
     ...["qemu-system-x86_64", "-name", name, "-nodefaults", "-no-user-config"],
-    ...["-accel", EMULATOR, "-cpu", EMULATED_PROCESSOR, "-smp", "2", "-m", "4096"],
+    ...processorAndMemory(env),
     ...(variables === undefined ? ["-machine", "q35"] : secureBoot(variables)),
     ...["-device", "VGA", "-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
     ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],
@@ -45,6 +45,19 @@ export function qemuCommand(hardware: Hardware): readonly string[] {
     ...["-device", "virtio-rng-pci", "-device", "qemu-xhci"],
     ...(stick === undefined ? [] : usbStick(stick, first === "stick" ? 0 : 2)),
     ...(seed === undefined ? [] : ["-drive", `if=virtio,file=${seed},format=raw,readonly=on`]),
+  ];
+}
+
+function processorAndMemory(env: NodeJS.ProcessEnv): readonly string[] {
+  const { accelerator, processors, memoryMib } = machineSizeFrom({
+    ...env,
+    CLUSTER_OS_VM_MEMORY: env["CLUSTER_OS_VM_MEMORY"] || "4096",
+  });
+  return [
+    ...(accelerator === "kvm"
+      ? ["-accel", "kvm", "-cpu", "host"]
+      : ["-accel", EMULATOR, "-cpu", EMULATED_PROCESSOR]),
+    ...["-smp", String(processors), "-m", String(memoryMib)],
   ];
 }
 

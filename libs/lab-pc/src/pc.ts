@@ -39,15 +39,18 @@ export class Pc {
 
   async powerOn(media: Media = {}): Promise<void> {
     const port = this.#site.lan.port(this.#port);
-    const command = qemuCommand({
-      ...media,
-      name: this.name,
-      port,
-      disk: this.disk,
-      variables: this.#firmware === "bios" ? undefined : this.#file("variables.fd"),
-      serialLog: this.#log("serial.log"),
-      qmpSocket: this.#file("qmp.sock"),
-    });
+    const command = qemuCommand(
+      {
+        ...media,
+        name: this.name,
+        port,
+        disk: this.disk,
+        variables: this.#firmware === "bios" ? undefined : this.#file("variables.fd"),
+        serialLog: this.#log("serial.log"),
+        qmpSocket: this.#file("qmp.sock"),
+      },
+      process.env,
+    );
     const log = this.#log("qemu.log");
     const qemu = await startDaemon([...port.enter, ...this.#site.toolCommand(command)], { log });
     await waitFor(async () => qemu.exitCode !== null || (await this.isOn()), {

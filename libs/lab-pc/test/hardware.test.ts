@@ -1,0 +1,28 @@
+import { expect } from "chai";
+import { qemuCommand, type Hardware } from "../src/hardware.ts";
+
+const PC: Hardware = {
+  name: "a",
+  port: { tap: "tap0", mac: "52:54:00:00:00:01" } as Hardware["port"],
+  disk: "a.qcow2",
+  variables: undefined,
+  serialLog: "a.log",
+  qmpSocket: "a.sock",
+};
+
+const commandWith = (env: NodeJS.ProcessEnv) => qemuCommand(PC, env).join(" ");
+
+describe("a PC's hardware", () => {
+  it("is emulated by default, with two cores and 4 GiB", () => {
+    expect(commandWith({})).to.match(/-accel tcg\S* -cpu max\S* -smp 2 -m 4096 /);
+  });
+
+  it("takes its accelerator and size from the environment", () => {
+    const env = { CLUSTER_OS_VM_ACCEL: "kvm", CLUSTER_OS_VM_CPUS: "4", CLUSTER_OS_VM_MEMORY: "8192" };
+    expect(commandWith(env)).to.include("-accel kvm -cpu host -smp 4 -m 8192 ");
+  });
+
+  it("refuses an unknown accelerator", () => {
+    expect(() => commandWith({ CLUSTER_OS_VM_ACCEL: "xen" })).to.throw("CLUSTER_OS_VM_ACCEL");
+  });
+});
