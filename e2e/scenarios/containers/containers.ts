@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { IsolatedLan, raiseHostSettings, restoreHostSettings } from "@cluster-os/lab";
 import { podmanRunArguments, type Compose } from "@cluster-os/tools/compose";
@@ -95,14 +95,20 @@ export class Containers {
 
 /** Podman's default limits can be above the host's, which not every host may raise. */
 async function hostOptions(): Promise<readonly string[]> {
-  const limits = ["nofile", "nproc"].map(async (name) => {
-    const { stdout } = await execa("prlimit", [`--${name}`, "--output=HARD", "--noheadings", "--raw"]);
-    return stdout === "unlimited" ? [] : [`--ulimit=${name}=${stdout}:${stdout}`];
-  });
+  // Podman lowers its own process limit to pid_max.
+  const pidMax = Number(await readFile("/proc/sys/kernel/pid_max", "utf8"));
+  const limits = { nofile: await hardLimit("nofile"), nproc: Math.min(await hardLimit("nproc"), pidMax) };
   return [
-    ...(await Promise.all(limits)).flat(),
+    ...Object.entries(limits)
+      .filter(([, limit]) => Number.isFinite(limit))
+      .map(([name, limit]) => `--ulimit=${name}=${limit}:${limit}`),
     // Otherwise the nodes would inherit the host's proxy variables.
     "--http-proxy=false",
     ...(IS_CGROUP_V2 ? [] : ["--env=SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"]),
   ];
+}
+
+async function hardLimit(name: string): Promise<number> {
+  const { stdout } = await execa("prlimit", [`--${name}`, "--output=HARD", "--noheadings", "--raw"]);
+  return stdout === "unlimited" ? Infinity : Number(stdout);
 }
