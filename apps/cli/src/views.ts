@@ -158,7 +158,7 @@ function describeQuorum({ controlPlane: { voters } }: ClusterStatus): readonly s
   const spare = healthy - majority;
   if (spare < 0) {
     return [
-      `only ${healthy} of ${voters.length} voters are healthy and ${majority} are needed: etcd has no quorum, and the API rejects writes`,
+      `only ${healthy} of ${voters.length} voters are healthy and ${quantity(majority, "is", "are")} needed: etcd has no quorum, and the API rejects writes`,
     ];
   }
   const more = spare === 0 ? "one more failure would stop the API" : `it tolerates ${spare} more`;

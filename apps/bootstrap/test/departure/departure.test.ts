@@ -57,7 +57,7 @@ describe("planDeparture", () => {
     [
       "without anybody to take its place it asks",
       { plan: held },
-      "409: no worker is healthy; use --anyway to leave the cluster with one voter fewer",
+      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
     ["a person said so: it retires (and autopilot lets it)", { mayReduce: true }, "retire"],
     [
@@ -68,7 +68,7 @@ describe("planDeparture", () => {
     [
       "a candidate that dies meanwhile is told",
       { plan: held, isRetiring: true },
-      "409: no worker is healthy; use --anyway to leave the cluster with one voter fewer",
+      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
     [
       "without an API nothing is handed over",

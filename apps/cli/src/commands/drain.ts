@@ -24,7 +24,7 @@ export const drain: Command = {
     "With shared storage, it also waits until Ceph can do without the node. If fewer than three nodes store data, /home may",
     "stall while the node is off, and the command asks for confirmation.",
     "",
-    "--anyway   demote the server even if no worker can replace it, which leaves etcd with one voter fewer",
+    "--anyway   demote the server even if no worker can replace it, which leaves fewer etcd voters (three become one)",
     "--yes      accept that stall without being asked",
     "--end      the same as `uncordon`",
   ],
@@ -144,6 +144,6 @@ function isOut(node: string, seen: readonly Observation[]): boolean {
 
 function heldBack(node: string, reason: string, { program }: Context): CommandError {
   return new CommandError(`${node} cannot be demoted: ${reason}`, {
-    hint: `${program} drain ${node} --anyway, which leaves etcd with one voter fewer; or cancel with ${program} uncordon ${node}`,
+    hint: `${program} drain ${node} --anyway, which leaves fewer etcd voters (three become one); or cancel with ${program} uncordon ${node}`,
   });
 }

@@ -17,7 +17,7 @@ export const leave: Command = {
     "To cancel, interrupt the command before the node stops its workloads.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
     "",
-    "--anyway   leave without a replacement, so that etcd has one voter fewer; the last server cannot leave",
+    "--anyway   leave without a replacement, so that etcd has fewer voters (three become one); the last server cannot leave",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
