@@ -122,6 +122,6 @@ describe("registry and proxy settings", () => {
   it("leaves the kubelet's eviction threshold free", () => {
     const disk = { bsize: 2 ** 30, blocks: 20, bavail: 5 };
     expect(imageSpaceProblem(2 ** 30, disk)).to.equal(undefined);
-    expect(imageSpaceProblem(3 * 2 ** 30, disk)).to.contain("can spare 2.0 GiB");
+    expect(imageSpaceProblem(3 * 2 ** 30, disk)).to.contain("5.0 GiB is free and 3.0 GiB must stay free");
   });
 });

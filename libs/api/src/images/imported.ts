@@ -73,7 +73,10 @@ export function imageSpaceProblem(
 ): string | undefined {
   // On a large disk, that threshold is the administrator's concern.
   const reserve = Math.min(0.15 * disk.blocks * disk.bsize, 16 * 2 ** 30);
-  const spare = Math.max(0, disk.bavail * disk.bsize - reserve);
-  if (bytes <= spare) return undefined;
-  return `the import needs ${imageSizeText(bytes)} in /var/lib, which can spare ${imageSizeText(spare)}`;
+  const free = disk.bavail * disk.bsize;
+  if (bytes <= Math.max(0, free - reserve)) return undefined;
+  return (
+    `the import needs ${imageSizeText(bytes)} in /var/lib, where ${imageSizeText(free)} is free ` +
+    `and ${imageSizeText(reserve)} must stay free so that the kubelet does not evict pods`
+  );
 }
