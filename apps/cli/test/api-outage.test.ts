@@ -63,7 +63,9 @@ describe("commands during an outage of the API", () => {
       const answers = [failed(CUT_OFF), failed(REFUSED)];
       const { lab, machine } = labWith(() => answers.shift() ?? ok("changed\n"));
       machine.answersInTurn.push(nodeStatus(1, STARTING), nodeStatus(1, STARTING), nodeStatus(1));
-      expect(await type(line, { lab })).to.deep.equal({ exitCode: 0, stdout: "changed\n", stderr: NOTICE });
+      const { exitCode, stdout, stderr } = await type(line, { lab });
+      expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: "changed\n" });
+      expect(stderr.replace(/^Autopilot .*\n/m, "")).to.equal(NOTICE);
     });
 
   it("gives up after 90 s, with the last reason", async () => {

@@ -90,6 +90,16 @@ describe("cluster-os drain", () => {
     expect(asked.ran[0]).to.equal(wish("anyway", true));
   });
 
+  it("warns only when a single voter remains", async () => {
+    const drain = (...machines: FakeMachine[]) =>
+      type(`drain ${SECOND} --anyway`, { lab: new FakeLab(...machines) });
+    const two = [FIRST, NAMES[2]];
+    const { exitCode, stderr } = await drain(server(1, {}, [FIRST]), server(3, {}, two));
+    expect(exitCode).to.equal(0);
+    expect(stderr).to.include(`Warning: ${FIRST} is the only etcd voter`);
+    expect((await drain(server(1, {}, two))).stderr).to.not.include("Warning");
+  });
+
   it("waits for a worker that is not well at the moment", async () => {
     const machine = server(1, { held: SECOND, reason: "no worker is healthy" });
     const { answer: well } = server(1, {}, [FIRST, NAMES[2]]);
@@ -136,6 +146,21 @@ describe("cluster-os drain", () => {
     expect(machine.ran).to.have.length(1);
     expect(stderr).to.include("kubectl patch failed with exit code 1");
   });
+});
+
+describe("cluster-os pause and resume", () => {
+  for (const [command, message] of [
+    ["pause", "Autopilot pauses"],
+    ["resume", "Autopilot resumes"],
+  ] as const)
+    it(`${command} confirms the change, unless kubectl fails`, async () => {
+      const machine = server(1);
+      expect((await type(command, { lab: new FakeLab(machine) })).stderr).to.include(message);
+      machine.exitCode = 1;
+      const { exitCode, stderr } = await type(command, { lab: new FakeLab(machine) });
+      expect(exitCode).to.equal(1);
+      expect(stderr).to.not.include(message);
+    });
 });
 
 describe("cluster-os recover", () => {

@@ -9,9 +9,9 @@ import { StopGuard } from "../storage/guards.ts";
 import { waitForApi } from "../wait-for-api.ts";
 import type { Observation } from "../machines.ts";
 
-/** A promotion and a demotion, and the time for which a candidate has to be well. */
+/** Covers a promotion, a demotion, and the time for which a candidate must be healthy. */
 const HAND_OVER_TIMEOUT_MS = 600_000;
-/** After a change of roles no worker counts as well until it has said so under the new ones: that it lacks one must last. */
+/** After a role change, no worker is a candidate until it reports again. So a lack of candidates counts only after this time. */
 const HELD_MS = 15_000;
 
 export const drain: Command = {
@@ -44,10 +44,16 @@ export const drain: Command = {
     progress.step(`${node} is cordoned`);
     await evict(node, context);
     progress.step("its pods are evicted");
-    await handOver(node, context, (what) => progress.step(what));
+    const voters = await handOver(node, context, (what) => progress.step(what));
     progress.step("it is not a control-plane node");
     await storage.waitUntilSafe((what) => progress.step(what));
     progress.end();
+    const [onlyVoter] = voters.length === 1 ? voters : [];
+    if (onlyVoter !== undefined) {
+      context.stderr.write(
+        `Warning: ${onlyVoter} is the only etcd voter. The Kubernetes API stops if that node is powered off.\n`,
+      );
+    }
     context.stdout.write(
       `${node} can be powered off; when it is back, run: ${context.program} uncordon ${node}\n`,
     );
@@ -101,14 +107,19 @@ function kubectlFailure(verb: string, exitCode: number): CommandError {
   return new CommandError(`kubectl ${verb} failed with exit code ${exitCode}; its error is shown above`);
 }
 
-async function handOver(node: string, context: Context, tell: (what: string) => void): Promise<void> {
+/** Waits until the node is not a server, and returns the names of the remaining voters. */
+async function handOver(
+  node: string,
+  context: Context,
+  tell: (what: string) => void,
+): Promise<readonly string[]> {
   const { machines } = await findSite(context);
   const deadline = context.clock.now() + HAND_OVER_TIMEOUT_MS;
   let told: string | undefined;
   let heldSince: number | undefined;
   for (;;) {
     const seen = await observe(machines);
-    if (isOut(node, seen)) return;
+    if (isOut(node, seen)) return votersOf(seen);
     const autopilots = seen.flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
     const autopilot = autopilots.find(({ isLeader }) => isLeader) ?? autopilots[0];
     heldSince = autopilot?.held === node ? (heldSince ?? context.clock.now()) : undefined;
@@ -128,9 +139,17 @@ async function handOver(node: string, context: Context, tell: (what: string) => 
   }
 }
 
+/** The shortest list of voters that a node reports, because a longer one may be from before the last demotion. */
+function votersOf(seen: readonly Observation[]): readonly string[] {
+  const lists = seen
+    .map(({ status }) => status?.controlPlane.voters ?? [])
+    .filter(({ length }) => length > 0);
+  return (lists.toSorted((one, other) => one.length - other.length)[0] ?? []).map(({ name }) => name);
+}
+
 /**
- * By the word of all that know etcd's list. Its own word that it is a worker is not enough: it says so as soon as that is
- * decided, when it still has its vote.
+ * Checks the member list of every node that has one. The node's own role is not enough: it reports being a worker as soon as that is
+ * decided, while it is still a voter.
  */
 function isOut(node: string, seen: readonly Observation[]): boolean {
   const planes = seen.flatMap(({ status }) => status?.controlPlane ?? []);

@@ -34,7 +34,8 @@ export const pause: Command = {
   ],
   async run(args, context) {
     const reason = args.join(" ") || "by hand";
-    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}=${reason}`, context);
+    const done = `Autopilot pauses within seconds. To resume it, run: ${context.program} resume`;
+    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}=${reason}`, done, context);
   },
 };
 
@@ -45,18 +46,21 @@ export const resume: Command = {
   details: [],
   run(args, context) {
     parseWords(args, {});
-    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}-`, context);
+    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}-`, "Autopilot resumes within seconds.", context);
   },
 };
 
-async function annotate(change: string, context: Context): Promise<number> {
+async function annotate(change: string, done: string, context: Context): Promise<number> {
   const { machines } = await findSite(context);
   const server = await waitForServer(machines, context);
   const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", ROLES_OBJECT, change];
-  return relay(await captureKubectl(server, context, words), context);
+  const exitCode = relay(await captureKubectl(server, context, words), context);
+  // Standard output has only the result of kubectl, which scripts may read.
+  if (exitCode === 0) context.stderr.write(`${done}\n`);
+  return exitCode;
 }
 
-/** The word of the server that acts, or else of any that knows. */
+/** Returns the leader's plan, or else that of any server. */
 async function ask(context: Context): Promise<AutopilotStatus> {
   const { machines } = await findSite(context);
   const told = (await observe(machines)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
