@@ -3,7 +3,8 @@
  *
  *     main.ts --seed N --minutes N --nodes N [--report FILE]
  *
- * Exits with 1 after the first round with a violation. Removes the lab at the end, unless CLUSTER_OS_KEEP_LAB is set.
+ * Exits with 1 after the first round with a violation, and saves the journals in dist/logs. Removes the lab at the end, unless
+ * CLUSTER_OS_KEEP_LAB is set.
  */
 import { writeFile } from "node:fs/promises";
 import { Lab } from "@cluster-os/lab";
@@ -11,7 +12,7 @@ import { describeError } from "@cluster-os/std";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB, must } from "../support/cluster-os.ts";
-import { bootAnew, MINUTE_MS, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
+import { bootAnew, MINUTE_MS, saveJournals, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
 import { addUser } from "../support/users.ts";
 import { inject } from "./faults.ts";
 import { HOME_USER, HomeWriter } from "./home-writer.ts";
@@ -40,6 +41,7 @@ if (!Number.isSafeInteger(seed) || !(Number(minutes) > 0) || !(Number(machines) 
 process.exitCode = await run(seed as number, minutes as number, machines as number);
 
 async function run(seed: number, minutes: number, machines: number): Promise<number> {
+  let hasPassed = false;
   try {
     const rounds = await runRounds({ seed, machines, minutes });
     const { stdout: commit } = await execa("git", ["rev-parse", "--short", "HEAD"], {
@@ -48,8 +50,10 @@ async function run(seed: number, minutes: number, machines: number): Promise<num
     const report = renderRun({ seed, machines, minutes, commit, rounds });
     if (values.report !== undefined) await writeFile(values.report, report);
     console.log(report);
-    return rounds.every(({ violations }) => violations.length === 0) ? 0 : 1;
+    hasPassed = rounds.every(({ violations }) => violations.length === 0);
+    return hasPassed ? 0 : 1;
   } finally {
+    if (!hasPassed) await saveJournals("chaos");
     if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
   }
 }

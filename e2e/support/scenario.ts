@@ -50,9 +50,12 @@ function hasFailure({ tests, suites }: Mocha.Suite): boolean {
   return tests.some(hasNotPassed) || suites.some(hasFailure);
 }
 
-/** Never fails: the machines are to be ended in any case. */
-async function keepJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
-  const scenario = `${basename(dirname(file))}-${basename(file, ".test.ts")}`;
+function keepJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
+  return saveJournals(`${basename(dirname(file))}-${basename(file, ".test.ts")}`);
+}
+
+/** Saves the machines' journals in `dist/logs`. It never throws, because the caller must still remove the machines. */
+export async function saveJournals(scenario: string): Promise<void> {
   const folder = join(LOGS, `${scenario}-${Math.round(Date.now() / 1000)}`);
   try {
     const machines = await new Lab({ name: LAB }).machines();

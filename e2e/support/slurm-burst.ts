@@ -1,5 +1,6 @@
 import type { Machine } from "@cluster-os/lab";
 import { timed } from "./scenario.ts";
+import { SAVED_JOBS } from "./slurm-state.ts";
 import { onMachine, slurmctldSaid, submit, TOOK_OVER } from "./slurm.ts";
 
 const UNIT = "slurm-burst";
@@ -8,8 +9,6 @@ const TOLD = "/run/slurm-burst.told";
 const SECONDS = 90;
 /** A loss that comes before anything was told shows nothing. */
 const TOLD_FIRST = 10;
-/** Where slurmctld saves its jobs. */
-export const SAVED_JOBS = "/var/lib/slurm/slurmctld/job_state";
 
 /** Submits a held job some ten times a second, and writes down each id with when it was asked for and told, in milliseconds. */
 const programFor = (name: string): string =>

@@ -7,6 +7,8 @@ import { timed } from "./scenario.ts";
 import { onMachine, slurmCluster, submit } from "./slurm.ts";
 
 const SLURM_STATE = "/var/lib/slurm/slurmctld";
+/** Where slurmctld saves its jobs. */
+export const SAVED_JOBS = `${SLURM_STATE}/job_state`;
 const SLURM_REPLICA = "/var/lib/cluster-os/replicas/slurmctld";
 
 /** slurmctld saves a start within some fifteen seconds, see libs/slurm/src/unsaved.ts: in a later second, to be sure. */
@@ -16,14 +18,13 @@ export async function isStartSaved(controller: Machine, id: string): Promise<boo
   ) as {
     readonly jobs: readonly { readonly start_time: { readonly number: number } }[];
   };
-  const savedAt = await onMachine(controller.number, "stat", "--format=%Y", `${SLURM_STATE}/job_state`);
+  const savedAt = await onMachine(controller.number, "stat", "--format=%Y", SAVED_JOBS);
   return Number(savedAt) > (jobs[0]?.start_time.number ?? Number.POSITIVE_INFINITY);
 }
 
 /** Makes slurmctld save its jobs by submitting a held one, whose ID is returned. The next save is at least five seconds away. */
 export async function awaitSave(controller: Machine, login: Machine): Promise<string> {
-  const savedAt = (): Promise<string> =>
-    onMachine(controller.number, "stat", "--format=%.Y", `${SLURM_STATE}/job_state`);
+  const savedAt = (): Promise<string> => onMachine(controller.number, "stat", "--format=%.Y", SAVED_JOBS);
   const before = await savedAt();
   const held = await submit(login, "--hold", "--wrap=true");
   await timed("slurmctld has saved its jobs", async () => (await savedAt()) !== before);
@@ -32,7 +33,7 @@ export async function awaitSave(controller: Machine, login: Machine): Promise<st
 
 /** Of the file with the jobs: those that came last are at its end. */
 const HASH_OF_LAST_BLOCK = [
-  `file=${SLURM_STATE}/job_state`,
+  `file=${SAVED_JOBS}`,
   `tail --bytes=$(( ($(stat --format=%s $file) - 1) % ${BLOCK_BYTES} + 1 )) $file | sha256sum`,
 ].join("\n");
 
