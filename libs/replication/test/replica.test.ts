@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, type Logger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { MemoryNetwork, slurmReadingOrder } from "../src/index.ts";
 import { NotLeadingError, openFolderStore, openReplica, type Replica } from "../src/drivers/index.ts";
@@ -16,13 +16,15 @@ class Machines implements AsyncDisposable {
   readonly folder: string;
   readonly network = new MemoryNetwork();
   readonly replicas = new Map<string, Replica>();
+  readonly logger: Logger;
 
-  constructor(folder: string) {
+  constructor(folder: string, logger: Logger) {
     this.folder = folder;
+    this.logger = logger;
   }
 
-  static async open(): Promise<Machines> {
-    const machines = new Machines(await mkdtemp(join(tmpdir(), "cluster-os-replica-")));
+  static async open(logger = silentLogger): Promise<Machines> {
+    const machines = new Machines(await mkdtemp(join(tmpdir(), "cluster-os-replica-")), logger);
     for (const id of SET) await machines.start(id);
     return machines;
   }
@@ -44,7 +46,7 @@ class Machines implements AsyncDisposable {
       order: slurmReadingOrder,
       store: await openFolderStore({ folder: join(this.folder, id, "store"), name: "slurmctld" }),
       transport: this.network.join(id),
-      logger: silentLogger,
+      logger: this.logger,
     });
     this.replicas.set(id, replica);
   }
@@ -108,6 +110,58 @@ describe("a replica", function () {
     expect(await readFile(join(machines.state("c"), "job_state"), "utf8")).to.equal(
       "written while nobody looked",
     );
+  });
+
+  for (const restarts of [false, true]) {
+    it(`replicates again after it lost a required file with its earlier leadership${restarts ? ", and restarted" : ""}`, async () => {
+      await using machines = await Machines.open();
+      const sequenceOfA = () => machines.of("a").report().position?.sequence ?? 0;
+      await machines.lead("a", 1, true);
+      submit(machines.state("a"), 1, 1);
+      await machines.of("a").flush(signal());
+
+      // slurmctld first writes this file when it stops. No other replica receives it.
+      machines.network.away.add("a");
+      const before = sequenceOfA();
+      save(machines.state("a"), "assoc_mgr_state", "written at shutdown");
+      await waitFor(() => sequenceOfA() > before, { what: "a's own snapshot", timeoutMs: PATIENCE_MS });
+      if (restarts) {
+        await machines.of("a")[Symbol.asyncDispose]();
+        await machines.start("a");
+      }
+      await machines.lead("b", 2);
+      machines.network.away.delete("a");
+
+      await machines.lead("a", 3);
+      expect(await readdir(machines.state("a"))).to.not.include("assoc_mgr_state");
+      submit(machines.state("a"), 2, 1);
+      await machines.of("a").flush(signal());
+      await machines.lead("c", 4);
+      expect(await readFile(join(machines.state("c"), "job_state"), "utf8")).to.equal("[1,2]");
+    });
+  }
+
+  it("logs once that the directory cannot be read, and once that it can be read again", async () => {
+    const lines: string[] = [];
+    const record = (level: string) => (message: string, fields?: object) =>
+      void lines.push(`${level} ${message} ${JSON.stringify(fields)}`);
+    await using machines = await Machines.open({
+      ...silentLogger,
+      warn: record("warn"),
+      info: record("info"),
+    });
+    await machines.lead("a", 1, true);
+    save(machines.state("a"), "job_state", "[]");
+    await machines.of("a").flush(signal());
+    const logged = () => lines.filter((line) => line.includes("replication"));
+
+    await rm(join(machines.state("a"), "job_state"));
+    await waitFor(() => logged().length > 0, { what: "the warning", timeoutMs: PATIENCE_MS });
+    save(machines.state("a"), "job_state", "[1]");
+    await machines.of("a").flush(signal());
+    expect(logged()).to.have.length(2);
+    expect(logged()[0]).to.match(/^warn .*job_state is missing/);
+    expect(logged()[1]).to.match(/^info replication resumed/);
   });
 
   it("whose disk does not give back a block goes on, and the others have all in the end", async () => {

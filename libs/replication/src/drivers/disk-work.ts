@@ -33,12 +33,14 @@ const BYTES_PER_MESSAGE = 2 * 1024 * 1024;
 const PROMISE_RETRY_MS = 2_000;
 /** Readings that are not thorough go on for no longer than this: many of slurmctld's saves, which are five seconds apart. */
 const THOROUGH_EVERY_MS = 60_000;
+/** A single reading fails whenever it meets a file that is being replaced. This many in a row are logged. */
+const FAILED_READINGS_TO_LOG = 8;
 
 /** One thing after the other, in the order in which the core asked. What comes of it is told to the core. */
 export class DiskWork implements AsyncDisposable {
   readonly #options: DiskWorkOptions;
   readonly #tell: (input: ReplicationInput) => void;
-  readonly #reader: DirectoryReader;
+  #reader: DirectoryReader;
   readonly #watch: DirectoryWatch;
   #last: Promise<void> = Promise.resolve();
   readonly #closing = new AbortController();
@@ -48,6 +50,8 @@ export class DiskWork implements AsyncDisposable {
   #written = 0;
   /** When a reading last looked at everything. */
   #thoroughAt: Instant = -Infinity;
+  /** Readings that failed since the last one that succeeded. */
+  #failedReadings = 0;
 
   constructor(options: DiskWorkOptions, tell: (input: ReplicationInput) => void) {
     const { directory, order, store } = options;
@@ -181,24 +185,35 @@ export class DiskWork implements AsyncDisposable {
   }
 
   async #capture(ticket: number): Promise<ReplicationInput> {
+    const { name, logger } = this.#options;
     try {
       await this.#watch.refresh();
       const now = this.#options.clock.now();
       const isThorough = now - this.#thoroughAt >= THOROUGH_EVERY_MS;
       if (isThorough) this.#thoroughAt = now;
-      return { kind: "captured", ticket, entries: await this.#reader.read(isThorough) };
+      const entries = await this.#reader.read(isThorough);
+      if (this.#failedReadings >= FAILED_READINGS_TO_LOG) logger.info("replication resumed", { name });
+      this.#failedReadings = 0;
+      return { kind: "captured", ticket, entries };
     } catch (error) {
-      return { kind: "capture-failed", ticket, reason: describeError(error) };
+      const reason = describeError(error);
+      this.#failedReadings += 1;
+      if (this.#failedReadings === FAILED_READINGS_TO_LOG) {
+        logger.warn("replication has stopped: cannot read the directory", { name, error: reason });
+      }
+      return { kind: "capture-failed", ticket, reason };
     }
   }
 
   async #restore(manifest: Manifest): Promise<ReplicationInput> {
-    const { directory, store, owner } = this.#options;
+    const { directory, order, store, owner } = this.#options;
     try {
       this.#watch.reset();
       this.lookAtAll();
       const onWritten = (entries: number): void => void (this.#written = entries);
       await restoreDirectory({ directory, manifest, store, onWritten, ...(owner ? { owner } : {}) });
+      // The old reader would keep requiring files of the replaced directory, which this snapshot may never have had.
+      this.#reader = new DirectoryReader(directory, order, store, { entries: manifest.entries });
       await this.#watch.refresh();
       return { kind: "restored", position: manifest };
     } catch (error) {

@@ -23,6 +23,12 @@ interface Known {
   readonly entry: Extract<Entry, { kind: "file" }>;
 }
 
+interface ReaderOptions {
+  readonly agedMs?: number;
+  /** What the directory held last. Default: the newest snapshot in the store when it was opened. */
+  readonly entries?: readonly Entry[];
+}
+
 /**
  * Reads a directory by its reading order and puts what is new into the store. What has not changed since the last reading, by the
  * file's inode, size and times, is not read again.
@@ -40,12 +46,7 @@ export class DirectoryReader {
   readonly #lasting: Set<string>;
   readonly #turns = new Turns();
 
-  constructor(
-    directory: string,
-    order: ReadingOrder,
-    store: Store,
-    options: { readonly agedMs?: number } = {},
-  ) {
+  constructor(directory: string, order: ReadingOrder, store: Store, options: ReaderOptions = {}) {
     this.#directory = directory;
     this.#order = order;
     this.#store = store;
@@ -54,7 +55,7 @@ export class DirectoryReader {
       turns: this.#turns,
       isAged: (path, stats) => this.#isAged(path, stats),
     });
-    this.#before = store.inventory.snapshots.at(-1)?.entries ?? [];
+    this.#before = options.entries ?? store.inventory.snapshots.at(-1)?.entries ?? [];
     this.#lasting = new Set(this.#before.map(({ path }) => path).filter((path) => order.lasting.test(path)));
   }
 
