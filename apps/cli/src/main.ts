@@ -26,6 +26,10 @@ process.exitCode = await runCommandLine(process.argv.slice(2), {
 });
 
 function outputTo(stream: NodeJS.WriteStream): Output {
+  // A reader such as `head` may close the pipe early. The command still finishes, because it may be changing the cluster.
+  stream.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") throw error;
+  });
   return {
     write: (text) => void stream.write(text),
     isTerminal: stream.isTTY && process.env["TERM"] !== "dumb",
