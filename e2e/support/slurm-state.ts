@@ -1,7 +1,7 @@
 /** Where slurmctld's saved state is, and how far its replicas are. */
 import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
-import { BLOCK_BYTES } from "@cluster-os/replication";
+import { MANIFESTS_FOLDER } from "@cluster-os/replication";
 import { machineOf } from "./machines.ts";
 import { timed } from "./scenario.ts";
 import { onMachine, slurmCluster, submit } from "./slurm.ts";
@@ -31,17 +31,24 @@ export async function awaitSave(controller: Machine, login: Machine): Promise<st
   return held;
 }
 
-/** Of the file with the jobs: those that came last are at its end. */
-const HASH_OF_LAST_BLOCK = [
-  `file=${SAVED_JOBS}`,
-  `tail --bytes=$(( ($(stat --format=%s $file) - 1) % ${BLOCK_BYTES} + 1 )) $file | sha256sum`,
-].join("\n");
-
-/** Whether another machine has on its disk what the controller saved of its jobs last: blocks are named after what is in them. */
+/**
+ * Whether `other` has a complete snapshot with the jobs that the controller saved last. A manifest holds each file's SHA-256, and is
+ * written after all blocks, so the jobs' scripts have arrived too.
+ */
 export async function isReplicated(controller: Machine, other: Machine): Promise<boolean> {
-  const [hash] = (await onMachine(controller.number, "sh", "-c", HASH_OF_LAST_BLOCK)).split(" ");
-  // Most machines keep none, and have no such folder.
-  return (await other.exec(["find", SLURM_REPLICA, "-name", hash ?? ""])).stdout !== "";
+  const [hash = ""] = (await onMachine(controller.number, "sha256sum", SAVED_JOBS)).split(" ");
+  // The output is empty on a machine that is not a replica.
+  const { stdout } = await other.exec([
+    "sh",
+    "-c",
+    `cat ${SLURM_REPLICA}/${MANIFESTS_FOLDER}/*[0-9] | base64`,
+  ]);
+  return Buffer.from(stdout, "base64").includes(hash, 0, "hex");
+}
+
+/** Whether slurmctld has saved a job of this name. It has then also saved every job that was submitted earlier. */
+export async function isSaved(controller: Machine, jobName: string): Promise<boolean> {
+  return (await controller.exec(["grep", "--quiet", "--text", jobName, SAVED_JOBS])).exitCode === 0;
 }
 
 /** The machines that keep what slurmctld saves, but its own. */

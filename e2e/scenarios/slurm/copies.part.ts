@@ -6,7 +6,7 @@ import { must } from "../../support/cluster-os.ts";
 import { machineOf, type Parts } from "../../support/machines.ts";
 import { clusterNodes, nodeNameOf } from "../../support/nodes.ts";
 import { timed } from "../../support/scenario.ts";
-import { copiesBeside, isFailoverReady, isReplicated } from "../../support/slurm-state.ts";
+import { copiesBeside, isFailoverReady, isReplicated, isSaved } from "../../support/slurm-state.ts";
 import { SLURM_COPY, SmallDisk } from "../../support/small-disk.ts";
 import { findSlurmctld, jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
@@ -94,11 +94,6 @@ export function describeTwoLost(lab: Lab, parts: () => Parts): void {
     await prefer([]);
     await onMachine(last.number, "scancel", held);
   });
-}
-
-async function isSaved(controller: Machine, jobName: string): Promise<boolean> {
-  const file = "/var/lib/slurm/slurmctld/job_state";
-  return (await controller.exec(["grep", "--quiet", "--text", jobName, file])).exitCode === 0;
 }
 
 async function prefer(preference: readonly string[]): Promise<void> {

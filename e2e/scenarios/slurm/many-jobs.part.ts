@@ -2,12 +2,13 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { machineOf } from "../../support/machines.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
-import { copiesBeside, isFailoverReady, isReplicated } from "../../support/slurm-state.ts";
-import { nodeStates, onMachine, slurmCluster } from "../../support/slurm.ts";
+import { copiesBeside, isFailoverReady, isReplicated, isSaved } from "../../support/slurm-state.ts";
+import { nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
 /** Each with a script of its own. SLURM takes 10,000 unless it is told otherwise; it takes this lab minutes to submit as many. */
 const JOBS = 4000;
 const NAME = "one-of-many";
+const MARKER = "submitted-last";
 
 /** With thousands of jobs a directory of thousands of files goes to the next machine, which has to have it before anybody loses patience. */
 export function describeManyJobs(lab: Lab, nodes: number): void {
@@ -18,12 +19,13 @@ export function describeManyJobs(lab: Lab, nodes: number): void {
     const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
     const user = others[0] ?? expect.fail("one machine only");
     await submitMany(user);
-    await timed("saved, and on every copy", async () => {
-      const isSaved = (await queued(controller)) === JOBS;
+    expect(await queued(controller)).to.equal(JOBS);
+    // slurmctld saves every five seconds, and a failover loses what it has not saved.
+    const marker = await submit(user, "--hold", `--job-name=${MARKER}`, "--wrap=true");
+    await timed("saved", () => isSaved(controller, MARKER));
+    await timed("on every copy", async () => {
       const copies = await copiesBeside(lab, controller);
-      return (
-        isSaved && (await Promise.all(copies.map((copy) => isReplicated(controller, copy)))).every(Boolean)
-      );
+      return (await Promise.all(copies.map((copy) => isReplicated(controller, copy)))).every(Boolean);
     });
 
     await controller.kill();
@@ -32,6 +34,7 @@ export function describeManyJobs(lab: Lab, nodes: number): void {
 
     await controller.start();
     await onMachine(user.number, "scancel", `--name=${NAME}`);
+    await onMachine(user.number, "scancel", marker);
     await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === nodes);
     await timed("three copies", isFailoverReady);
   });
