@@ -81,11 +81,23 @@ export async function tracesOfObjects(): Promise<Traces> {
   // Tokens for a join end by themselves.
   const kept = items.filter(({ metadata: { name } }) => !name.startsWith("bootstrap-token-"));
   return Object.fromEntries(
-    kept.map((object) => [
-      `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`,
-      traceOf(object),
-    ]),
+    kept.flatMap((object) => {
+      const name = `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;
+      return [[name, traceOf(object)], ...transitionsOf(name, object)];
+    }),
   );
+}
+
+/** A SlurmCluster's transition times are separate entries, so that a test can allow one condition to change and change back. */
+function transitionsOf(
+  name: string,
+  { kind, status }: KubernetesObject,
+): readonly (readonly [string, string])[] {
+  if (kind !== "SlurmCluster") return [];
+  return (status?.conditions ?? []).map(({ type, lastTransitionTime }) => [
+    `${name}/transitions/${String(type)}`,
+    String(lastTransitionTime),
+  ]);
 }
 
 function traceOf(object: KubernetesObject): string {
@@ -95,10 +107,14 @@ function traceOf(object: KubernetesObject): string {
     // Whether it is ready is asked anew whenever its kubelet begins.
     case "Pod":
       return [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join(" ");
-    // The one is written to say that its kubelet lives, and the other follows what slurmctld saves.
-    case "Node":
-    case "SlurmCluster": {
+    // The kubelet writes it with every heartbeat.
+    case "Node": {
       const conditions = status?.conditions?.map(({ lastHeartbeatTime: __, ...condition }) => condition);
+      return JSON.stringify({ ...rest, named, status: { ...status, conditions } });
+    }
+    // Its replicas advance whenever slurmctld saves.
+    case "SlurmCluster": {
+      const conditions = status?.conditions?.map(({ lastTransitionTime: __, ...condition }) => condition);
       return JSON.stringify({ ...rest, named, status: { ...status, conditions, replicas: undefined } });
     }
     default:

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
 import { readySince } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 const CERTIFICATE = "/etc/kubernetes/pki/etcd/peer.crt";
 /** A third of this is more than kubeadm's year, so that what there is has to be renewed. */
@@ -64,7 +64,10 @@ export function describeCertificates(servers: () => readonly Machine[], nodes: n
       ]);
       const [pem = ""] = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/.exec(shown) ?? [];
       expect(hoursUntil(new X509Certificate(pem).validTo)).to.be.above(LIFE_HOURS - 24);
-      await machine.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "get", "--raw=/readyz"]);
+      // The API servers have just restarted, and a balancer closes its connections to one that answers a probe late.
+      await eventually("the API accepts the new admin certificate", () =>
+        machine.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "get", "--raw=/readyz"]),
+      );
     }
   });
 }

@@ -37,6 +37,10 @@ const METRICS_PROBE = /^\/APIService \/v1beta1\.metrics\.k8s\.io:/;
  */
 const SLURM_WAS_SILENT = /^\/\d+\/metadata\/resourceVersion:/;
 
+/** If node-agent probes slurmctld while it restarts, these conditions turn False and then True again. */
+const CONTROLLER_WAS_DOWN =
+  /^\/SlurmCluster \/default\/transitions\/(Ready|ControllerAvailable|ConfigApplied):/;
+
 /** Every daemon of Cluster-OS that runs on a machine, and what is another by nature once it has begun anew, besides its own run. */
 const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   "cluster-os-bootstrap.service": [
@@ -56,7 +60,11 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   // Its interface is another one, which bootstrap gives addresses and peers again.
   "cluster-os-wireguard.service": [/"changedPart":"mesh"/, /links\/cos0/, SLURM_WAS_SILENT, METRICS_PROBE],
   // systemd binds the one to the other.
-  "cluster-os-slurmctld.service": [/units\/cluster-os-completions\.socket/, SLURM_WAS_SILENT],
+  "cluster-os-slurmctld.service": [
+    /units\/cluster-os-completions\.socket/,
+    SLURM_WAS_SILENT,
+    CONTROLLER_WAS_DOWN,
+  ],
   "chrony.service": [],
   // What needs it is begun anew by systemd.
   "containerd.service": [/units\/(kubelet|cluster-os-images)\.service/, new RegExp(`^/${COUNTS} `)],
