@@ -251,7 +251,7 @@ export class Daemon implements AsyncDisposable {
     switch (effect.kind) {
       case "admitted":
         steps.reach("admitted");
-        logger.info("admitted", {
+        logger.info("this node was admitted to the cluster", {
           clusterId: effect.clusterId,
           index: effect.index,
           isFounder: effect.isFounder,
@@ -269,18 +269,18 @@ export class Daemon implements AsyncDisposable {
         return this.#loops?.pokeMembers();
       case "established":
         steps.reach("established");
-        logger.info("established", { epoch: effect.established.epoch });
+        logger.info("the cluster is established", { epoch: effect.established.epoch });
         this.#loops?.time.poke();
         return this.#loops?.pokeMembers();
       case "member-changed":
-        logger.info("member", {
+        logger.info("a member's state changed", {
           node: nodeName(effect.member.nodeId),
           status: effect.member.status,
           was: effect.previous,
         });
         return this.#loops?.pokeMembers();
       case "ring-key":
-        return logger.info("ring key", {
+        return logger.info("the ring key changed", {
           newest: ringKeyNumber(effect.ringKey.newest),
           stage: effect.ringKey.stage,
           isHeld: effect.ringKey.held >= effect.ringKey.newest,

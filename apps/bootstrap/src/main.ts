@@ -55,7 +55,7 @@ async function main(): Promise<void> {
   const names = new HostNames(SYSTEM_NAMES, name, logger.child({ part: "names" }));
   await names.keepHostName();
   steps.reach("identity");
-  logger.info("starts", {
+  logger.info("bootstrap started", {
     node: name,
     nodeId: keys.identity.nodeId,
     isNew: keys.created,
@@ -134,7 +134,7 @@ async function readConfig(): Promise<ClusterConfigFile> {
 
 function stopOnSignal(daemon: AsyncDisposable, logger: Logger): void {
   onShutdown((signal) => {
-    logger.info("stops", { signal });
+    logger.info("bootstrap is stopping", { signal });
     stop(daemon, 0);
   });
 }

@@ -63,7 +63,7 @@ export class NodeReconciler {
       throw new TerminalError(error.message, { cause: error });
     }
     const told = "events" in action ? action.events : [];
-    logger.info("acted", {
+    logger.info("reconciled a node", {
       node: clusterNode.metadata.name,
       action: action.kind,
       reasons: told.map(({ reason }) => reason),

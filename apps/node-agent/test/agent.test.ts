@@ -248,7 +248,7 @@ describe("node-agent on a real API server", function () {
   it("replaces a certificate that the API refuses", async () => {
     isFirstExpired = true;
     agent = startAgent(bootstrap.path);
-    await agent.logged("round failed");
+    await agent.logged("reconciliation failed");
     await reported("a report", isComplete);
     expect(issued).to.be.greaterThan(1);
   });
@@ -258,11 +258,11 @@ describe("node-agent on a real API server", function () {
     await reported("a report", isComplete);
     api.freeze();
     try {
-      await agent.logged("round failed");
+      await agent.logged("reconciliation failed");
     } finally {
       api.thaw();
     }
-    await agent.logged("works again");
+    await agent.logged("reconciliation succeeded again");
     await bootstrap[Symbol.asyncDispose]();
     await agent.logged("bootstrap is not responding");
     const before = await renewTime();
@@ -275,7 +275,7 @@ describe("node-agent on a real API server", function () {
     const { path } = bootstrap;
     await bootstrap[Symbol.asyncDispose]();
     agent = startAgent(path);
-    await agent.logged("round failed");
+    await agent.logged("reconciliation failed");
     expect(agent.warnings()[0]).to.contain("bootstrap is not running");
     bootstrap = await listen(path);
     await agent.logged("obtained a client certificate");

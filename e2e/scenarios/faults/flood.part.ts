@@ -87,5 +87,5 @@ async function deathsSince(machine: Machine, since: string): Promise<readonly st
   ]);
   return journal
     .split("\n")
-    .filter((line) => line.includes('"message":"member"') && line.includes('"status":"failed"'));
+    .filter((line) => line.includes("a member's state changed") && line.includes('"status":"failed"'));
 }

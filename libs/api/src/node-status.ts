@@ -92,7 +92,7 @@ export const NodeStatus = z.object({
   kubernetes: z
     .object({
       state: KubernetesState.describe(
-        "`waiting` for its turn, `initialising` or `joining` a cluster, `starting` its daemons, or `ready`.",
+        "`waiting` to start, `initialising` or `joining` a cluster, `starting` its daemons, or `ready`.",
       ),
       epoch: z.int().min(0).describe("The epoch the state belongs to."),
     })

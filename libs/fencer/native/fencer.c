@@ -65,7 +65,7 @@ static void start(void)
 static void ask_to_end(const char *why)
 {
 	if (state.pid == 0 || state.asked_to_end) return;
-	fprintf(stderr, "epoch %" PRId64 ": %s: pid %d is asked to end\n", state.epoch, why, state.pid);
+	fprintf(stderr, "epoch %" PRId64 ": %s: stopping pid %d\n", state.epoch, why, state.pid);
 	state.asked_to_end = true;
 	kill(state.pid, SIGTERM);
 }
@@ -121,7 +121,7 @@ static void handle(const struct request *request, char *text, int size)
 			if (request->epoch > state.given_up_epoch) state.given_up_epoch = request->epoch;
 			if (request->epoch >= state.epoch) {
 				state.restart_at_ms = 0;
-				ask_to_end("given up");
+				ask_to_end("node-agent requested a stop");
 			}
 			break;
 		default:
@@ -136,8 +136,8 @@ static void reap(void)
 	int status;
 	if (state.pid == 0 || waitpid(state.pid, &status, WNOHANG) != state.pid) return;
 	int64_t now_ms = boot_time_ms();
-	fprintf(stderr, "epoch %" PRId64 ": pid %d ended by %s %d\n", state.epoch, state.pid,
-					WIFSIGNALED(status) ? "signal" : "exit", WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+	fprintf(stderr, "epoch %" PRId64 ": pid %d ended with %s %d\n", state.epoch, state.pid,
+					WIFSIGNALED(status) ? "signal" : "exit code", WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
 	state.pid = 0;
 	state.last_status = status;
 	if (!deadline_set(0)) _exit(70);
@@ -164,11 +164,11 @@ static int on_time(void)
 	}
 	int64_t end_ms = state.deadline_ms - grace_ms, kill_ms = state.deadline_ms - KILL_EARLIER_MS;
 	if (now_ms >= kill_ms) {
-		fprintf(stderr, "epoch %" PRId64 ": the deadline has come: pid %d is killed\n", state.epoch, state.pid);
+		fprintf(stderr, "epoch %" PRId64 ": the lease has expired: killing pid %d\n", state.epoch, state.pid);
 		kill(state.pid, SIGKILL);
 		return KILL_EARLIER_MS;
 	}
-	if (now_ms >= end_ms && grace_ms > 0) ask_to_end("nobody vouches for it");
+	if (now_ms >= end_ms && grace_ms > 0) ask_to_end("node-agent did not renew the lease");
 	return (int)((state.asked_to_end || grace_ms == 0 || now_ms >= end_ms ? kill_ms : end_ms) - now_ms);
 }
 
@@ -177,8 +177,8 @@ static void take_precedence(void)
 {
 	struct sched_param priority = {.sched_priority = 1};
 	if (sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority) != 0)
-		fprintf(stderr, "goes on without a real-time priority: %s\n", strerror(errno));
-	if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) fprintf(stderr, "goes on without locked memory: %s\n", strerror(errno));
+		fprintf(stderr, "continuing without a real-time priority: %s\n", strerror(errno));
+	if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) fprintf(stderr, "continuing without locked memory: %s\n", strerror(errno));
 }
 
 static _Noreturn void serve(int signals)
@@ -194,7 +194,7 @@ static _Noreturn void serve(int signals)
 			if (info.ssi_signo == SIGCHLD) reap();
 			else {
 				state.ends = true;
-				ask_to_end("the fencer is asked to end");
+				ask_to_end("the fencer is stopping");
 			}
 		}
 		requests_serve(polled + 1, count, handle);

@@ -79,7 +79,7 @@ describe("repeat", () => {
       stop.abort();
     };
     await repeat({ ...options, logger, round }, stop.signal);
-    expect(lines).to.deep.equal(["round failed", "works again"]);
+    expect(lines).to.deep.equal(["reconciliation failed", "reconciliation succeeded again"]);
   });
 
   it("a long pause ends at once when it is told to", async () => {

@@ -197,7 +197,12 @@ export class ControlPlane {
     const { clock, logger } = this.#options;
     if (this.#isGoing) return;
     const isLeader = (await this.#lease?.tryHold(clock.now(), clock.wallTime())) ?? false;
-    if (isLeader !== this.#isLeader) logger.info(isLeader ? "leads the cluster's objects" : "follows");
+    if (isLeader !== this.#isLeader)
+      logger.info(
+        isLeader
+          ? "this server now leads the control plane"
+          : "this server no longer leads the control plane",
+      );
     if (isLeader && !this.#isLeader) {
       // An older leader may have installed its own objects meanwhile.
       this.#isInstalled = false;
@@ -280,7 +285,11 @@ export class ControlPlane {
     const manifests = await readManifests(manifestsPath);
     const installed = this.#kube && (await readInstalled(this.#kube));
     if (isInstallationDue(installed, manifests)) {
-      logger.info("installing", { version: manifests.version, digest: manifests.digest, installed });
+      logger.info("installing the cluster's objects", {
+        version: manifests.version,
+        digest: manifests.digest,
+        installed,
+      });
       await createBaseObjects(distribution, manifestsPath, this.#options.patience);
     }
     this.#isInstalled = true;

@@ -142,7 +142,7 @@ export class MachineUpgrade {
     for (let tries = 1; ; tries += 1) {
       try {
         await this.#install(order);
-        const what = "waiting for its turn";
+        const what = "waiting for other nodes";
         this.#stage = part === "package" ? undefined : { kind: "prepared", part, tries: 0, what };
         return;
       } catch (error) {

@@ -92,7 +92,7 @@ describe("an upgrade of this machine", () => {
     const isThere = async (): Promise<boolean> => (await word(change)).startsWith(wanted);
     await waitFor(isThere, { what: wanted, timeoutMs: 5_000, everyMs: 1, signal });
   };
-  const prepared = (): Promise<void> => until("working: waiting for its turn");
+  const prepared = (): Promise<void> => until("working: waiting for other nodes");
   const count = (what: string): number => done.filter((one) => one === what).length;
 
   it("fetches, installs, waits for its turn, upgrades, and gives its turn back", async () => {
@@ -127,7 +127,7 @@ describe("an upgrade of this machine", () => {
     turn = "another node is changing the control plane";
     await until("done", { part: "package" });
     expect(await word()).to.equal("done: v1.35.4");
-    await until("working: waiting for its turn", { part: "kubelet" });
+    await until("working: waiting for other nodes", { part: "kubelet" });
     await machine.round(false, signal);
     expect(await word({ part: "kubelet" })).to.equal("done: v1.35.4");
     expect(done).to.not.include("given back");
@@ -183,7 +183,7 @@ describe("an upgrade of this machine", () => {
     failure = undefined;
     for (let hearing = 0; hearing < 2; hearing += 1)
       expect(await word()).to.equal("failed: the API server does not answer");
-    await until("working: waiting for its turn", { ask: "tomorrow" });
+    await until("working: waiting for other nodes", { ask: "tomorrow" });
     await machine.round(true, signal);
     expect(await word({ ask: "tomorrow" })).to.include("done");
   });

@@ -116,7 +116,7 @@ describe("the server that leads an upgrade", () => {
   it("goes on with the machine that another leader began with", async () => {
     const first = rolloutOf(1);
     await first.round(store, signal);
-    answer = () => Promise.resolve({ state: "working", what: "waiting for its turn" });
+    answer = () => Promise.resolve({ state: "working", what: "waiting for other nodes" });
     await first.round(store, signal);
     expect(stored).to.include({ machine: "n-2", part: "control-plane" });
     answer = undefined;

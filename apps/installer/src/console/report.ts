@@ -160,7 +160,7 @@ function waitingAsMember({ kubernetes, controlPlane: { voters } }: NodeStatus): 
     case "waiting":
       return healthy === 0
         ? "the first control-plane node to start Kubernetes."
-        : "its turn to join Kubernetes.";
+        : "the control plane to let this node join Kubernetes.";
     case "initialising":
       return "Kubernetes, which this node is setting up for the cluster.";
     case "joining":

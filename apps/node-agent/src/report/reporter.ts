@@ -101,7 +101,7 @@ export class Reporter {
       for (const name of refused) this.#refusedAt.set(name, clock.now());
       return this.round(kube, signal);
     }
-    logger.info("reported", { changed: changedParts(wanted, seen.status) });
+    logger.info("updated the ClusterNode status", { changed: changedParts(wanted, seen.status) });
   }
 
   async #showReady({ status }: SeenNode): Promise<void> {

@@ -85,7 +85,8 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#auditAt = clock.now() + this.#jittered(options.auditEveryMs ?? 600_000);
     this.store = new Store<T>({
       ...(indexers !== undefined && { indexers }),
-      onHandlerError: (error) => this.#logger.error("a handler threw", { error: describeError(error) }),
+      onHandlerError: (error) =>
+        this.#logger.error("a watch event handler failed", { error: describeError(error) }),
     });
     // Nobody may be waiting when it is stopped.
     this.#synced.promise.catch(() => {});

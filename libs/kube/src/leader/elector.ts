@@ -113,7 +113,7 @@ export class LeaderElector {
     const { retryMs } = this.#times;
     while (!this.#isOver) {
       await this.#try().catch((error: unknown) => {
-        if (!this.#isOver) this.#logger.warn("lease not renewed", { error: describeError(error) });
+        if (!this.#isOver) this.#logger.warn("cannot renew the lease", { error: describeError(error) });
       });
       if (this.#isOver) return;
       // Up to a fifth more, so that candidates do not come at the same time for ever.
@@ -174,7 +174,7 @@ export class LeaderElector {
     clearTimeout(this.#watchdog);
     this.#watchdog = setTimeout(() => this.#expire(), Math.max(0, renewDeadlineMs - this.#ageMs()));
     if (!isFirst) return;
-    this.#logger.info("leads", { identity: this.#options.identity });
+    this.#logger.info("became the leader", { identity: this.#options.identity });
     this.#elected.resolve();
   }
 

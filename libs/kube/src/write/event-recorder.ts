@@ -38,15 +38,17 @@ export class EventRecorder {
     const occurrence = { ...what, regarding: { apiVersion, kind, name, ...optional } };
     const { clock, rng, logger } = this.#options;
     // Not in the book either: what was never written cannot be repeated.
-    if (this.#waiting >= BACKLOG) return logger.debug("event dropped", { name, ...what });
+    if (this.#waiting >= BACKLOG) return logger.debug("dropped a Kubernetes event", { name, ...what });
     const newName = (): string => `${name.slice(0, 230)}.${toHex(rng.bytes(8))}`;
     const write = this.#book.record(occurrence, clock.now(), newName);
-    if (write.kind === "drop") return logger.debug("event dropped", { name, ...what });
+    if (write.kind === "drop") return logger.debug("dropped a Kubernetes event", { name, ...what });
     const at = microTime(clock.wallTime());
     this.#waiting += 1;
     this.#last = this.#last
       .then(() => this.#write(occurrence, write, at))
-      .catch((error: unknown) => logger.warn("event not written", { ...what, error: describeError(error) }))
+      .catch((error: unknown) =>
+        logger.warn("cannot write a Kubernetes event", { ...what, error: describeError(error) }),
+      )
       .finally(() => void (this.#waiting -= 1));
   }
 

@@ -62,14 +62,14 @@ export class Loop implements AsyncDisposable {
       let { everyMs } = this.#options;
       try {
         everyMs = (await round(this.#signal)) ?? everyMs;
-        if (failures > 0) logger.info("works again", { loop: name, failures });
+        if (failures > 0) logger.info("reconciliation succeeded again", { loop: name, failures });
         failures = 0;
         lastError = "";
       } catch (cause) {
         if (this.#signal.aborted) return;
         failures += 1;
         const error = describeError(cause);
-        if (error !== lastError) logger.warn("round failed", { loop: name, failures, error });
+        if (error !== lastError) logger.warn("reconciliation failed", { loop: name, failures, error });
         lastError = error;
       }
       const tookMs = clock.now() - startedAt;

@@ -76,7 +76,10 @@ export class DiskWork implements AsyncDisposable {
     if (effect.kind === "supply") {
       this.#supply(effect.to, effect.epoch, effect.hashes).catch((error: unknown) => {
         // Whoever wants them asks again.
-        this.#options.logger.warn("blocks not sent", { to: effect.to, error: describeError(error) });
+        this.#options.logger.warn("cannot send blocks to a replica", {
+          to: effect.to,
+          error: describeError(error),
+        });
       });
       return;
     }
@@ -104,7 +107,7 @@ export class DiskWork implements AsyncDisposable {
         return this.#commit(effect.manifest);
       case "discard":
         await store.discard(effect.positions, effect.hashes).catch((error: unknown) => {
-          this.#options.logger.warn("old snapshots not removed", { error: describeError(error) });
+          this.#options.logger.warn("cannot remove old snapshots", { error: describeError(error) });
         });
         return undefined;
       case "capture":
@@ -125,7 +128,7 @@ export class DiskWork implements AsyncDisposable {
         await this.#options.store.promise(promise);
         return { kind: "promised", epoch: promise.epoch };
       } catch (error) {
-        this.#options.logger.error("promise not written", {
+        this.#options.logger.error("cannot store the leader's epoch; trying again", {
           epoch: promise.epoch,
           error: describeError(error),
         });

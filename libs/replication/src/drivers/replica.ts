@@ -199,7 +199,11 @@ export class Replica implements AsyncDisposable {
       case "send":
         return transport.send(effect.to, encodeMessage(name, effect.message));
       case "leading":
-        logger.info("leads", { name, position: showPosition(effect.position), replicas: effect.replicas });
+        logger.info("became the leader", {
+          name,
+          position: showPosition(effect.position),
+          replicas: effect.replicas,
+        });
         return this.#leads(effect.position.epoch, effect.replicas);
       case "acknowledged":
         this.#acknowledged = effect.position;

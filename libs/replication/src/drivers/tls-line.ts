@@ -127,7 +127,10 @@ export class Line {
       const peer = peerOf(socket, own, socket.remoteAddress ?? "", this.#options);
       if (peer !== this.#to) throw new CertificateError(`${peer} answers at the address of ${this.#to}`);
     } catch (error) {
-      this.#options.logger.warn("connection given up", { to: this.#to, error: describeError(error) });
+      this.#options.logger.warn("closed the connection to a replica", {
+        to: this.#to,
+        error: describeError(error),
+      });
       return void socket.destroy();
     }
     socket.on("data", () => this.#hears());

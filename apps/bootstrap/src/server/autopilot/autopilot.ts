@@ -234,7 +234,7 @@ export class Autopilot {
     this.#view = view;
     if (before?.reason === view.plan.reason) return;
     const { action, reason, wanted } = view.plan;
-    this.#options.logger.info("autopilot", {
+    this.#options.logger.info("autopilot's plan changed", {
       wants: describeAction(action),
       reason,
       wanted,
