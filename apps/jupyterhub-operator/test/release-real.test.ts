@@ -272,6 +272,15 @@ describe("the release, with helm and a real API server", function () {
       await reaches("Released", "Deployed");
     });
 
+    it("reports why the API server rejects a value, without the rejected object", async () => {
+      await edit({ values: { hub: { resources: { limits: { memory: "plenty" } } } } });
+      const message = await reaches("Released", "ReleaseFailed");
+      expect(message).to.match(/cannot patch "hub".*quantities must match.*Correct the spec/s);
+      expect(message).to.not.contain("managedFields");
+      await edit({ values: { hub: { resources: null } } });
+      await reaches("Released", "Deployed");
+    });
+
     it("uninstalls a deleted JupyterHub, and has kept the same secrets throughout", async () => {
       await admin.delete(JUPYTER_HUBS, HUB);
       await until("the deletion", async () => (await admin.find(JUPYTER_HUBS, HUB)) === undefined);

@@ -7,6 +7,8 @@ import { DIGEST_LABEL } from "./plan.ts";
 import type { Values } from "./values.ts";
 
 const HISTORY = "--history-max=10";
+/** Leaves room in a condition's message for the pod's problem and the advice. */
+const MAX_ERROR_LENGTH = 2000;
 
 /** helm ran and failed. The message is its own. */
 export class HelmError extends Error {
@@ -62,10 +64,19 @@ export class Helm {
     );
     signal.throwIfAborted();
     if (!result.failed) return result.stdout;
-    // Warnings come first.
-    const words = result.stderr.slice(Math.max(0, result.stderr.search(/^Error: /m))).trim();
-    throw new HelmError(words || (result.shortMessage ?? "helm failed"));
+    throw new HelmError(summarizeError(result.stderr) || (result.shortMessage ?? "helm failed"));
   }
+}
+
+/** Helm's error without the warnings before it, short enough for a condition. The cause is at the end, so the middle is cut. */
+export function summarizeError(stderr: string): string {
+  const error = stderr
+    .slice(Math.max(0, stderr.search(/^Error: /m)))
+    // The API server quotes the whole object when it rejects a patch. That object may be a Secret.
+    .replaceAll(/Invalid value: "(?:\{|map\[)(?:[^"\\]|\\.)*"/g, "Invalid value")
+    .trim();
+  if (error.length <= MAX_ERROR_LENGTH) return error;
+  return `${error.slice(0, MAX_ERROR_LENGTH / 2)} … ${error.slice(-MAX_ERROR_LENGTH / 2)}`;
 }
 
 /** JSON is YAML, except that YAML refuses or folds these characters unless they are escaped. */
