@@ -18,13 +18,18 @@ import {
 /** How long before its decision the leader is frozen: another one leads eight seconds later at the earliest. */
 const BEFORE_DECISION_MS = 15_000;
 
+/** The leader is frozen no later than this before its decision, or it would decide itself. */
+const LAST_CHANCE_MS = 5_000;
+
 /**
- * Freezes bootstrap between reading who serves and deciding it anew: meanwhile it asks the lost server's etcd, which
- * takes a second. Its look at its own Kubernetes asks that too, so of two such questions one is autopilot's.
+ * Freezes bootstrap, if possible between autopilot's reading of the roles and its decision, while it probes the lost server's etcd.
+ * Another loop probes it too, so of two pending connections one is autopilot's. They may never overlap, so $1 limits the wait, in seconds.
  */
 const FREEZE = `set -eu
 pid=$(systemctl show --property=MainPID --value cluster-os-bootstrap)
-until [ "$(ss --no-header --tcp --numeric state syn-sent dport = :2379 | wc -l)" -ge 2 ]; do sleep 0.02; done
+timeout "$1" sh -c '
+  until [ "$(ss --no-header --tcp --numeric state syn-sent dport = :2379 | wc -l)" -ge 2 ]; do sleep 0.02; done
+' || [ $? = 124 ]
 kill -STOP "$pid"
 echo "$pid"
 `;
@@ -54,7 +59,8 @@ describe("two servers of three are lost for good, one after the other, and two w
     await gone.kill();
     await timed("it is soon replaced", async () => (await waitMs(leader)) < BEFORE_DECISION_MS);
     const dueAt = performance.now() + (await waitMs(leader));
-    const pid = (await leader.run(["timeout", "20", "sh", "-c", FREEZE])).trim();
+    const seconds = Math.max(0.1, (dueAt - LAST_CHANCE_MS - performance.now()) / 1000);
+    const pid = (await leader.run(["sh", "-c", FREEZE, "freeze", seconds.toFixed(1)])).trim();
     try {
       await timed("another has decided", async () => (await decisions(witness)) > before);
       // The frozen one would have done so too by then.
