@@ -1,5 +1,5 @@
 import { findCondition, type SlurmNodeStatus } from "@cluster-os/api";
-import type { Lab, Machine } from "@cluster-os/lab";
+import type { Lab } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
