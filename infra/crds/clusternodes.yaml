@@ -532,7 +532,7 @@ spec:
                             type: string
                             maxLength: 63
                         replicatedSequence:
-                          description: Last save of the current epoch that a majority of the replicas has stored. Reported by the controller.
+                          description: Last save of the current epoch that a majority of the replicas has stored. Reported by the controller, except while replication has stopped.
                           type: integer
                           minimum: 0
                           format: int64

@@ -21,7 +21,8 @@ export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Parti
 
 /** What a machine reports that has a copy of the state. */
 export function copy(epoch: number, sequence: number, running = false): SlurmNodeStatus {
-  return { controller: { epoch, running, replica: { epoch, sequence } } };
+  const replicated = running ? { replicatedSequence: sequence } : {};
+  return { controller: { epoch, running, replica: { epoch, sequence }, ...replicated } };
 }
 
 /** The same with the replica set that the copy names. */

@@ -188,7 +188,10 @@ describe("slurm-operator on an API server in memory", function () {
     const nodes = { total: 3, available: 3, down: 0, drained: 0 };
     const replica = { epoch: 1, sequence: 1 };
     const jobs = { running: 0, pending: 0 };
-    const own = { configHash: status.hash, controller: { epoch: 1, running: true, replica, nodes, jobs } };
+    const own = {
+      configHash: status.hash,
+      controller: { epoch: 1, running: true, replica, replicatedSequence: replica.sequence, nodes, jobs },
+    };
     report("n-a", { keyGenerations: { current: 1 }, ...own });
     for (const name of ["n-b", "n-c"])
       report(name, { keyGenerations: { current: 1 }, controller: { epoch: 1, running: false, replica } });

@@ -21,6 +21,7 @@ const told = {
     nodes: { total: 3, available: 2, down: 1, drained: 0 },
   },
 };
+const { replicatedSequence: _, ...stalled } = told.controller;
 const WELL = [machine("n-a", told), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 9))];
 const observed: StatusObserved = {
   before: undefined,
@@ -103,6 +104,11 @@ describe("planStatus", () => {
       name: "one copy is behind: no failover without the other",
       machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(3, 1))],
       expected: { StateReplicated: "True/Majority", FailoverReady: "False/Behind" },
+    },
+    {
+      name: "the controller's node has stopped replicating, although all replicas have its epoch",
+      machines: [machine("n-a", { ...told, controller: stalled }), WELL[1]!, WELL[2]!],
+      expected: { Ready: "True/TakesJobs", StateReplicated: "False/Stalled", FailoverReady: "False/Stalled" },
     },
     {
       name: "a configuration that was refused",

@@ -125,6 +125,8 @@ export interface ReplicationStatus {
   readonly heldUntil?: Instant;
   /** The leader's, and only where it is so: it was told to release, and nobody is asked to hold to it any more. */
   readonly isReleased?: true;
+  /** Set on a leader that keeps failing to take snapshots, so that the replicas miss its changes. `trouble` has the cause. */
+  readonly isStalled?: true;
   /** The leader's: how far each other one has come in this epoch, 0 for nothing. */
   readonly followers?: Readonly<Record<ReplicaId, number>>;
   /** What went wrong last and was not mended since: a full disk, a directory that cannot be read. */

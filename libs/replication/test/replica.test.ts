@@ -141,7 +141,7 @@ describe("a replica", function () {
     });
   }
 
-  it("logs once that the directory cannot be read, and once that it can be read again", async () => {
+  it("reports a stall while the directory cannot be read, and logs its start and end once", async () => {
     const lines: string[] = [];
     const record = (level: string) => (message: string, fields?: object) =>
       void lines.push(`${level} ${message} ${JSON.stringify(fields)}`);
@@ -157,8 +157,11 @@ describe("a replica", function () {
 
     await rm(join(machines.state("a"), "job_state"));
     await waitFor(() => logged().length > 0, { what: "the warning", timeoutMs: PATIENCE_MS });
+    expect(machines.of("a").status()).to.include({ isStalled: true });
+    expect(machines.of("a").status().trouble).to.include("job_state is missing");
     save(machines.state("a"), "job_state", "[1]");
     await machines.of("a").flush(signal());
+    expect(machines.of("a").status()).to.not.have.any.keys("isStalled", "trouble");
     expect(logged()).to.have.length(2);
     expect(logged()[0]).to.match(/^warn .*job_state is missing/);
     expect(logged()[1]).to.match(/^info replication resumed/);

@@ -662,6 +662,24 @@ describe("slurm: the role", () => {
       expect(report?.tokenKeyGeneration).to.equal(generation);
     });
 
+  it("withdraws the replicated sequence while replication has stopped, and reports the cause", async () => {
+    const world = new World();
+    const acknowledged = { epoch: 3, sequence: 41 };
+    world.machine = { ...BARE, units: RUNNING };
+    world.controller = RUNS;
+    world.copy = copy("leads", { acknowledged });
+    await world.round();
+    expect(world.role.report()?.controller).to.include({ running: true, replicatedSequence: 41 });
+
+    world.copy = copy("leads", { acknowledged, isStalled: true, trouble: "the disk is full" });
+    world.now += 5000;
+    await world.round();
+    expect(world.role.report()?.controller)
+      .to.include({ running: true })
+      .and.not.have.property("replicatedSequence");
+    expect(world.role.report()?.slurmd.message).to.include("the disk is full");
+  });
+
   it("reports the copy of a machine that runs no controller", async () => {
     const world = new World();
     world.api = seen({ lease: lease({ holder: OTHER.name }) });

@@ -183,11 +183,24 @@ function copies({ machines, lease }: StatusObserved): Record<"all" | "have", rea
   return { all, have };
 }
 
+/** The replicas' epochs do not show that the controller's node has stopped sending them its changes. */
+function judgeStall({ machines, lease }: StatusObserved): Verdict | undefined {
+  const holder = machines.find(({ name }) => name === lease?.holder);
+  const controller = holder?.slurm?.controller;
+  if (!holder?.isReady || !controller?.running || controller.epoch !== lease?.epoch) return undefined;
+  if (controller.replicatedSequence !== undefined) return undefined;
+  return verdict(
+    "False",
+    "Stalled",
+    `${holder.name} does not replicate slurmctld's state, so a failover would lose new jobs; see status.slurm.slurmd.message of its ClusterNode`,
+  );
+}
+
 function judgeReplicas(observed: StatusObserved): Verdict {
   const { machines, lease } = observed;
   const { all, have } = copies(observed);
   const text = `${have.length} of ${all.length} replicas have the state of this controller epoch`;
-  if (have.length * 2 > all.length) return verdict("True", "Majority", text);
+  if (have.length * 2 > all.length) return judgeStall(observed) ?? verdict("True", "Majority", text);
   const isStuck = lease && !lease.isRecovery && !hasMajority(machines, all, undefined);
   return verdict("False", "NoMajority", isStuck ? `${text}; ${waysOut(all, lease)}` : text);
 }
@@ -203,7 +216,7 @@ function judgeFailover(observed: StatusObserved): Verdict {
     );
   }
   return others.length * 2 > all.length
-    ? verdict("True", "Ready", `${others.join(", ")} could take over`)
+    ? (judgeStall(observed) ?? verdict("True", "Ready", `${others.join(", ")} could take over`))
     : verdict(
         "False",
         "Behind",

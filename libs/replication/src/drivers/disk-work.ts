@@ -33,8 +33,6 @@ const BYTES_PER_MESSAGE = 2 * 1024 * 1024;
 const PROMISE_RETRY_MS = 2_000;
 /** Readings that are not thorough go on for no longer than this: many of slurmctld's saves, which are five seconds apart. */
 const THOROUGH_EVERY_MS = 60_000;
-/** A single reading fails whenever it meets a file that is being replaced. This many in a row are logged. */
-const FAILED_READINGS_TO_LOG = 8;
 
 /** One thing after the other, in the order in which the core asked. What comes of it is told to the core. */
 export class DiskWork implements AsyncDisposable {
@@ -50,8 +48,6 @@ export class DiskWork implements AsyncDisposable {
   #written = 0;
   /** When a reading last looked at everything. */
   #thoroughAt: Instant = -Infinity;
-  /** Readings that failed since the last one that succeeded. */
-  #failedReadings = 0;
 
   constructor(options: DiskWorkOptions, tell: (input: ReplicationInput) => void) {
     const { directory, order, store } = options;
@@ -188,23 +184,14 @@ export class DiskWork implements AsyncDisposable {
   }
 
   async #capture(ticket: number): Promise<ReplicationInput> {
-    const { name, logger } = this.#options;
     try {
       await this.#watch.refresh();
       const now = this.#options.clock.now();
       const isThorough = now - this.#thoroughAt >= THOROUGH_EVERY_MS;
       if (isThorough) this.#thoroughAt = now;
-      const entries = await this.#reader.read(isThorough);
-      if (this.#failedReadings >= FAILED_READINGS_TO_LOG) logger.info("replication resumed", { name });
-      this.#failedReadings = 0;
-      return { kind: "captured", ticket, entries };
+      return { kind: "captured", ticket, entries: await this.#reader.read(isThorough) };
     } catch (error) {
-      const reason = describeError(error);
-      this.#failedReadings += 1;
-      if (this.#failedReadings === FAILED_READINGS_TO_LOG) {
-        logger.warn("replication has stopped: cannot read the directory", { name, error: reason });
-      }
-      return { kind: "capture-failed", ticket, reason };
+      return { kind: "capture-failed", ticket, reason: describeError(error) };
     }
   }
 

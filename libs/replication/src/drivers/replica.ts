@@ -8,6 +8,7 @@ import { reaches, showPosition, type Position } from "../position.ts";
 import type { Nomination, ReplicationEffect, ReplicationInput, ReplicationStatus } from "../protocol.ts";
 import type { ReadingOrder } from "../reading-order.ts";
 import { Replication } from "../replication.ts";
+import { StallDetector } from "../stall.ts";
 import type { Store } from "../store/store.ts";
 import type { Transport } from "../transport.ts";
 import { DiskWork } from "./disk-work.ts";
@@ -66,6 +67,8 @@ export class Replica implements AsyncDisposable {
   #replicas: readonly ReplicaId[] = [];
   #end: AbortController | undefined;
   #acknowledged: Position | undefined;
+  /** Exists only while this node leads. */
+  #stall: StallDetector | undefined;
   #nominated: { readonly epoch: number; readonly settle: PromiseWithResolvers<Leadership> } | undefined;
   /** Called when a reading that began after they came is over. */
   #flushes: { isRead: boolean; goal: Position | undefined; readonly waiter: Waiter }[] = [];
@@ -94,6 +97,9 @@ export class Replica implements AsyncDisposable {
   status(): ReplicationStatus {
     const status = this.#core.status();
     const { role } = status;
+    const stall = this.#stall?.reason;
+    if (stall !== undefined)
+      return { ...status, isStalled: true, trouble: `replication has stopped: ${stall}` };
     if (role.kind !== "candidate" || role.left === undefined) return status;
     return { ...status, role: { ...role, left: role.left - this.#disk.written } };
   }
@@ -187,10 +193,21 @@ export class Replica implements AsyncDisposable {
 
   #step(input: ReplicationInput): void {
     if (!this.#isOpen) return;
+    this.#detectStall(input);
     const effects = this.#core.step(input, this.#clock.now());
     for (const effect of effects) this.#carryOut(effect);
     if (input.kind === "captured") this.#read();
     this.#schedule();
+  }
+
+  #detectStall(input: ReplicationInput): void {
+    if (!this.#stall) return;
+    const { name, logger } = this.#options;
+    const wasStalled = this.#stall.reason !== undefined;
+    this.#stall.observe(input);
+    const { reason } = this.#stall;
+    if (!wasStalled && reason !== undefined) logger.warn("replication has stopped", { name, error: reason });
+    if (wasStalled && reason === undefined) logger.info("replication resumed", { name });
   }
 
   #carryOut(effect: ReplicationEffect): void {
@@ -226,6 +243,7 @@ export class Replica implements AsyncDisposable {
     this.#epoch = epoch;
     this.#replicas = replicas;
     this.#end = new AbortController();
+    this.#stall = new StallDetector();
     const nominated = this.#nominated;
     this.#nominated = undefined;
     nominated?.settle.resolve(this.#leadership());
@@ -246,6 +264,7 @@ export class Replica implements AsyncDisposable {
   #endLeadership(error: NotLeadingError): void {
     this.#end?.abort(error);
     this.#end = undefined;
+    this.#stall = undefined;
     this.#epoch = undefined;
     for (const { waiter } of this.#flushes.splice(0)) waiter.reject(error);
   }

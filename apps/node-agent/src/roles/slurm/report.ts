@@ -115,7 +115,8 @@ function tokenKeyReport(
 function copyReport(status: ReplicationStatus | undefined): Partial<ControllerStatus> {
   if (!status) return {};
   const { position, replicas } = status.report;
-  const { acknowledged } = status;
+  // The operator detects a stall by the missing sequence. An older CRD would refuse a new field during an upgrade.
+  const acknowledged = status.isStalled ? undefined : status.acknowledged;
   return {
     ...(position && { replica: position }),
     ...(replicas && { members: replicas.slice(0, MEMBERS_MAX) }),

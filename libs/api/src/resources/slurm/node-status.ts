@@ -59,7 +59,7 @@ const ControllerReport = z.object({
     .min(0)
     .optional()
     .describe(
-      "Last save of the current epoch that a majority of the replicas has stored. Reported by the controller.",
+      "Last save of the current epoch that a majority of the replicas has stored. Reported by the controller, except while replication has stopped.",
     ),
   tokenKeyGeneration: z
     .int()
