@@ -2,7 +2,11 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { shuffled } from "@cluster-os/std";
 import { systemRng } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { machineOf } from "../../support/machines.ts";
 import { kubectlOn } from "../../support/own-api.ts";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { copiesBeside, isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
+import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
 import { becomeWell, rolesOf, statuses } from "../../support/well.ts";
 
 type Way = "at once" | "one after the other";
@@ -14,20 +18,41 @@ export function describePower(lab: Lab): void {
     ["one after the other", "at once"],
   ] as const;
   for (const [off, on] of ways) {
-    it(`all lose their power ${off}, and get it back ${on}: they are the same cluster, with all that was in it`, async () => {
+    it(`all lose their power ${off}, and get it back ${on}: they are the same cluster, with all that was in it`, async function () {
+      this.timeout(12 * MINUTE_MS);
       const object = `before-${off}`.replaceAll(" ", "-");
       const before = await identities(lab);
       const [server] = (await rolesOf(lab)).servers;
       expect(await kubectlOn(server, ["create", "configmap", object])).to.be.a("string");
       const machines = await lab.machines();
+      const login = machines[0] ?? expect.fail("no machine");
+      const job = await startJob(lab, login);
       await inSomeOrder("off", machines, off, (machine) => machine.kill());
       await inSomeOrder("on", machines, on, (machine) => machine.start());
       await becomeWell(lab);
       expect(await identities(lab)).to.deep.equal(before);
       const [next] = (await rolesOf(lab)).servers;
       expect(await kubectlOn(next, ["get", "configmap", object, "--output=name"])).to.include(object);
+      const hasFailed = async (): Promise<void> => {
+        expect(await jobState(login, job)).to.be.oneOf(["NODE_FAIL", "FAILED"]);
+      };
+      await eventually("SLURM ends the job that the power cut killed", hasFailed, 4 * MINUTE_MS);
     });
   }
+}
+
+/** Starts a job that is never requeued, and waits until all replicas know that it runs. */
+async function startJob(lab: Lab, login: Machine): Promise<string> {
+  await timed("SLURM is ready for a failover", isFailoverReady);
+  const id = await submit(login, "--no-requeue", "--wrap=sleep 3600");
+  await timed("the job runs", async () => (await jobState(login, id)) === "RUNNING");
+  await timed("its start is replicated", async () => {
+    const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
+    if (!(await isStartSaved(controller, id))) return false;
+    const replicas = await copiesBeside(lab, controller);
+    return (await Promise.all(replicas.map((replica) => isReplicated(controller, replica)))).every(Boolean);
+  });
+  return id;
 }
 
 async function inSomeOrder(

@@ -9,17 +9,19 @@ const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };
 function asked(
   sights: readonly { readonly sight: NodeSight; readonly epoch?: number; readonly forS: number }[],
   patience = 1,
+  hasBooted = false,
 ): readonly (readonly [atS: number, Registration])[] {
   const watch = new RegistrationWatch(patience);
   const found: [number, Registration][] = [];
   let now = 0;
+  watch.observeSlurmd(!hasBooted);
   for (const { sight, epoch, forS } of sights)
     for (const until = now + forS; now < until; now += 3) {
       watch.note(sight, epoch, now * 1000);
       const registration = watch.due(now * 1000);
       if (registration === undefined) continue;
       found.push([now, registration]);
-      watch.begun(registration);
+      watch.begun(registration, now * 1000);
     }
   return found;
 }
@@ -44,6 +46,45 @@ describe("when slurmd registers anew", () => {
     expect(asked(moved, 2)).to.deep.equal([[72 + 51, "reload-unit"]]);
   });
 
+  describe("after a boot", () => {
+    const afterBoot = (...sights: Parameters<typeof asked>[0]) => asked(sights, 1, true).map(([atS]) => atS);
+
+    it("once slurmctld has run long enough to end the jobs from before the boot", () => {
+      const sights = [
+        { sight: "silence", epoch: 3, forS: 30 },
+        { sight: { states: ["MIXED", "DRAIN"] }, epoch: 3, forS: 33 },
+        { sight: IDLE, epoch: 3, forS: 6 },
+        { sight: ALLOCATED, epoch: 3, forS: 3600 },
+      ] as const;
+      expect(afterBoot(...sights)).to.deep.equal([30 + 27]);
+    });
+
+    it("three times at most while the node has jobs", () => {
+      expect(afterBoot({ sight: ALLOCATED, epoch: 3, forS: 3600 })).to.deep.equal([27, 81, 186]);
+    });
+
+    it("never if the node had no jobs", () => {
+      const sights = [IDLE, ALLOCATED].map((sight) => ({ sight, epoch: 3, forS: 600 }));
+      expect(afterBoot(...sights)).to.deep.equal([]);
+    });
+
+    it("without replacing the reload for a controller that has just taken over", () => {
+      const sights = [
+        { sight: ALLOCATED, epoch: 3, forS: 21 },
+        { sight: ALLOCATED, epoch: 4, forS: 45 },
+      ];
+      expect(afterBoot(...sights)).to.deep.equal([27, 21 + 27]);
+    });
+
+    it("but not after a restart of slurmd alone, which ends no job", () => {
+      const watch = new RegistrationWatch(1);
+      watch.observeSlurmd(true);
+      watch.observeSlurmd(false);
+      watch.note(ALLOCATED, 3, 0);
+      expect(watch.due(600_000)).to.equal(undefined);
+    });
+  });
+
   it("once after an outage in which the node missed a ping", () => {
     const found = asked([
       { sight: "silence", epoch: 3, forS: 120 },
@@ -55,7 +96,7 @@ describe("when slurmd registers anew", () => {
   it("at once if new settings get it dropped twice in a row", () => {
     const watch = new RegistrationWatch(1);
     watch.note("unknown", 3, 0);
-    watch.begun("restart-unit");
+    watch.begun("restart-unit", 0);
     watch.reconfigured();
     watch.note("unknown", 3, 3000);
     expect(watch.due(3000)).to.equal("restart-unit");

@@ -14,13 +14,14 @@ const FORGOTTEN_DOUBLINGS = 5;
  * (src/slurmctld/job_mgr.c, _purge_missing_jobs).
  */
 const JOBS_COUNT_MS = 25_000;
+/** Each restart or reconfiguration of slurmctld starts that time again, so a booted node registers this often, at doubling intervals. */
+const RELOADS_AFTER_BOOT = 3;
 /** A ping from the end of an outage has timed out by then. */
 const AFTER_OUTAGE_MS = 60_000;
 
 /**
- * When slurmd has to register anew. It does so at its start, and is asked for it when slurmctld starts and then hardly ever: every seven minutes
- * here. Without this a node stays away for ever that was given up, and what ended after the last save of a controller that was lost seems to run
- * on, in the way of others.
+ * Decides when slurmd must register again. By itself it registers at its own start, at slurmctld's start, and rarely after that.
+ * Without this, a node that was marked down would stay down, and jobs that ended in a failover or a reboot would keep their resources.
  */
 export class RegistrationWatch {
   readonly #patience: number;
@@ -41,6 +42,11 @@ export class RegistrationWatch {
   #missedPing: "due" | "answered" | undefined;
   #silentAt: Instant = Number.NEGATIVE_INFINITY;
 
+  /** Whether slurmd ran when node-agent first looked. If not, the node has just booted. */
+  #wasRunning: boolean | undefined;
+  /** Reloads since the boot, and since when the next one is awaited. Undefined once slurmctld has shown the node without jobs. */
+  #afterBoot: { readonly reloads: number; readonly since?: Instant } | undefined;
+
   /** `patience`: how many times slower than usual the machine is. */
   constructor(patience: number) {
     this.#patience = patience;
@@ -49,6 +55,12 @@ export class RegistrationWatch {
   /** Whether slurmctld answers and has no place for this node. */
   get isForgotten(): boolean {
     return this.#forgottenSince !== undefined;
+  }
+
+  /** Call it before every change to slurmd. */
+  observeSlurmd(isRunning: boolean): void {
+    if (this.#wasRunning === undefined && !isRunning) this.#afterBoot = { reloads: 0 };
+    this.#wasRunning ??= isRunning;
   }
 
   /** What the controller of an epoch said of this node, while slurmd ran here. */
@@ -62,6 +74,8 @@ export class RegistrationWatch {
     if (sight === "silence") this.#silentAt = now;
     if (sight === "silence") return;
     if (!isForgotten) this.#restarts = 0;
+    this.#afterBoot &&=
+      sight !== "unknown" && hasJobs(sight) ? { since: now, ...this.#afterBoot } : undefined;
     this.#isDropped = sight === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
     this.#isKnown = sight !== "unknown";
     // Where the API does not say whose answer it is, that is no other controller.
@@ -86,13 +100,16 @@ export class RegistrationWatch {
     if (this.#isDropped) return "restart-unit";
     const patienceMs = FORGOTTEN_MS * this.#patience * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
     if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= patienceMs) return "restart-unit";
-    const areJobsDue =
-      this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#patience;
+    const areJobsDue = this.#isDueAfterFailover(now) || this.#isDueAfterBoot(now);
     return areJobsDue || this.#missedPing === "due" ? "reload-unit" : undefined;
   }
 
   /** slurmd was told to. It has as long again to register, and longer. */
-  begun(registration: Registration): void {
+  begun(registration: Registration, now: Instant): void {
+    if (this.#afterBoot && this.#isDueAfterBoot(now)) {
+      const reloads = this.#afterBoot.reloads + 1;
+      this.#afterBoot = reloads < RELOADS_AFTER_BOOT ? { reloads } : undefined;
+    }
     if (registration === "restart-unit") {
       this.#forgottenSince = undefined;
       this.#isDropped = false;
@@ -100,8 +117,21 @@ export class RegistrationWatch {
     }
     // That reload may come too early for a new controller to count the node's jobs.
     if (this.#missedPing === "due") this.#missedPing = "answered";
-    else this.#changedSince = undefined;
+    else if (registration === "restart-unit" || this.#isDueAfterFailover(now)) this.#changedSince = undefined;
   }
+
+  #isDueAfterFailover(now: Instant): boolean {
+    return this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#patience;
+  }
+
+  #isDueAfterBoot(now: Instant): boolean {
+    const { reloads = 0, since } = this.#afterBoot ?? {};
+    return since !== undefined && now - since >= JOBS_COUNT_MS * this.#patience * 2 ** reloads;
+  }
+}
+
+function hasJobs({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
+  return states.includes("ALLOCATED") || states.includes("MIXED");
 }
 
 /**

@@ -7,6 +7,7 @@ import { jobGpusOf } from "./job-gpus.ts";
 import { switchInMs } from "./keys.ts";
 import { blocksNext, describeAction, planSlurm, type SlurmAction, type SlurmObserved } from "./plan.ts";
 import { RegistrationWatch } from "./registration.ts";
+import { isUp } from "./unit-state.ts";
 import { isReportWhole, slurmReport, type ControllerView } from "./report.ts";
 import type { NodeSight } from "./node-sight.ts";
 import type { SlurmState } from "./state.ts";
@@ -171,8 +172,8 @@ export class SlurmRole {
     const observed = await machine.observe(signal);
     const controller = await this.#controller.observe(signal);
     const wish = this.#wish;
-    const isUp = wish !== undefined && observed.units["slurmd.service"] === "active";
-    if (!isUp) {
+    const isActive = wish !== undefined && observed.units["slurmd.service"] === "active";
+    if (!isActive) {
       this.#registration.stopped();
       [this.#silentSince, this.#view] = [undefined, undefined];
     } else if (now - this.#viewedAt >= this.#viewMs) {
@@ -249,10 +250,12 @@ export class SlurmRole {
 
   async #playNode(waitingFor: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const { machine, clock, logger } = this.#options;
-    const registration = this.#registration.due(clock.now());
+    const now = clock.now();
+    const registration = this.#registration.due(now);
     const observed = { ...(await machine.observe(signal)), registration, waitingFor };
     const { actions, problems } = planSlurm(observed, this.#wish, clock.wallTime());
-    if (registration) this.#registration.begun(registration);
+    this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
+    if (registration) this.#registration.begun(registration, now);
     if (actions.some(({ kind }) => kind === "write-environment")) this.#registration.reconfigured();
     const failures: string[] = [];
     for (const action of actions) {
