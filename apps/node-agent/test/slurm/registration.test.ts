@@ -50,9 +50,10 @@ describe("when slurmd registers anew", () => {
     const afterBoot = (...sights: Parameters<typeof asked>[0]) => asked(sights, 1, true).map(([atS]) => atS);
 
     it("once slurmctld has run long enough to end the jobs from before the boot", () => {
+      const draining: NodeSight = { states: ["MIXED", "DRAIN"] };
       const sights = [
         { sight: "silence", epoch: 3, forS: 30 },
-        { sight: { states: ["MIXED", "DRAIN"] }, epoch: 3, forS: 33 },
+        { sight: draining, epoch: 3, forS: 33 },
         { sight: IDLE, epoch: 3, forS: 6 },
         { sight: ALLOCATED, epoch: 3, forS: 3600 },
       ] as const;

@@ -677,7 +677,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.controller)
       .to.include({ running: true })
       .and.not.have.property("replicatedSequence");
-    expect(world.role.report()?.slurmd.message).to.include("the disk is full");
+    expect(world.role.report()?.slurmd?.message).to.include("the disk is full");
   });
 
   it("reports the copy of a machine that runs no controller", async () => {
