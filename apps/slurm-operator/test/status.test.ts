@@ -160,6 +160,13 @@ describe("planStatus", () => {
     ]);
   });
 
+  it("so is one that has left, to which SLURM would send jobs until it misses a ping", () => {
+    const machines = [...WELL.slice(0, 2), { ...WELL[2]!, isReady: false, isGone: true }];
+    expect(planStatus({ ...observed, machines }).drains).to.deep.equal([
+      { node: "n-c", reason: "cluster-os: the node has left the cluster" },
+    ]);
+  });
+
   it("so is one without the newest key, which the condition names", () => {
     const { drains, conditions } = planStatus({ ...observed, behind: ["n-c"] });
     expect(drains).to.deep.equal([{ node: "n-c", reason: "cluster-os: does not have the newest key" }]);

@@ -24,6 +24,7 @@ export function desiredDrains(
 }
 
 function whyDrained(machine: Machine, behind: readonly string[]): string | undefined {
+  if (machine.isGone) return "the node has left the cluster";
   if (machine.isCordoned) return "cordoned in Kubernetes";
   if (machine.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
   if (machine.refusesJobs === true) return "spec.roles does not include slurm-worker";
