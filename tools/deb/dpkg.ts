@@ -40,7 +40,8 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
     ...(kubernetes !== undefined && { KUBERNETES_VERSION: kubernetes }),
     INSTALLED_SIZE: String(await installedKib(root)),
     UNITS: units.enabled.join(" "),
-    ALL_UNITS: units.entries.filter((entry) => !isDropIn(entry)).join(" "),
+    // systemctl refuses to stop a template, such as name@.service.
+    ALL_UNITS: units.entries.filter((entry) => !isDropIn(entry) && !entry.includes("@.")).join(" "),
     RESTARTED_UNITS: units.restarted.join(" "),
   };
   for (const script of ["control", "postinst", "prerm", "postrm"]) {

@@ -78,6 +78,41 @@ describe("deb: conffiles", () => {
   });
 });
 
+describe("deb: removal", () => {
+  let folder: string;
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), "deb-test-"));
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  it("stops no template unit", async () => {
+    const [name, root] = ["cluster-os-slurm", join(folder, "root")] as const;
+    const file = join(folder, "package.deb");
+    await pack({ name, version: "1", kubernetes: undefined, units: await unitsOf(name), root, file });
+    const prerm = await readFile(join(root, "DEBIAN/prerm"), "utf8");
+    expect(prerm).to.include("cluster-os-completions.socket").and.not.include("@.service");
+  });
+
+  for (const name of ["cluster-os", "cluster-os-environments"])
+    for (const isMounted of [false, true])
+      it(`purges the state of ${name}${isMounted ? " from a mount point" : ""}`, async () => {
+        const postrm = await readFile(join(REPOSITORY, "infra/deb", name, "postrm"), "utf8");
+        const confined = fill(postrm, { UNITS: "" }).replaceAll(
+          /(?<=[ =])\/(etc|var|run)\//g,
+          `${folder}/$1/`,
+        );
+        await writeFile(join(folder, "postrm"), confined);
+        const state = `var/lib/${name}`;
+        const script = `mkdir -p ${state}; ${isMounted ? `mount -t tmpfs tmpfs ${state};` : ""}
+          mkdir ${state}/.keys; touch ${state}/.keys/one; sh postrm purge; find var/lib -mindepth 1`;
+        const left = execFileSync("unshare", ["--mount", "sh", "-ec", script], {
+          cwd: folder,
+          encoding: "utf8",
+        });
+        expect(left).to.equal(isMounted ? `${state}\n` : "");
+      });
+});
+
 describe("deb: units", () => {
   const cases = [
     {
