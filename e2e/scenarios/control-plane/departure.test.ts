@@ -5,6 +5,7 @@ import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { findParts, machineOf } from "../../support/machines.ts";
 import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { nodeStates, onMachine } from "../../support/slurm.ts";
 
 describe("servers that go", function () {
   this.timeout(6 * MINUTE_MS);
@@ -57,10 +58,17 @@ describe("servers that go", function () {
     expect(members.find(({ name }) => name === leaverName)?.status).to.equal("left");
   });
 
+  it("SLURM drains it", async () => {
+    const sinfo = ["sinfo", "--noheader", `--nodes=${leaverName}`, "--format=%E"];
+    const reason = (): Promise<string> => onMachine(witness.number, ...sinfo).catch(() => "");
+    await timed("the drain", async () => (await reason()).includes("the node has left the cluster"));
+  });
+
   it("comes back as a worker", async () => {
     await must(["join", `m${leaver.number}`]);
     await timed("all are Ready", () => allReady(4));
     expect(await etcdVoters(witness.number)).to.not.include(leaverName);
+    await timed("all are idle", async () => (await nodeStates(witness.number))?.["idle"] === 4);
   });
 
   it("is drained for maintenance: another worker takes its place, and it goes on as a worker", async () => {
