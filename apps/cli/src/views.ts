@@ -23,7 +23,7 @@ export function renderStatus(
 ): string {
   const witness = seen.find(({ status }) => status?.mesh !== undefined)?.status;
   const sections = [
-    renderHead(cluster),
+    renderHead(seen, cluster),
     renderMachines(seen, cluster),
     renderAutopilot(cluster?.controlPlane.autopilot),
     witness?.mesh === undefined ? "" : renderMesh(witness.name, witness.mesh, nowMs),
@@ -70,13 +70,15 @@ export function renderMesh(witness: string, mesh: MeshStatus, nowMs: number): st
   return title + table;
 }
 
-function renderHead(cluster: ClusterStatus | undefined): string {
+function renderHead(seen: readonly Seen[], cluster: ClusterStatus | undefined): string {
   if (cluster?.clusterId === undefined) return "No cluster yet.\n";
   const { voters, leader } = cluster.controlPlane;
   const healthy = voters.filter((voter) => voter.healthy).length;
-  const led = leader === undefined ? "no leader known" : `led by ${leader}`;
+  // Workers do not query etcd, so they never know its leader.
+  const isServerView = seen.some(({ status }) => status?.role === "server");
+  const led = leader !== undefined ? `, led by ${leader}` : isServerView ? ", no leader known" : "";
   const nodes = quantity(cluster.nodes.length, "node");
-  return `Cluster ${cluster.clusterId}: ${nodes}, ${healthy} of ${voters.length} voters healthy, ${led}\n`;
+  return `Cluster ${cluster.clusterId}: ${nodes}, ${healthy} of ${voters.length} voters healthy${led}\n`;
 }
 
 /** What becomes of the control plane next, and why nothing does. */

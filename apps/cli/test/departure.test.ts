@@ -42,6 +42,18 @@ describe("cluster-os leave", () => {
     expect(machine.ran).to.deep.equal(['leave {"anyway":true}']);
   });
 
+  it("warns only if a single voter may remain", async () => {
+    const stderrOf = async (words: string, voters: readonly string[]) =>
+      (await type(words, { lab: new FakeLab(server(2, {}, voters)) })).stderr;
+    expect(await stderrOf("leave m2 --anyway", NAMES)).to.include(
+      `unless a worker replaces ${SECOND}, one etcd voter remains`,
+    );
+    expect(await stderrOf("leave m2", NAMES)).to.not.include("Warning");
+    for (const voters of [[FIRST, NAMES[2], "n-d"], [SECOND], [...NAMES, "n-d", "n-e"]]) {
+      expect(await stderrOf("leave m2 --anyway", voters), voters.join()).to.not.include("Warning");
+    }
+  });
+
   it("tells what the machine waits for, each thing once", async () => {
     const machine = server(2);
     machine.leaving = async () => {

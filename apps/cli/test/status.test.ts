@@ -17,6 +17,18 @@ describe("status", () => {
     );
   });
 
+  it("reports an unknown etcd leader only if a server was asked", async () => {
+    const cluster = clusterStatus();
+    const { voters, learners } = cluster.controlPlane;
+    const headOn = async (role: "server" | "worker") => {
+      const machines = [new FakeMachine(1, nodeStatus(1, { role }))];
+      const lab = know(machines, { ...cluster, controlPlane: { voters, learners } });
+      return (await type("status", { lab })).stdout.split("\n")[0];
+    };
+    expect(await headOn("server")).to.match(/3 of 3 voters healthy, no leader known$/);
+    expect(await headOn("worker")).to.match(/3 of 3 voters healthy$/);
+  });
+
   it("says what happened when a machine lost its power", async () => {
     const machines = three();
     if (machines[0]) machines[0].on = false;

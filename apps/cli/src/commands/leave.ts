@@ -1,3 +1,4 @@
+import type { NodeStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
@@ -28,6 +29,7 @@ export const leave: Command = {
     const machine = await findMachine(positionals[0], context);
     const api = await machine.api();
     await requireOtherCopies(machine, context);
+    if (values.anyway === true) warnOfSingleVoter(await api.status(), context);
     const answered = new AbortController();
     const telling = tellWhatItWaitsFor(machine, context, answered.signal);
     try {
@@ -41,11 +43,20 @@ export const leave: Command = {
   },
 };
 
+/** The warning comes first, because a node that has left cannot see the remaining voters. */
+function warnOfSingleVoter({ name, controlPlane: { voters } }: NodeStatus, context: Context): void {
+  const isVoter = voters.some((voter) => voter.name === name);
+  if (!isVoter || voters.length < 2 || voters.length > 3) return;
+  context.stderr.write(
+    `Warning: unless a worker replaces ${name}, one etcd voter remains. The Kubernetes API stops if that node is powered off.\n`,
+  );
+}
+
 function ask(api: LocalApi, anyway: boolean) {
   return api.leave(anyway ? { anyway } : {});
 }
 
-/** A promotion takes half a minute: so long nobody likes to hear nothing. */
+/** Shows progress, because the promotion of a replacement takes half a minute. */
 async function tellWhatItWaitsFor(machine: Machine, context: Context, signal: AbortSignal): Promise<void> {
   const progress = openProgress(context.stderr, () => context.clock.now());
   let told: string | undefined;
