@@ -147,7 +147,7 @@ describe(`${NODES} machines with kernels of their own`, function () {
 
   (PART === "machines" ? describe.skip : describe)("as a Kubernetes cluster", () => {
     it("form it, and become Ready ClusterNodes", async () => {
-      await allReady(withPower(), 35 * MINUTE_MS);
+      await allReady(withPower(), 20 * MINUTE_MS);
     });
 
     it("run their node agents", async () => {
