@@ -5,6 +5,8 @@ import type { OsdDump } from "./output.ts";
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 export const MIN_OSD_BYTES = 2 * GIB;
+/** Well above the kubelet's eviction threshold of 1 GiB, because images and logs keep growing. */
+const MIN_RESERVE_BYTES = 4 * GIB;
 
 /** Written before the first byte of an OSD, and deleted after its last. Only what a record covers is ever erased. */
 export const OsdRecord = z.object({
@@ -38,7 +40,10 @@ export interface OsdFileInput {
   readonly limitBytes: number | undefined;
 }
 
-/** The size of an OSD's file, or 0 if there is no room. A fifth of the disk stays free: the kubelet evicts pods at 15%. */
+/**
+ * The size of an OSD's file, or 0 if there is no room. Without a limit, a fifth of the disk stays free, because the kubelet
+ * deletes unused images once 85% is used.
+ */
 export function osdFileBytes({
   totalBytes,
   freeBytes,
@@ -46,7 +51,7 @@ export function osdFileBytes({
   maxBytes,
   limitBytes,
 }: OsdFileInput): number {
-  const reserve = limitBytes === undefined ? Math.max(4 * GIB, totalBytes / 5) : GIB;
+  const reserve = Math.max(MIN_RESERVE_BYTES, limitBytes === undefined ? totalBytes / 5 : 0);
   const share = (totalBytes * sharePercent) / 100;
   const bytes = Math.min(share, freeBytes - reserve, maxBytes ?? Infinity, limitBytes ?? Infinity);
   return bytes < MIN_OSD_BYTES ? 0 : Math.floor(bytes / MIB) * MIB;

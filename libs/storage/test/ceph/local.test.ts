@@ -50,6 +50,14 @@ describe("a node's own decisions", () => {
     ]);
   });
 
+  it("leaves 4 GiB free on a disk that lab nodes share, so that the kubelet does not evict pods", () => {
+    const disk = { totalBytes: 250 * GIB, sharePercent: 50, maxBytes: undefined, limitBytes: 3 * GIB };
+    const sizes = [3.5, 5.9, 6, 7, 20].map(
+      (free) => ceph.osdFileBytes({ ...disk, freeBytes: free * GIB }) / GIB,
+    );
+    expect(sizes).to.deep.equal([0, 0, 2, 3, 3]);
+  });
+
   it("joins the monitors in turn, but does not wait for ever", () => {
     const map = healthy().monitors;
     const as = (n: number) => ({ ...desired(undefined, [1, 4, 5]), node: peer(n) });
