@@ -34,6 +34,8 @@ export type UpOptions = Artifacts & {
   readonly config: string;
   /** Adds a router and a laptop. Without it, machines have only IPv6 link-local addresses. */
   readonly lan?: LanSettings;
+  /** The features that `debs` include. Some need much more disk space. */
+  readonly features?: readonly string[];
   /** Chosen by what the host has, if left out. Emulated machines have version 2. */
   readonly cgroupMode?: CgroupMode;
   /** Hears of every step when it is done. */
@@ -41,7 +43,7 @@ export type UpOptions = Artifacts & {
 };
 
 /** What is to run, as far as one has to know it to say whether it can. */
-export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode" | "lan"> & {
+export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode" | "lan" | "features"> & {
   readonly driver: DriverName;
   readonly memoryMib?: number;
 };
@@ -76,7 +78,8 @@ export class Lab {
    * whoever has to build something for it asks before.
    */
   async check(wanted: Wanted): Promise<void> {
-    await this.#checkHost(wanted);
+    // An earlier lab's machines hold space that `up` will free.
+    await this.#checkHost((await this.#store.isThere()) ? { ...wanted, features: [] } : wanted);
   }
 
   /**
@@ -88,12 +91,14 @@ export class Lab {
       throw new LabError(`a lab has 1 to ${MOST_NODES} machines, not ${options.nodes}`);
     }
     const step = stepper(options.onStep);
-    const cgroupMode = await this.#checkHost(options);
+    const cgroupMode = await this.#checkHost({ ...options, features: [] });
     step("checked this host");
     await using _lock = await this.#lock();
     await this.#refuseSecond();
     if (await this.#clean()) step("removed what an earlier attempt left");
     const make = await this.#prepare(options, cgroupMode, step);
+    // Only now is the free space known: earlier machines are removed, and the packages are installed.
+    if (options.features?.length) await this.#checkHost(options);
     await this.#store.create();
     const lab: LabState = {
       version: 2,
@@ -207,12 +212,23 @@ export class Lab {
     return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.folder };
   }
 
-  async #checkHost({ nodes, driver, memoryMib, cgroupMode, lan }: Wanted): Promise<CgroupMode> {
+  async #checkHost({
+    nodes,
+    driver,
+    memoryMib,
+    cgroupMode,
+    lan,
+    features = [],
+  }: Wanted): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
     const facts = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
-    const problems = findProblems(facts, { driver, machines: nodes, ...memory }, this.#store.folder);
+    const problems = findProblems(
+      facts,
+      { driver, machines: nodes, features, ...memory },
+      this.#store.folder,
+    );
     if (problems.length > 0) {
       throw new LabError(
         `this host cannot run a lab: ${problems.map(({ what, hint }) => `${what} (${hint})`).join("; ")}`,

@@ -26,6 +26,8 @@ export interface Demand {
   readonly machines: number;
   /** What each machine takes of the memory from its first moment on: emulated ones only. */
   readonly memoryBytes?: number;
+  /** The feature packages on the machines, such as "storage". */
+  readonly features?: readonly string[];
 }
 
 export interface Problem {
@@ -33,12 +35,29 @@ export interface Problem {
   readonly hint: string;
 }
 
+const GIB = 2 ** 30;
+
 /** The free space asked for: a machine writes its images, journal and etcd. */
 export const BYTES_PER_MACHINE = 700 * 2 ** 20;
 
+/** What a feature adds on each machine: the OSD's file (CLUSTER_OS_STORAGE_SIZE in infra/lab), and JupyterHub's images. */
+const FEATURE_BYTES: Readonly<Record<string, number>> = { storage: 3 * GIB, jupyter: GIB };
+
+/** Below this, the kubelet evicts pods and deletes finished containers with their logs. */
+const EVICTION_BYTES = GIB;
+/** The storage agent leaves this much free. Software environments use part of it. */
+const STORAGE_RESERVE_BYTES = 4 * GIB;
+
+/** The free space that the machines need. Containers see the host's disk as their own, so a reserve must stay free on it. */
+function diskBytes({ driver, machines, features = [] }: Demand): number {
+  const each = features.reduce((sum, name) => sum + (FEATURE_BYTES[name] ?? 0), BYTES_PER_MACHINE);
+  const reserve = features.includes("storage") ? STORAGE_RESERVE_BYTES : EVICTION_BYTES;
+  return machines * each + (driver === "nspawn" ? reserve : 0);
+}
+
 /** Why such machines cannot run on this host, and what to do about each reason. Empty: they can. */
 export function findProblems(facts: HostFacts, demand: Demand, stateFolder: string): Problem[] {
-  const { driver, machines, memoryBytes = 0 } = demand;
+  const { driver, machines, memoryBytes = 0, features = [] } = demand;
   // Without root nothing else was worth finding out.
   if (!facts.isRoot)
     return [
@@ -85,11 +104,11 @@ export function findProblems(facts: HostFacts, demand: Demand, stateFolder: stri
     `the host's /dev/null has mode 0${facts.nullMode.toString(8)}, which machines would inherit`,
     "repair it: chmod 0666 /dev/null",
   );
-  const neededBytes = machines * BYTES_PER_MACHINE;
+  const neededBytes = diskBytes(demand);
   refuse(
     facts.freeBytes < neededBytes,
     `${stateFolder} has ${mebibytes(facts.freeBytes)} MiB free, and ${machines} machines need ${mebibytes(neededBytes)} MiB`,
-    "free some space, or put the lab elsewhere with CLUSTER_OS_LAB_DIR",
+    `free some space, ${features.length > 0 ? "use --features none, " : ""}or put the lab elsewhere with CLUSTER_OS_LAB_DIR`,
   );
   const neededMemory = machines * memoryBytes;
   refuse(

@@ -1,6 +1,8 @@
 import { expect } from "chai";
 import { BYTES_PER_MACHINE, findProblems, type Demand, type HostFacts } from "../src/preflight.ts";
 
+const GIB = 2 ** 30;
+
 const GOOD: HostFacts = {
   isRoot: true,
   missingPrograms: [],
@@ -12,7 +14,7 @@ const GOOD: HostFacts = {
   hasIpv6: true,
   cgroupMode: "v1",
   nullMode: 0o666,
-  freeBytes: 3 * BYTES_PER_MACHINE,
+  freeBytes: 3 * BYTES_PER_MACHINE + GIB,
   availableBytes: 6 * 2 ** 30,
 };
 
@@ -53,9 +55,27 @@ describe("findProblems", () => {
     { name: "no controllers", facts: { cgroupMode: undefined }, expected: ["neither cgroup version"] },
     { name: "a spoilt /dev/null", facts: { nullMode: 0o600 }, expected: ["mode 0600"] },
     {
-      name: "too little space",
-      facts: { freeBytes: 3 * BYTES_PER_MACHINE - 1 },
-      expected: ["3 machines need"],
+      name: "too little space above the kubelet's eviction threshold",
+      facts: { freeBytes: 3 * BYTES_PER_MACHINE + GIB - 1 },
+      expected: ["3 machines need 3124 MiB (free some space, or put"],
+    },
+    {
+      name: "too little space for OSDs and notebook images",
+      facts: { freeBytes: 18 * GIB },
+      demand: { ...DEMAND, machines: 4, features: ["storage", "jupyter", "environments"] },
+      expected: ["4 machines need 23280 MiB (free some space, use --features none,"],
+    },
+    {
+      name: "just enough space for OSDs",
+      facts: { freeBytes: 3 * BYTES_PER_MACHINE + 13 * GIB },
+      demand: { ...DEMAND, features: ["storage"] },
+      expected: [],
+    },
+    {
+      name: "emulated machines need no reserve on the host's disk",
+      facts: { freeBytes: 3 * BYTES_PER_MACHINE },
+      demand: EMULATED,
+      expected: [],
     },
     {
       name: "all that is wrong at once",

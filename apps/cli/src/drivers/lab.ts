@@ -53,7 +53,13 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
       const choice = features ?? (env["CLUSTER_OS_FEATURES"] || undefined);
       const chosen = chooseFeatures(choice, await findFeatures(repository), driver);
       const { memoryMib } = machineSizeFrom(env);
-      await lab.check({ nodes, driver, ...(lan && { lan }), ...(driver === "qemu" ? { memoryMib } : {}) });
+      await lab.check({
+        nodes,
+        driver,
+        features: chosen,
+        ...(lan && { lan }),
+        ...(driver === "qemu" ? { memoryMib } : {}),
+      });
       await buildLab(repository, driver, env, onStep);
       const artifacts = await findArtifacts(repository, env, driver, chosen);
       const mirror = lan && chosen.includes("environments") ? await tryMirror(repository, onStep) : undefined;
@@ -61,6 +67,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         ...artifacts,
         nodes,
         config,
+        features: chosen,
         ...(lan && { lan }),
         onStep: ({ what }) => onStep(what),
       });
