@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
+import { Notifier } from "../src/trigger.ts";
 import { Loop, whenChanged } from "../src/drivers/loop.ts";
 
 const common = { name: "test", clock: systemClock, rng: seededRng(1), logger: silentLogger };
@@ -23,6 +24,33 @@ describe("Loop", () => {
     loop.poke();
     loop.poke();
     await waitFor(() => rounds >= 3, { what: "the next poked round", timeoutMs: 8000, everyMs: 1 });
+  });
+
+  it("runs again after an event that arrives during a round, and unsubscribes when it stops", async () => {
+    const changes = new Notifier();
+    let rounds = 0;
+    const round = (): Promise<void> => {
+      rounds += 1;
+      if (rounds === 1) changes.notify();
+      return Promise.resolve();
+    };
+    const loop = new Loop({ ...common, round, triggers: [changes.trigger] });
+    await waitFor(() => rounds === 2, { what: "the triggered round", timeoutMs: 8000, everyMs: 1 });
+    await loop[Symbol.asyncDispose]();
+    expect(changes.hasSubscribers).to.equal(false);
+  });
+
+  it("pauses between the rounds of a loop that triggers itself", async () => {
+    const changes = new Notifier();
+    const starts: number[] = [];
+    const round = (): Promise<void> => {
+      starts.push(performance.now());
+      changes.notify();
+      return Promise.resolve();
+    };
+    await using _loop = new Loop({ ...common, round, triggers: [changes.trigger] });
+    await waitFor(() => starts.length >= 4, { what: "four rounds", timeoutMs: 8000, everyMs: 5 });
+    expect(starts[3]! - starts[0]!).to.be.above(150);
   });
 
   it("goes on after a round that throws", async () => {

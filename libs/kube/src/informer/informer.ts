@@ -6,6 +6,7 @@ import {
   type Logger,
   type Rng,
 } from "@cluster-os/std";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { delay } from "@cluster-os/std/drivers";
 import type { KubeClient, Selection } from "../client/client.ts";
 import { KubeError } from "../client/error.ts";
@@ -72,6 +73,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #stop = new AbortController();
   readonly #synced = Promise.withResolvers<void>();
+  readonly #changes = new Notifier();
   #running: Promise<void> | undefined;
   /** All events up to this version are in the store. */
   #version: string | undefined;
@@ -88,13 +90,19 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
       onHandlerError: (error) =>
         this.#logger.error("a watch event handler failed", { error: describeError(error) }),
     });
-    // Nobody may be waiting when it is stopped.
+    this.store.onChange(() => {
+      if (this.hasSynced) this.#changes.notify();
+    });
+    // There may be no waiter when the informer is stopped.
     this.#synced.promise.catch(() => {});
   }
 
   get resource(): Resource<T> {
     return this.#options.resource;
   }
+
+  /** Fires after the first list, even an empty one, and after each change of the store. */
+  readonly changed: Trigger = (fire) => this.#changes.trigger(fire);
 
   get hasSynced(): boolean {
     return this.store.hasSynced;
@@ -166,6 +174,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#version = version;
     this.store.markSynced();
     this.#synced.resolve();
+    this.#changes.notify();
     this.#options.metrics?.listed(this.resource.plural);
     return "done";
   }

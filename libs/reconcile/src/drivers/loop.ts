@@ -1,9 +1,19 @@
 import { isDeepStrictEqual } from "node:util";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
-import { delay } from "@cluster-os/std/drivers";
 import { pauseMs, type Pacing } from "../pace.ts";
+import { anyOf, type Trigger } from "../trigger.ts";
 
-export interface LoopOptions {
+/** The default period. It leaves ten seconds to repair, within a minute, a change that no trigger reports. */
+export const RESYNC_MS = 50_000;
+
+/** The shortest pause before a triggered round. It merges bursts of events, and bounds a loop that triggers itself. */
+const TRIGGERED_PAUSE_MS = 100;
+
+/** A longer timeout overflows, and fires at once. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** What a loop does, and when. */
+export interface LoopSpec {
   /** What the loop reconciles, for the log: "mesh". */
   readonly name: string;
   /**
@@ -11,8 +21,13 @@ export interface LoopOptions {
    * milliseconds that replaces `everyMs` once.
    */
   readonly round: (signal: AbortSignal) => Promise<number | void>;
-  /** The period in milliseconds. {@link Loop.poke} starts a round earlier. */
-  readonly everyMs: number;
+  /** The events that start a round early. The loop subscribes before its first round, so it misses none. */
+  readonly triggers?: readonly Trigger[];
+  /** The period in milliseconds. Default: {@link RESYNC_MS}. */
+  readonly everyMs?: number;
+}
+
+export interface LoopOptions extends LoopSpec {
   /** Default: "pause". */
   readonly pacing?: Pacing;
   readonly clock: Pick<Clock, "now">;
@@ -21,8 +36,8 @@ export interface LoopOptions {
 }
 
 /**
- * A level-triggered control loop for host daemons. Rounds never overlap, a failed round is retried with backoff, and a
- * poke is never lost. The same error in consecutive rounds is logged once.
+ * A level-triggered control loop for host daemons. Rounds never overlap, a failed round is retried with backoff, and an
+ * event is never lost. The same error in consecutive rounds is logged once.
  */
 export class Loop implements AsyncDisposable {
   readonly #options: LoopOptions;
@@ -30,7 +45,8 @@ export class Loop implements AsyncDisposable {
   readonly #signal: AbortSignal;
   /** Resolves when the loop has stopped and its last round has ended. */
   readonly stopped: Promise<void>;
-  #poked = false;
+  /** Set if a poke ("now") or a trigger ("soon") has arrived since the last round started. */
+  #requested: "now" | "soon" | undefined;
   #wake: () => void = () => {};
 
   /** Starts the first round at once. The loop runs until it is disposed of, or `until` is aborted. */
@@ -41,9 +57,9 @@ export class Loop implements AsyncDisposable {
     this.stopped = this.#run();
   }
 
-  /** Something changed: run a round soon. */
+  /** Runs a round as soon as possible. Prefer {@link LoopSpec.triggers}, which keep the cause next to the loop. */
   poke(): void {
-    this.#poked = true;
+    this.#requested = "now";
     this.#wake();
   }
 
@@ -53,13 +69,17 @@ export class Loop implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const { name, round, pacing = "pause", clock, rng, logger } = this.#options;
+    const { name, round, triggers = [], pacing = "pause", clock, rng, logger } = this.#options;
+    using _subscription = anyOf(...triggers)(() => {
+      this.#requested ??= "soon";
+      this.#wake();
+    });
     let failures = 0;
     let lastError = "";
     while (!this.#signal.aborted) {
-      this.#poked = false;
+      this.#requested = undefined;
       const startedAt = clock.now();
-      let { everyMs } = this.#options;
+      let { everyMs = RESYNC_MS } = this.#options;
       try {
         everyMs = (await round(this.#signal)) ?? everyMs;
         if (failures > 0) logger.info("reconciliation succeeded again", { loop: name, failures });
@@ -77,14 +97,25 @@ export class Loop implements AsyncDisposable {
     }
   }
 
-  /** A poke ends a regular pause, but not the backoff after a failure. */
-  async #pause(ms: number, isPokeable: boolean): Promise<void> {
-    if (this.#signal.aborted || (isPokeable && this.#poked)) return;
-    const woken = new AbortController();
-    this.#wake = () => {
-      if (isPokeable || this.#signal.aborted) woken.abort();
-    };
-    await delay(ms, woken.signal).catch(() => {});
+  /** A poke or a trigger shortens a regular pause, but not the backoff after a failure. */
+  async #pause(ms: number, isInterruptible: boolean): Promise<void> {
+    const shortestMs = isInterruptible ? Math.min(ms, TRIGGERED_PAUSE_MS) : ms;
+    const startedAt = performance.now();
+    await this.#sleep(ms, () => isInterruptible && this.#requested !== undefined);
+    const remainingMs = shortestMs - (performance.now() - startedAt);
+    if (remainingMs >= 1) await this.#sleep(remainingMs, () => isInterruptible && this.#requested === "now");
+  }
+
+  async #sleep(ms: number, isOver: () => boolean): Promise<void> {
+    if (this.#signal.aborted || isOver()) return;
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, Math.min(ms, LONGEST_TIMER_MS));
+      this.#wake = () => {
+        if (!this.#signal.aborted && !isOver()) return;
+        clearTimeout(timer);
+        resolve();
+      };
+    });
     this.#wake = () => {};
   }
 }
@@ -94,7 +125,10 @@ export function repeat(options: Omit<LoopOptions, "pacing">, signal: AbortSignal
   return new Loop({ ...options, pacing: "interval" }, signal).stopped;
 }
 
-/** A round that calls `act` only when the result of `look` has changed. It shields a costly loop from frequent pokes. */
+/**
+ * A round that calls `act` only when the result of `look` has changed.
+ * @deprecated Use the trigger `distinct`.
+ */
 export function whenChanged(look: () => unknown, act: () => void): () => Promise<void> {
   let before: unknown;
   return () => {

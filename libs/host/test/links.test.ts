@@ -1,0 +1,29 @@
+import { expect } from "chai";
+import { runProgram } from "../src/index.ts";
+
+describe("linkChanged", () => {
+  it("fires for a new address, and lets the process exit after the last subscriber", async () => {
+    const script = `
+      import { linkChanged, runProgram } from ${JSON.stringify(import.meta.resolve("../src/index.ts"))};
+      let fired = Promise.withResolvers();
+      const subscription = linkChanged(() => fired.resolve());
+      await fired.promise;
+      fired = Promise.withResolvers();
+      let isSeen = false;
+      void fired.promise.then(() => (isSeen = true));
+      for (let host = 1; !isSeen && host < 250; host += 1) await runProgram("ip", ["address", "add", "192.0.2." + host, "dev", "lo"]);
+      await fired.promise;
+      subscription[Symbol.dispose]();
+      console.log("fired");`;
+    const node = [
+      process.execPath,
+      "--conditions=@cluster-os/source",
+      "--input-type=module",
+      "--eval",
+      script,
+    ];
+    expect(
+      await runProgram("unshare", ["--net", "--map-root-user", ...node], { timeoutMs: 50_000 }),
+    ).to.equal("fired");
+  }).timeout(60_000);
+});
