@@ -4,6 +4,7 @@ import {
   NEW_CLUSTER_SETTINGS,
   type ClusterConfigurationSpec,
 } from "@cluster-os/api";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 
@@ -24,6 +25,9 @@ export class ClusterSettings {
   #known: ClusterConfigurationSpec | undefined;
   #problem: string | undefined;
   readonly #listeners: ((spec: ClusterConfigurationSpec) => void)[] = [];
+  readonly #changes = new Notifier();
+  /** Fires after {@link current} or {@link problem} has changed. */
+  readonly changed: Trigger = this.#changes.trigger;
 
   private constructor(options: ClusterSettingsOptions) {
     this.#options = options;
@@ -65,14 +69,17 @@ export class ClusterSettings {
     const { logger } = this.#options;
     const parsed = ClusterConfigurationSpecSchema.safeParse(written ?? {});
     const problem = parsed.success ? undefined : describeIssues(parsed.error.issues);
-    if (problem !== undefined && problem !== this.#problem)
+    const isNewProblem = problem !== this.#problem;
+    if (problem !== undefined && isNewProblem)
       logger.error("cannot read the ClusterConfiguration; using the last known settings", { problem });
     this.#problem = problem;
+    if (isNewProblem) this.#changes.notify();
     if (!parsed.success) return;
     for (const listener of this.#listeners) listener(parsed.data);
     if (isDeepStrictEqual(parsed.data, this.#known)) return;
     logger.info("applied the ClusterConfiguration", { spec: parsed.data });
     this.#known = parsed.data;
+    this.#changes.notify();
     await this.#keep(parsed.data);
   }
 

@@ -44,6 +44,20 @@ describe("the settings that all machines share", () => {
   const open = (file: ClusterConfigFile = {}): Promise<ClusterSettings> =>
     ClusterSettings.open({ path, seed: settingsOfFile(file), logger: silentLogger });
 
+  it("fire their trigger after each change, and not after a repeated read", async () => {
+    const settings = await open();
+    const seen: [number, boolean][] = [];
+    using _subscription = settings.changed(() =>
+      seen.push([settings.current.servers.maximum, settings.problem !== undefined]),
+    );
+    for (const maximum of [1, 1, 2, 2, 1]) await settings.follow({ servers: { maximum } });
+    expect(seen).to.deep.equal([
+      [1, false],
+      [1, true],
+      [1, false],
+    ]);
+  });
+
   it("are those of the machine's own file until the object was read, and never again", async () => {
     const settings = await open({ maxServers: 1 });
     expect(settings.current.servers.maximum).to.equal(1);

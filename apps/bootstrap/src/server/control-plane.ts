@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { NAMESPACE, serverUser, SERVERS_GROUP, type ConfigUser } from "@cluster-os/api";
 import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
@@ -5,6 +6,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import { LABELS_OF_SERVERS, type Distribution } from "@cluster-os/kubernetes";
 import type { KubeClient, Node } from "@cluster-os/kube";
 import { MAX_INDEX } from "@cluster-os/mesh";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { JoinSlot } from "../kubernetes/join-slot.ts";
@@ -90,6 +92,10 @@ export class ControlPlane {
   #isGoing = false;
   /** Whether this process has seen that what it brings is installed, or something newer. */
   #isInstalled = false;
+  readonly #changes = new Notifier();
+  #published: { readonly kube: KubeClient | undefined; readonly state: unknown } | undefined;
+  /** Fires after {@link leads}, {@link kube}, {@link slot} or {@link autopilot} has changed. */
+  readonly changed: Trigger = this.#changes.trigger;
 
   constructor(options: ControlPlaneOptions) {
     this.#options = options;
@@ -165,7 +171,23 @@ export class ControlPlane {
   }
 
   async round(signal: AbortSignal): Promise<void> {
-    if (!this.#options.isReady()) return;
+    try {
+      if (this.#options.isReady()) await this.#reconcile(signal);
+    } finally {
+      this.#publish();
+    }
+  }
+
+  #publish(): void {
+    const { kube, leads, autopilot } = this;
+    const state = { leads, autopilot: autopilot && { ...autopilot, at: 0 } };
+    const before = this.#published;
+    if (before && before.kube === kube && isDeepStrictEqual(before.state, state)) return;
+    this.#published = { kube, state };
+    this.#changes.notify();
+  }
+
+  async #reconcile(signal: AbortSignal): Promise<void> {
     const kube = await this.#open(signal);
     const { view, settings, trust } = this.#options;
     await this.#configuration?.read();
