@@ -1,6 +1,6 @@
 /**
- * Lists the public surface of a checkout, one item per line. compatibility.test.ts compares it with the list of the last release. To
- * write that list, run this on a checkout of the release in which `npm ci` has run:
+ * Lists the public surface of a checkout, one item per line. compatibility.test.ts compares it with the list of all releases. To
+ * add a release, run this in a checkout of it in which `npm ci` has run. Its surface includes that of the earlier releases:
  *
  *     node --conditions=@cluster-os/source tools/repository/compatibility-surface.ts CHECKOUT >tools/repository/compatibility-released.txt
  */
