@@ -7,7 +7,7 @@ import { POD_PROGRAMS } from "../deb/bundle.ts";
 import { CHART, renderChart, renderManifests } from "../deb/chart.ts";
 import { helm } from "../deb/helm.ts";
 
-const IMAGE = "registry.local/cluster-os/operators:0.1.0-abc";
+const IMAGE = "registry.local/cluster-os/operators:0.2.0-abc";
 
 const ROLES: readonly string[] = ["ClusterRole", "Role"];
 
@@ -52,7 +52,7 @@ describe("the Helm chart cluster-os", function () {
   this.timeout(120_000);
   let objects: readonly ChartObject[];
   before(async () => {
-    objects = (await renderManifests({ version: "0.1.0", image: IMAGE })).objects as readonly ChartObject[];
+    objects = (await renderManifests({ version: "0.2.0", image: IMAGE })).objects as readonly ChartObject[];
   });
   const find = (kind: string, name: string): ChartObject =>
     objects.find((object) => object.kind === kind && object.metadata.name === name) as ChartObject;
@@ -71,7 +71,7 @@ describe("the Helm chart cluster-os", function () {
 
   it("two renderings have one digest, another image another", async () => {
     const digest = async (image: string): Promise<string> =>
-      (await renderManifests({ version: "0.1.0", image })).digest;
+      (await renderManifests({ version: "0.2.0", image })).digest;
     expect(await digest(IMAGE))
       .to.equal(await digest(IMAGE))
       .and.not.equal(await digest(`${IMAGE}d`));

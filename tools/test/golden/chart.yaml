@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -45,7 +45,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -63,7 +63,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: v1
@@ -75,7 +75,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
@@ -88,7 +88,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 automountServiceAccountToken: false
 ---
 # Source: cluster-os/templates/service-account.yaml
@@ -101,7 +101,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 # Only pods that say so get its token.
 automountServiceAccountToken: false
 ---
@@ -115,7 +115,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 # Only pods that say so get its token.
 automountServiceAccountToken: false
 ---
@@ -129,7 +129,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 # Only pods that say so get its token.
 automountServiceAccountToken: false
 ---
@@ -142,7 +142,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [""]
     resources: [nodes/metrics]
@@ -171,7 +171,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [metrics.k8s.io]
@@ -187,7 +187,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [""]
     resources: [namespaces, pods]
@@ -215,7 +215,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusternodes]
@@ -271,7 +271,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [jupyterhubs]
@@ -325,7 +325,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [""]
     resources: [configmaps, pods, secrets, serviceaccounts, services]
@@ -357,7 +357,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [slurmclusters]
@@ -397,7 +397,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusternodes, slurmclusters]
@@ -465,7 +465,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:metrics-server" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-metrics-server, namespace: kube-system }
@@ -479,7 +479,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:network-policy" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-network-policy, namespace: kube-system }
@@ -493,7 +493,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -512,7 +512,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -531,7 +531,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -550,7 +550,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -570,7 +570,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -596,7 +596,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -643,7 +643,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -685,7 +685,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
@@ -701,7 +701,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -741,7 +741,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -761,7 +761,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -781,7 +781,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -801,7 +801,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -821,7 +821,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -842,7 +842,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: cluster-os-metrics-server
@@ -860,7 +860,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: jupyterhub-operator
@@ -879,7 +879,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: clusternode-operator
@@ -899,7 +899,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: slurm-operator
@@ -919,7 +919,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: workspace-operator
@@ -939,7 +939,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: jupyterhub-operator
@@ -974,7 +974,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   revisionHistoryLimit: 3
   # The program exits on a kernel that cannot enforce policies, so its pod never counts as available.
@@ -989,7 +989,7 @@ spec:
         app.kubernetes.io/name: cluster-os-network-policy
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: cluster-os-network-policy
       priorityClassName: system-node-critical
@@ -1033,7 +1033,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # No `replicas`, so that an administrator's `kubectl scale` outlasts an upgrade.
   revisionHistoryLimit: 3
@@ -1047,7 +1047,7 @@ spec:
         app.kubernetes.io/name: cluster-os-metrics-server
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: cluster-os-metrics-server
       priorityClassName: system-cluster-critical
@@ -1107,7 +1107,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1127,7 +1127,7 @@ spec:
         app.kubernetes.io/name: clusternode-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: clusternode-operator
       automountServiceAccountToken: true
@@ -1172,7 +1172,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: operator
-          image: registry.local/cluster-os/operators:0.1.0-abc
+          image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
           args: [/usr/lib/cluster-os/clusternode-operator.js, --log-level, info]
           env:
@@ -1234,7 +1234,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1254,7 +1254,7 @@ spec:
         app.kubernetes.io/name: slurm-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: slurm-operator
       automountServiceAccountToken: true
@@ -1299,7 +1299,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: operator
-          image: registry.local/cluster-os/operators:0.1.0-abc
+          image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
           args: [/usr/lib/cluster-os/slurm-operator.js, --log-level, info]
           env:
@@ -1361,7 +1361,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1381,7 +1381,7 @@ spec:
         app.kubernetes.io/name: workspace-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: workspace-operator
       automountServiceAccountToken: true
@@ -1426,7 +1426,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: operator
-          image: registry.local/cluster-os/operators:0.1.0-abc
+          image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
           args: [/usr/lib/cluster-os/workspace-operator.js, --log-level, info]
           env:
@@ -1493,7 +1493,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Ignore
   paramKind: { apiVersion: cluster-os.dev/v1alpha1, kind: ClusterConfiguration }
@@ -2150,7 +2150,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: cluster-os-network-policy
   validationActions: [Warn]
