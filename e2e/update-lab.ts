@@ -59,8 +59,8 @@ async function installedOn(machine: Machine): Promise<readonly string[]> {
 async function updatePackages(names: readonly PackageName[], machines: readonly Machine[]): Promise<void> {
   const build = [join(REPOSITORY, "tools/deb/build.ts"), ...names];
   const { stdout: debs } = await execa(process.execPath, build, { lines: true, stderr: "inherit" });
-  // One at a time, as in a real upgrade.
-  for (const machine of machines) await installPackages(machine, debs);
+  // One node at a time, as in a real upgrade. The packages that were not named keep their older version.
+  for (const machine of machines) await installPackages(machine, debs, "--force-depends-version");
 }
 
 async function updateApp(app: string, owner: PackageName, machines: readonly Machine[]): Promise<void> {

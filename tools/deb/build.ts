@@ -3,10 +3,10 @@
  *
  *     node tools/deb/build.ts [--out FOLDER] [--apps FOLDER] [--kubernetes vX.Y] [PACKAGE...]
  *
- * Same inputs, same bytes; a package whose inputs are those of an earlier build is taken from there.
+ * The build is reproducible, and cached by its inputs. The version (see version.ts) is no input: it is set when a package is delivered.
  */
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CACHE, parse, REPOSITORY, USAGE, type Args } from "./args.ts";
@@ -40,27 +40,28 @@ import {
   type Bundled,
 } from "./stage.ts";
 import { bundleImagePrograms, stageImage } from "./stage-image.ts";
+import { withVersion } from "./stamp.ts";
 import { UNIT_FOLDER, unitsOf } from "./units.ts";
+import { readVersions, type Versions } from "./version.ts";
 
 // Folders that only exist to hold files get their mode from the umask, and with it the same bytes everywhere.
 process.umask(0o022);
 
 try {
   const args = parse(process.argv.slice(2));
-  const { version } = JSON.parse(await readFile(join(REPOSITORY, "package.json"), "utf8")) as {
-    version: string;
-  };
-  for (const name of args.packages) console.log(await build(name, version, args));
+  const versions = await readVersions(REPOSITORY);
+  for (const name of args.packages) console.log(await build(name, versions, args));
 } catch (error) {
   console.error(error instanceof TypeError ? `${error.message}\n${USAGE}` : error);
   process.exitCode = error instanceof TypeError ? 2 : 1;
 }
 
-async function build(name: PackageName, release: string, args: Args): Promise<string> {
+async function build(name: PackageName, versions: Versions, args: Args): Promise<string> {
   const kubernetes = await kubernetesOf(name, args.kubernetes);
   // Newer than the usual package of the same release: it is an upgrade of it.
   const isOther = name === "cluster-os-kubernetes" && args.kubernetes !== undefined;
-  const version = isOther ? `${release}+k${kubernetes?.slice(1)}` : release;
+  const suffix = isOther ? `+k${kubernetes?.slice(1)}` : "";
+  const version = versions.release + suffix;
   const file = `${name}_${version}_amd64.deb`;
   const work = await mkdtemp(join(tmpdir(), "cluster-os-deb-"));
   try {
@@ -92,7 +93,10 @@ async function build(name: PackageName, release: string, args: Args): Promise<st
       await requireCalledPrograms(root, units);
       await pack({ name, version, kubernetes, units, root, file: join(draft, file) });
     });
-    return await deliver(join(folder, file), args.out);
+    return await deliver(
+      await withVersion(join(folder, file), versions.of(name) + suffix),
+      join(args.out, file),
+    );
   } finally {
     await rm(work, { recursive: true, force: true });
   }

@@ -1,16 +1,6 @@
-import {
-  chmod,
-  copyFile,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  utimes,
-  writeFile,
-} from "node:fs/promises";
-import { basename, join, relative } from "node:path";
+import { existsSync } from "node:fs";
+import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
 import { execa } from "execa";
 import { REPOSITORY } from "./args.ts";
 import type { PackageName } from "./packages.ts";
@@ -67,22 +57,19 @@ async function conffilesOf(root: string): Promise<string[]> {
     .sort();
 }
 
-/** Copies a package to where it is wanted, unless it is there, and removes other versions of it. Returns its path. */
-export async function deliver(file: string, folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  const [name = ""] = basename(file).split("_");
-  for (const other of await readdir(folder)) {
-    if (other.startsWith(`${name}_`) && other.endsWith(".deb") && other !== basename(file))
-      await rm(join(folder, other));
+/** Writes a package to `destination` unless it is already there, and removes its other versions. Returns the path. */
+export async function deliver(content: Buffer, destination: string): Promise<string> {
+  const [directory, file] = [dirname(destination), basename(destination)];
+  await mkdir(directory, { recursive: true });
+  const [name = ""] = file.split("_");
+  for (const other of await readdir(directory)) {
+    if (other.startsWith(`${name}_`) && other.endsWith(".deb") && other !== file)
+      await rm(join(directory, other));
   }
-  const destination = join(folder, basename(file));
-  const wanted = await stat(file);
-  const there = await stat(destination).catch(() => undefined);
-  if (there?.size === wanted.size && Math.abs(there.mtimeMs - wanted.mtimeMs) < 1) return destination;
-  // Of each process its own: two may deliver the same at the same time.
+  if (existsSync(destination) && content.equals(await readFile(destination))) return destination;
+  // Two builds may deliver the same package at the same time.
   const draft = `${destination}.${process.pid}.new`;
-  await copyFile(file, draft);
-  await utimes(draft, wanted.atime, wanted.mtime);
+  await writeFile(draft, content);
   await rename(draft, destination);
   return destination;
 }

@@ -18,6 +18,7 @@ export interface PackageContents {
   readonly file: string;
   /** The package's name. */
   readonly name: string;
+  readonly version: string;
   /** The MD5 of each file that it installs, by path without the leading slash. dpkg records the same on installation. */
   readonly digests: ReadonlyMap<string, string>;
   readonly components: readonly Component[];
@@ -45,7 +46,8 @@ export async function readPackage(
     components.push({ name: "node", version, purl: `pkg:generic/node@${version}`, license: "MIT" });
   }
   const file = basename(deb);
-  return { file, name: file.replace(/_.*/, ""), digests, components };
+  const { stdout: version } = await execa("dpkg-deb", ["--field", deb, "Version"]);
+  return { file, name: file.replace(/_.*/, ""), version, digests, components };
 }
 
 /** What one file of a package or of a container image's layer records. */

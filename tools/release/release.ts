@@ -41,8 +41,8 @@ interface Run extends ReleaseOptions {
 export async function release(options: ReleaseOptions): Promise<void> {
   const { repository, signingKey, log, signal } = options;
   const dist = join(repository, "dist");
-  const { version } = await readJson<{ version: string }>(join(repository, "package.json"));
-  const debs = packageInputs(dist, version);
+  const manifest = await readJson<{ version: string }>(join(repository, "package.json"));
+  const debs = packageInputs(dist, manifest.version);
   const inputs = [...debs, ...MEDIA];
   requirePresent(dist, inputs);
   await requireNewerThanRecipes(repository);
@@ -65,6 +65,8 @@ export async function release(options: ReleaseOptions): Promise<void> {
     });
     const run = { ...options, draft, step };
     const packages = await checkPackages(run, debs);
+    // Unless the commit is tagged, this is the version of a development build.
+    const { version } = packages.find(({ name }) => name === "cluster-os") ?? manifest;
     const media = await checkMedia(run, packages);
     const contents = [
       ...packages.map(({ file, components }) => ({ name: file, components, includes: [] })),

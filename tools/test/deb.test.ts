@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, matchesGlob } from "node:path";
 import { expect } from "chai";
@@ -224,8 +224,13 @@ describe("deb: results kept by content", () => {
     const out = join(folder, "out");
     await mkdir(out);
     for (const name of ["p_1_amd64.deb", "p-extra_1_amd64.deb"]) await writeFile(join(out, name), "old");
-    await writeFile(join(folder, "p_2_amd64.deb"), "new");
-    expect(await deliver(join(folder, "p_2_amd64.deb"), out)).to.equal(join(out, "p_2_amd64.deb"));
+    const file = join(out, "p_2_amd64.deb");
+    expect(await deliver(Buffer.from("new"), file)).to.equal(file);
+    const { ino } = await stat(file);
+    await deliver(Buffer.from("new"), file);
+    expect((await stat(file)).ino).to.equal(ino);
+    await deliver(Buffer.from("NEW"), file);
+    expect(await readFile(file, "utf8")).to.equal("NEW");
     expect((await readdir(out)).sort()).to.deep.equal(["p-extra_1_amd64.deb", "p_2_amd64.deb"]);
   });
 });

@@ -23,6 +23,7 @@ import {
   createLogger,
   onShutdown,
   readFileIfExists,
+  readPackageVersion,
   systemClock,
   systemRng,
 } from "@cluster-os/std/drivers";
@@ -55,11 +56,12 @@ async function main(): Promise<void> {
   const names = new HostNames(SYSTEM_NAMES, name, logger.child({ part: "names" }));
   await names.keepHostName();
   steps.reach("identity");
+  const version = (await readPackageVersion(import.meta.dirname)) ?? packageJson.version;
   logger.info("bootstrap started", {
     node: name,
     nodeId: keys.identity.nodeId,
     isNew: keys.created,
-    version: packageJson.version,
+    version,
   });
   const clusterSettings = await ClusterSettings.open({
     path: settings.clusterConfigurationPath,
@@ -73,7 +75,7 @@ async function main(): Promise<void> {
     clusterSettings,
     keys,
     capabilities: await readCapabilities(),
-    version: packageJson.version,
+    version,
     names,
     mesh: await openMeshInterface({
       kernel: new KernelWireGuard(),

@@ -1,5 +1,5 @@
 /** `cluster-os`: chooses what commands touch, runs the one that was asked for, and leaves with its exit code. */
-import { systemClock, systemRng } from "@cluster-os/std/drivers";
+import { readPackageVersion, systemClock, systemRng } from "@cluster-os/std/drivers";
 import manifest from "../package.json" with { type: "json" };
 import type { Output } from "./command.ts";
 import { confirm } from "./drivers/confirm.ts";
@@ -15,7 +15,7 @@ process.exitCode = await runCommandLine(process.argv.slice(2), {
   stdout: outputTo(process.stdout),
   stderr: outputTo(process.stderr),
   program: repository === undefined ? "cluster-os" : "npx cluster-os",
-  version: manifest.version,
+  version: (await readPackageVersion(import.meta.dirname)) ?? manifest.version,
   lab: realLab({ repository, env: process.env }),
   thisMachine,
   readFile: readFileStart,

@@ -1,6 +1,8 @@
+const END = { text: "1", number: 0 };
+
 /** One build of what runs in the cluster. */
 export interface Installation {
-  /** Of the package: "0.1.0". */
+  /** The version of the cluster-os package. */
   readonly version: string;
   /** Of the objects: tells two builds of one version apart. */
   readonly digest: string;
@@ -16,18 +18,21 @@ export function isInstallationDue(installed: Installation | undefined, own: Inst
   return order > 0 || (order === 0 && own.digest !== installed.digest);
 }
 
-/** Negative when `left` is older. Three numbers count; a pre-release (`-rc1`) is older than its release. */
+/** Negative if `left` is older. It orders as dpkg does, except that `-rc1` marks a pre-release, like `~rc1`. */
 function compareVersions(left: string, right: string): number {
-  const [leftNumbers = "", leftPre] = left.split(/[-~]/, 2);
-  const [rightNumbers = "", rightPre] = right.split(/[-~]/, 2);
-  const a = leftNumbers.split(".").map((part) => Number.parseInt(part, 10));
-  const b = rightNumbers.split(".").map((part) => Number.parseInt(part, 10));
-  for (const index of [0, 1, 2]) {
-    const difference = (a[index] ?? 0) - (b[index] ?? 0);
-    if (difference !== 0) return difference;
+  const [a, b] = [partsOf(left), partsOf(right)];
+  for (let index = 0; index < Math.max(a.length, b.length); index += 1) {
+    const [one, other] = [a[index] ?? END, b[index] ?? END];
+    if (one.text !== other.text) return one.text < other.text ? -1 : 1;
+    if (one.number !== other.number) return one.number - other.number;
   }
-  if (leftPre === rightPre) return 0;
-  if (leftPre === undefined) return 1;
-  if (rightPre === undefined) return -1;
-  return leftPre < rightPre ? -1 : 1;
+  return 0;
+}
+
+/** Splits a version into pairs of text and number. The text is recoded, so that `<` sorts: tilde, end, letters, other characters. */
+function partsOf(version: string): readonly (typeof END)[] {
+  return [...version.matchAll(/(\D*)(\d*)/g)].map(([, text = "", digits]) => ({
+    text: text.replaceAll(/[^A-Za-z~-]/g, "|$&").replaceAll(/[~-]/g, "0") + END.text,
+    number: Number(digits),
+  }));
 }

@@ -1,7 +1,9 @@
 import { readFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { baseObjects, MANAGED_BY, NAMESPACE } from "@cluster-os/api";
 import { RESOURCES, type ConfigMap, type KubeClient, type KubeObject } from "@cluster-os/kube";
 import { patientPods } from "@cluster-os/kubernetes";
+import { readPackageVersion } from "@cluster-os/std/drivers";
 import type { Installation } from "./installation-plan.ts";
 import { applyObject } from "./kube.ts";
 
@@ -15,7 +17,8 @@ const RECORD = { name: "cluster-os-installed", namespace: NAMESPACE };
 
 export async function readManifests(path: string): Promise<Manifests> {
   try {
-    return JSON.parse(await readFile(path, "utf8")) as Manifests;
+    const manifests = JSON.parse(await readFile(path, "utf8")) as Manifests;
+    return { ...manifests, version: (await readPackageVersion(dirname(path))) ?? manifests.version };
   } catch (cause) {
     throw new Error(`cannot read the cluster's manifests from ${path}; reinstall the cluster-os package`, {
       cause,

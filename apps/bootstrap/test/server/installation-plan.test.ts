@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { expect } from "chai";
 import { isInstallationDue } from "../../src/server/installation-plan.ts";
 
@@ -30,5 +31,38 @@ describe("Debian's version suffixes", () => {
     expect(isDue("0.1.0", "0.1.0+1")).to.equal(true);
     expect(isDue("0.2.0~rc1", "0.2.0")).to.equal(true);
     expect(isDue("0.2.0", "0.2.0~rc1")).to.equal(false);
+  });
+});
+
+describe("the versions of development builds", () => {
+  const ascending = [
+    "0.1.0",
+    "0.1.0+9",
+    "0.2.0~dev.20260314093000.99",
+    "0.2.0~dev.20260314093000.100",
+    "0.2.0~dev.20260314093000.100+5",
+    "0.2.0~dev.20260314093000.100.1",
+    "0.2.0~dev.20260315000000.1",
+    "0.2.0~rc9",
+    "0.2.0~rc10",
+    "0.2.0",
+    "0.2.0a",
+    "0.2.0+dev.20260402110000.630",
+    "0.2.1~dev.20260403000000.631",
+    "0.10.0",
+  ];
+
+  it("are installed only in the order that dpkg gives them", () => {
+    for (const [at, older] of ascending.entries()) {
+      for (const newer of ascending.slice(at + 1)) {
+        const [low, high] = [
+          { version: older, digest: "a" },
+          { version: newer, digest: "b" },
+        ];
+        const due = [isInstallationDue(low, high), isInstallationDue(high, low)];
+        expect(due, `${older} and ${newer}`).to.deep.equal([true, false]);
+        expect(spawnSync("dpkg", ["--compare-versions", older, "lt", newer]).status, older).to.equal(0);
+      }
+    }
   });
 });

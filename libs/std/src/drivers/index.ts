@@ -1,6 +1,7 @@
 /** The parts of std that touch the machine: clocks, randomness, files, waiting, the log. Cores do not import this. */
 export { readArguments } from "./arguments.ts";
 export * from "./files.ts";
+export { readPackageVersion } from "./package-version.ts";
 export { onShutdown } from "./shutdown.ts";
 export * from "./state-directory.ts";
 export * from "./system.ts";
