@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { extractRelease, RELEASE, releasedPackages } from "../scenarios/compat/released-packages.ts";
+import { extractRelease, LAST_RELEASE, releasedPackages } from "../scenarios/compat/released-packages.ts";
 
 describe("the released packages", () => {
   let folder = "";
@@ -16,8 +16,8 @@ describe("the released packages", () => {
   afterEach(() => rm(folder, { recursive: true }));
 
   it("cannot be built without the commit, and the error says how to get it", async () => {
-    const error = await releasedPackages(folder, RELEASE, folder).catch((error: unknown) => error);
-    expect(String(error)).to.include(RELEASE).and.include("git fetch --unshallow");
+    const error = await releasedPackages(folder, LAST_RELEASE, folder).catch((error: unknown) => error);
+    expect(String(error)).to.include(LAST_RELEASE.commit).and.include("git fetch --unshallow");
     expect(await readdir(folder)).to.deep.equal([".git"]);
   });
 
@@ -36,12 +36,11 @@ describe("the released packages", () => {
   });
 
   it("come from the cache in the order of installation", async () => {
-    const cached = join(folder, "release", RELEASE);
-    const files = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"].map((name) =>
-      join(cached, `${name}_0.1.0_amd64.deb`),
-    );
+    const cached = join(folder, "release", LAST_RELEASE.commit);
+    const suffixes = ["-kubernetes", "", "-slurm", "-storage", "-jupyter", "-environments"];
+    const files = suffixes.map((suffix) => join(cached, `cluster-os${suffix}_0.1.0_amd64.deb`));
     await mkdir(cached, { recursive: true });
     for (const file of files) await writeFile(file, "");
-    expect(await releasedPackages(folder, RELEASE, folder)).to.deep.equal(files);
+    expect(await releasedPackages(folder, LAST_RELEASE, folder)).to.deep.equal(files);
   });
 });

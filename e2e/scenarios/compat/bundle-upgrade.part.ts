@@ -3,10 +3,10 @@ import { expect } from "chai";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import { jobState, submit, waitForIdle } from "../../support/slurm.ts";
 import { becomeWell, rolesOf } from "../../support/well.ts";
+import { ATTEMPT, printAttempts } from "./rollout.ts";
 import { testBundle } from "./test-bundle.ts";
 
 const BUNDLE = "/var/tmp/test.bundle";
-const ATTEMPT = "/var/lib/cluster-os/upgrade-attempt-1";
 const JOB_NAME = "bundle-upgrade";
 const SHOW_VERSION = ["dpkg-query", "--show", "--showformat=${Version}", "cluster-os"];
 /** The Kubernetes package is large, and does not depend on the others' version. */
@@ -60,11 +60,7 @@ export function describeBundleUpgrade(lab: Lab): void {
     });
 
     afterEach("show the installation logs after a failure", async function () {
-      if (this.currentTest?.isFailed() !== true) return;
-      for (const machine of await lab.machines()) {
-        const files = ["phase", "reason", "log"].map((name) => `${ATTEMPT}/${name}`);
-        console.log(`${machine.name}:\n${(await machine.exec(["tail", "--lines=40", ...files])).stdout}`);
-      }
+      if (this.currentTest?.isFailed() === true) await printAttempts(lab);
     });
 
     after(async () => {
@@ -87,6 +83,7 @@ export function describeBundleUpgrade(lab: Lab): void {
 
       await upgrade(0, BUNDLE);
       expect(await onAll(SHOW_VERSION)).to.deep.equal(before.map(() => version));
+      expect(await onAll(["cluster-os", "version"])).to.deep.equal(before.map(() => `${version}\n`));
       await expectUndisturbed();
       expect(await upgrade(0, "status")).to.contain(`(done, ${before.length} of ${before.length} nodes)`);
     });

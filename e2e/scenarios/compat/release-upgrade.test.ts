@@ -1,10 +1,7 @@
-import { randomBytes } from "node:crypto";
-import { join } from "node:path";
-import { DEFAULT_LAN, findArtifacts, Lab, treeBuilds, type Artifacts, type Machine } from "@cluster-os/lab";
+import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { execa } from "execa";
 import { applyExample, kubectlJson, LAB, must, patch } from "../../support/cluster-os.ts";
-import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
+import { clusterNodes } from "../../support/nodes.ts";
 import { writes } from "../../support/own-api.ts";
 import { installPackages } from "../../support/packages.ts";
 import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
@@ -17,22 +14,23 @@ import {
   waitForIdle,
   waitForUser,
 } from "../../support/slurm.ts";
-import { autopilotLeader, becomeWell, rolesOf, statuses } from "../../support/well.ts";
+import { autopilotLeader, becomeWell, rolesOf } from "../../support/well.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
-import { PACKAGES, RELEASE, releasedPackages } from "./released-packages.ts";
+import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
+import { FIRST_RELEASE } from "./released-packages.ts";
 
-const REPOSITORY = join(import.meta.dirname, "../../..");
 /** Three servers and a worker. */
 const NODES = 4;
 const TEXT = "written before the upgrade";
 
-describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`, function () {
+describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded node by node`, function () {
   this.timeout(10 * MINUTE_MS);
   // Each test builds on the ones before it.
   this.bail(true);
 
   const lab = new Lab({ name: LAB });
-  let current: Artifacts;
+  let released: readonly string[];
+  let current: readonly string[];
   let identitiesBefore: unknown;
   let heldJob = "";
   let runningJob = "";
@@ -40,14 +38,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
   before("four nodes boot with the released packages", async function () {
     // Without a cache, both builds compile Kubernetes.
     this.timeout(120 * MINUTE_MS);
-    await must(["down"]);
-    const debs = await releasedPackages(REPOSITORY, RELEASE);
-    current = await buildCurrent();
-    const config = `joinKey: ${randomBytes(32).toString("base64")}\nexpect: ${NODES}\n`;
-    await lab.up({ ...current, debs, nodes: NODES, config, lan: DEFAULT_LAN });
-    // It finds the machines running, and waits until they are Ready.
-    await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
-    await becomeWell(lab);
+    ({ released, current } = await bootRelease(lab, FIRST_RELEASE, NODES));
   });
 
   after(endLab);
@@ -74,7 +65,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
       const next = remaining.find(({ number }) => number !== leader.number) ?? leader;
       remaining = remaining.filter(({ number }) => number !== next.number);
       console.log(`        (upgrading ${next.name}; the leader is ${leader.name})`);
-      await upgrade(next, current.debs);
+      await upgrade(next, current);
       await becomeWell(lab);
       for (const server of (await rolesOf(lab)).servers)
         await timed(`a write on ${server.name}`, () => writes(server));
@@ -94,15 +85,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
       },
       3 * MINUTE_MS,
     );
-    for (const operator of ["clusternode-operator", "slurm-operator", "workspace-operator"])
-      await must([
-        "kubectl",
-        "rollout",
-        "status",
-        "--namespace=cluster-os",
-        "--timeout=180s",
-        `deployment/${operator}`,
-      ]);
+    await eventually("the new operators", expectNewPodsOnly, 6 * MINUTE_MS);
     await becomeWell(lab);
   });
 
@@ -143,7 +126,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
     it("a server that returns to the released packages reads its state and is Ready", async () => {
       const leader = await autopilotLeader(lab);
       const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
-      for (const debs of [await releasedPackages(REPOSITORY, RELEASE), current.debs]) {
+      for (const debs of [released, current]) {
         await upgrade(server, debs);
         await becomeWell(lab);
         expect(await identities(lab)).to.deep.equal(identitiesBefore);
@@ -152,16 +135,7 @@ describe(`a cluster of release ${RELEASE.slice(0, 7)} is upgraded node by node`,
   });
 });
 
-/** Builds what `cluster-os up --features none` would boot. */
-async function buildCurrent(): Promise<Artifacts> {
-  const options = { cwd: REPOSITORY, stderr: "inherit" } as const;
-  for (const [script, ...args] of treeBuilds("nspawn", process.env))
-    await execa(join(REPOSITORY, script), args, options);
-  await execa(process.execPath, ["tools/deb/build.ts", ...PACKAGES], options);
-  return findArtifacts(REPOSITORY, process.env);
-}
-
-/** Both builds may have the same version number, so the restart of the daemons is what shows that the packages were replaced. */
+/** Installs packages by hand, and checks that this restarts the daemons. */
 async function upgrade(machine: Machine, debs: readonly string[]): Promise<void> {
   const daemons = ["cluster-os-bootstrap", "cluster-os-node-agent"];
   const runOf = (unit: string) =>
@@ -170,27 +144,4 @@ async function upgrade(machine: Machine, debs: readonly string[]): Promise<void>
   await installPackages(machine, debs);
   for (const [at, unit] of daemons.entries())
     expect(await runOf(unit), `the run of ${unit} on ${machine.name}`).to.not.equal(before[at]);
-}
-
-/** Who each node is, by its own account and by its ClusterNode. */
-async function identities(lab: Lab): Promise<unknown> {
-  const own = (await statuses(lab)).map(
-    ({ machine, status: { clusterId, nodeId, name, index, address } }) => ({
-      machine: machine.name,
-      clusterId,
-      nodeId,
-      name,
-      index,
-      address,
-    }),
-  );
-  const objects = (await clusterNodes()).map((node) => ({
-    name: node.metadata.name,
-    uid: node.metadata.uid,
-    nodeId: node.status?.nodeID,
-    address: meshAddressOf(node),
-  }));
-  expect(own).to.have.length(NODES);
-  expect(objects.map(({ nodeId }) => nodeId)).to.have.members(own.map(({ nodeId }) => nodeId));
-  return { own, objects };
 }

@@ -5,11 +5,24 @@ import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { execa } from "execa";
 
-/** The release from which a cluster must be upgradable. */
-export const RELEASE = "2597a4ce92ef8485b622f04175bdb1d3a3bc18a4";
+/** A release from which a cluster must be upgradable. */
+export interface Release {
+  readonly commit: string;
+  /** Its feature packages, as `cluster-os up --features` names them. */
+  readonly features: readonly string[];
+}
 
-/** In the order of installation. */
-export const PACKAGES = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"];
+export const FIRST_RELEASE: Release = { commit: "2597a4ce92ef8485b622f04175bdb1d3a3bc18a4", features: [] };
+export const LAST_RELEASE: Release = {
+  commit: "2c63ed8dcc461fdff55d581f0813eb5052778259",
+  features: ["storage", "jupyter", "environments"],
+};
+
+/** The names of a release's packages, in the order of installation. */
+export function packagesOf({ features }: Release): readonly string[] {
+  const core = ["cluster-os-kubernetes", "cluster-os", "cluster-os-slurm"];
+  return [...core, ...features.map((name) => `cluster-os-${name}`)];
+}
 
 const TREE_SCRIPT = "tools/root-tree/build.sh";
 
@@ -18,12 +31,13 @@ const CACHE =
   process.env["CLUSTER_OS_CACHE"] ??
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
 
-/** The package files of a commit of `repository`. They are built once, and then come from the cache. */
+/** The package files of a release of `repository`. They are built once, and then come from the cache. */
 export async function releasedPackages(
   repository: string,
-  commit: string,
+  release: Release,
   cache = CACHE,
 ): Promise<readonly string[]> {
+  const { commit } = release;
   const releases = join(cache, "release");
   const folder = join(releases, commit);
   if (!existsSync(folder)) {
@@ -37,7 +51,7 @@ export async function releasedPackages(
     }
   }
   const files = await readdir(folder);
-  return PACKAGES.map((name) => {
+  return packagesOf(release).map((name) => {
     const file = files.find((one) => one.startsWith(`${name}_`));
     if (file === undefined)
       throw new Error(`${folder} has no package ${name}; remove the folder to rebuild it`);
