@@ -85,7 +85,7 @@ test-slurm: deps ## Run the SLURM scenarios
 test-k3s: deps k3s-program ## Run the smoke scenario on k3s, which is downloaded or given as K3S_BINARY=<file>
 	KUBERNETES=k3s node tools/run-tests/main.ts builds smoke
 
-test-compat: deps ## Upgrade a cluster of the last release to this checkout, node by node
+test-compat: deps ## Upgrade a cluster of each release to this checkout, node by node
 	node tools/run-tests/main.ts builds scenarios:compat
 
 test-long: deps ## Run the long scenarios

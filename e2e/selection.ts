@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const SUFFIX = ".test.ts";
 
-/** Subjects that `all` leaves out: `compat` needs the packages of the last release, and the others need QEMU. */
+/** Subjects that `all` leaves out: `compat` needs the packages of the releases, and the others need QEMU. */
 const NOT_IN_ALL = ["compat", "image", "usb", "vm"];
 
 const LAB = [
