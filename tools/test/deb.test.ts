@@ -163,14 +163,39 @@ describe("deb: units", () => {
       expect(entries).to.include.members([...restarted]);
   });
 
-  it("what keeps slurmctld alive gets a processor before it", async () => {
-    const niceOf = async (name: string): Promise<number> => {
-      const unit = await readFile(join(REPOSITORY, `infra/systemd/cluster-os-${name}.service`), "utf8");
-      return Number(/^Nice=(.+)$/m.exec(unit)?.[1] ?? 0);
-    };
-    for (const name of ["node-agent", "wireguard"])
-      expect(await niceOf(name), name).to.be.below(await niceOf("slurmctld"));
+  const settingOf = async (unit: string, name: string, otherwise: number): Promise<number> => {
+    const text = await readFile(join(REPOSITORY, `infra/systemd/${unit}.service`), "utf8");
+    return Number(new RegExp(`^${name}=(.+)$`, "m").exec(text)?.[1] ?? otherwise);
+  };
+
+  it("what keeps slurmctld alive has a lower nice value than slurmctld", async () => {
+    const controller = await settingOf("cluster-os-slurmctld", "Nice", 0);
+    for (const unit of ["cluster-os-node-agent", "cluster-os-wireguard"])
+      expect(await settingOf(unit, "Nice", 0), unit).to.be.below(controller);
   });
+
+  for (const name of ["CPUWeight", "IOWeight"]) {
+    it(`${name} puts heartbeats before storage, storage before SLURM, and monitoring last`, async () => {
+      const ranks = [
+        [
+          "cluster-os-node-agent",
+          "cluster-os-wireguard",
+          "cluster-os-balancer",
+          "cluster-os-bootstrap",
+          "kubelet",
+        ],
+        ["cluster-os-ceph-mon", "cluster-os-ceph-osd", "cluster-os-ceph-mds"],
+        ["cluster-os-slurmctld", "cluster-os-environment-builder"],
+        ["cluster-os-prometheus", "cluster-os-node-exporter"],
+      ];
+      let limit = Infinity;
+      for (const units of ranks) {
+        const weights = await Promise.all(units.map((unit) => settingOf(unit, name, 100)));
+        expect(Math.max(...weights), units.join()).to.be.below(limit);
+        limit = Math.min(...weights);
+      }
+    });
+  }
 
   for (const [packageName, names] of [
     ["cluster-os-kubernetes", ["kubelet.service"]],
