@@ -81,12 +81,11 @@ export const LABELS_OF_SERVERS = [
 ] as const;
 
 /**
- * How often etcd's leader is heard, and after how long it is missed, in milliseconds: above etcd's defaults (100 and
- * 1000, for a LAN of idle machines), because servers here run jobs as well, over a mesh that costs CPU, and a needless
- * election costs every write more than a late one; far below k3s' (500 and 5000), because a write that is under way when
- * the leader dies waits for 5 s and two elections.
+ * etcd's timing in milliseconds. The election timeout is above etcd's default of 1000, because servers also run jobs and a needless
+ * election delays every write. It is far below k3s's 5000, because a write in progress when the leader dies waits for 5 s and two
+ * elections. Heartbeats are most of an idle etcd's work; etcd requires at least five per election timeout.
  */
-const ETCD_TIMING_MS = { "heartbeat-interval": 150, "election-timeout": 1500 } as const;
+const ETCD_TIMING_MS = { "heartbeat-interval": 250, "election-timeout": 1500 } as const;
 
 /** How large etcd's file may grow, in bytes: etcd's own default, said aloud. Beyond it nothing is written any more. */
 export const ETCD_QUOTA_BYTES = 2 * 1024 ** 3;

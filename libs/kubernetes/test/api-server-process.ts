@@ -16,9 +16,13 @@ createInterface(process.stdin).on("line", (line) => {
   else usualMs = Number(line);
 });
 
+/** How many connections have resumed a TLS session. The path /resumed returns it. */
+let resumed = 0;
+
 const server = createServer(
   { key: readFileSync(key), cert: readFileSync(certificate) },
   (request, response) => {
+    if (request.url === "/resumed") return void response.end(String(resumed));
     const isReadiness = request.url?.startsWith("/readyz") === true;
     const readinessMs = isSlowOnce ? Number(lateMs) : usualMs;
     const delayMs = isReadiness ? readinessMs : 0;
@@ -27,6 +31,7 @@ const server = createServer(
     if (delayMs > 0) process.stdout.write("slow\n");
   },
 );
+server.on("secureConnection", (socket) => (resumed += Number(socket.isSessionReused())));
 server.keepAliveTimeout = 0;
 // A short queue, so that a stopped process soon answers nobody any more: not even that it is there.
 server.listen({ host: address, port: Number(port), backlog: 1 }, () => process.stdout.write("listens\n"));

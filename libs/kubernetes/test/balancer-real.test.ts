@@ -244,6 +244,18 @@ describe("a real haproxy in front of API servers", function () {
     expect([...sockets.values()].filter(({ closed }) => closed)).to.have.length(0);
   });
 
+  it("resumes the TLS session of its checks", async () => {
+    await point(1, 2, 3);
+    await allChecked();
+    const socket = (await openToAll([1])).get(1) as TLSSocket;
+    const hasResumed = async () => {
+      socket.write("GET /resumed HTTP/1.1\r\nHost: kubernetes\r\n\r\n");
+      const [response] = (await once(socket, "data")) as [Buffer];
+      return Number(response.toString().split("\n").at(-1)) >= 2;
+    };
+    await waitFor(hasResumed, { what: "two resumed sessions", timeoutMs: 30_000, everyMs: 200 });
+  });
+
   it("keeps one that answers late once", async () => {
     await point(1, 2, 3);
     await allChecked();

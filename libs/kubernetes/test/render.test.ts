@@ -151,7 +151,7 @@ describe("what holds for the whole cluster", () => {
     for (const part of [
       "controlPlaneComponentHealthCheck: 12m0s",
       "discovery: 3m0s",
-      ...["9000", "1m30s", "2m0s"].map((value) => `value: ${value}`),
+      ...["9000", "1m24s", "2m0s"].map((value) => `value: ${value}`),
     ])
       expect(text.replaceAll('"', "")).to.include(part);
   });

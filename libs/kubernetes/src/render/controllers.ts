@@ -39,15 +39,14 @@ export function controllerManagerArgs(patience: number): Readonly<Record<string,
 }
 
 /**
- * Leaders hold on as long as by default, but who waits for the lead looks once a second, not every two to four. On slow
- * machines a leader that is late is no leader that died.
+ * Every candidate polls the Lease once per retry period, and the leader writes it as often. A lease that is one second shorter than
+ * the default makes up for the time that a candidate needs to notice its end.
  */
 export function leaderElectionArgs(patience: number): Readonly<Record<string, string>> {
-  if (patience === 1) return { "leader-elect-retry-period": "1s" };
   return {
-    "leader-elect-lease-duration": duration(15 * patience),
+    "leader-elect-lease-duration": duration(14 * patience),
     "leader-elect-renew-deadline": duration(10 * patience),
-    "leader-elect-retry-period": duration(patience),
+    "leader-elect-retry-period": duration(2 * patience),
   };
 }
 

@@ -31,12 +31,18 @@ export const CHECKS_MS = {
 } as const;
 const CONNECT_MS = 1000;
 
+/**
+ * Each check is a new connection. A resumed TLS 1.2 session needs no key exchange, while TLS 1.3 always makes one. Checks carry no
+ * credentials, and clients' connections are passed through unchanged.
+ */
+const CHECK_TLS = "check-ssl verify none ssl-max-ver TLSv1.2";
+
 /** What follows a server's name in haproxy's configuration, and in its command "add server". */
 export function serverArguments({ backend, address }: BalancedServer, patience = 1): string {
   const { every, again } = CHECKS_MS[backend];
   const times = `inter ${time(every, patience)} fastinter ${time(again, patience)} downinter ${time(500, patience)}`;
   const whenDown = backend === "alone" ? "" : " on-marked-down shutdown-sessions";
-  return `${address}:${API_SERVER_PORT} check check-ssl verify none ${times} fall 2 rise 1${whenDown}`;
+  return `${address}:${API_SERVER_PORT} check ${CHECK_TLS} ${times} fall 2 rise 1${whenDown}`;
 }
 
 /**
@@ -72,6 +78,8 @@ global
     user haproxy
     group haproxy
     maxconn 2000
+    # The default is a thread per core, each with its own memory and TLS sessions.
+    nbthread 1
     # After a reload the old process checks servers no longer, so connections must not stay with it for long. A change of the
     # servers needs no reload.
     hard-stop-after 3s
@@ -138,7 +146,7 @@ export function withoutServers(configuration: string): string {
  */
 export function renderBalancerScript(patience = 1): string {
   return `-- Rendered by cluster-os-bootstrap. Changes are overwritten.
-local LOOK_MS = 100
+local LOOK_MS = 250
 local LATE_MS = ${Math.round(CHECKS_MS.several.late * patience)}
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000

@@ -79,32 +79,28 @@ function renderStaticPods(patience: number, requestsMemory: boolean): Readonly<R
       const container = {
         name,
         resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
-        ...(patience > 1 && patientProbes(name, patience)),
+        ...probes(name, patience),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];
     }),
   );
 }
 
-/** kubeadm's own: eight answers missed, each for 15 s, and the kubelet restarts the pod. */
+/** kubeadm's defaults: the kubelet restarts a pod after eight failed liveness probes. */
 const PROBE_TIMEOUT_S = 15;
-const PROBE_PERIOD_S = { livenessProbe: 10, readinessProbe: 1 } as const;
+const LIVENESS_PERIOD_S = 10;
+/** kubeadm probes every second. A static pod's readiness is only displayed: traffic follows the balancer's own checks. */
+const READINESS_PERIOD_S = 15;
 
-/**
- * Patience with static pods: on a slow machine an API server that is busy starting misses its probes, is restarted, and
- * begins anew for ever; and a probe a second is a good part of what it has to do.
- */
-function patientProbes(component: Component, patience: number): object {
-  return Object.fromEntries(
-    PROBES[component].map((probe) => [
-      probe,
-      {
-        timeoutSeconds: Math.round(PROBE_TIMEOUT_S * patience),
-        // Whether it has started is still looked at as often: that costs nothing later.
-        ...(probe !== "startupProbe" && { periodSeconds: Math.round(PROBE_PERIOD_S[probe] * patience) }),
-      },
-    ]),
-  );
+/** Scales the probes, because on a slow node an API server that misses them while it starts is restarted forever. */
+function probes(component: Component, patience: number): object {
+  const periods = {
+    livenessProbe: { periodSeconds: Math.round(LIVENESS_PERIOD_S * patience) },
+    readinessProbe: { periodSeconds: READINESS_PERIOD_S },
+    startupProbe: {},
+  };
+  const timeoutSeconds = Math.round(PROBE_TIMEOUT_S * patience);
+  return Object.fromEntries(PROBES[component].map((probe) => [probe, { timeoutSeconds, ...periods[probe] }]));
 }
 
 function json(value: unknown): string {

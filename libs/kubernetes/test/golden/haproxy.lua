@@ -1,5 +1,5 @@
 -- Rendered by cluster-os-bootstrap. Changes are overwritten.
-local LOOK_MS = 100
+local LOOK_MS = 250
 local LATE_MS = 1500
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000

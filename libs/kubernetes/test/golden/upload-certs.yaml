@@ -53,18 +53,26 @@ controllerManager:
       value: "200"
     - name: kube-api-burst
       value: "300"
+    - name: leader-elect-lease-duration
+      value: 14s
+    - name: leader-elect-renew-deadline
+      value: 10s
     - name: leader-elect-retry-period
-      value: 1s
+      value: 2s
 scheduler:
   extraArgs:
+    - name: leader-elect-lease-duration
+      value: 14s
+    - name: leader-elect-renew-deadline
+      value: 10s
     - name: leader-elect-retry-period
-      value: 1s
+      value: 2s
 etcd:
   local:
     dataDir: /var/lib/etcd
     extraArgs:
       - name: heartbeat-interval
-        value: "150"
+        value: "250"
       - name: election-timeout
         value: "1500"
       - name: quota-backend-bytes

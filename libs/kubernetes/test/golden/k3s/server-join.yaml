@@ -47,13 +47,19 @@ kube-controller-manager-arg:
   - node-monitor-grace-period=20s
   - kube-api-qps=200
   - kube-api-burst=300
-  - leader-elect-retry-period=1s
+  - leader-elect-lease-duration=14s
+  - leader-elect-renew-deadline=10s
+  - leader-elect-retry-period=2s
 kube-scheduler-arg:
-  - leader-elect-retry-period=1s
+  - leader-elect-lease-duration=14s
+  - leader-elect-renew-deadline=10s
+  - leader-elect-retry-period=2s
 kube-cloud-controller-manager-arg:
-  - leader-elect-retry-period=1s
+  - leader-elect-lease-duration=14s
+  - leader-elect-renew-deadline=10s
+  - leader-elect-retry-period=2s
 etcd-arg:
-  - heartbeat-interval=150
+  - heartbeat-interval=250
   - election-timeout=1500
   - quota-backend-bytes=2147483648
   - auto-compaction-mode=periodic
