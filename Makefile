@@ -116,7 +116,7 @@ test-vm-storage: image ## Boot dist/cluster-os-node.qcow2 in QEMU and test the k
 	node tools/run-tests/main.ts scenarios:image/storage
 
 test-usb: usb ## Install emulated PCs from the stick, by BIOS and by UEFI, and run a job on their cluster
-	node tools/run-tests/main.ts scenarios:usb
+	CLUSTER_OS_VM_MEMORY=$${CLUSTER_OS_VM_MEMORY:-8192} node tools/run-tests/main.ts scenarios:usb
 
 test-vm-all: deps ## Run every scenario for the lab's virtual machines, SLURM included
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm

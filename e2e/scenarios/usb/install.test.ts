@@ -1,11 +1,12 @@
 import { mkdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeStatus } from "@cluster-os/api";
-import { Pc, runJob, Site, statusOf, Stick, untilReady } from "@cluster-os/lab-pc";
+import { Pc, readyCondition, runJob, Site, statusOf, Stick, untilReady } from "@cluster-os/lab-pc";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { ACCESS_POINT, addWifi, untilWifiLease } from "../../support/pc/access-point.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { MINUTE_MS } from "../../support/scenario.ts";
 import { notebook } from "./notebook.part.ts";
 
 const site = new Site("usb");
@@ -20,6 +21,7 @@ const BEFORE_POWER_CUT = join(site.folder, "a-status.json");
 // An emulated server needs two host cores, so the PCs run together only to form their cluster.
 describe("PCs that boot from one USB stick", function () {
   usePcs(this, site, [a, b, c]);
+  let firstReady = "";
 
   it("C leaves its disk with data unchanged", async () => {
     const original = await makeDiskWithData();
@@ -51,6 +53,7 @@ describe("PCs that boot from one USB stick", function () {
 
   it("A is Ready", async () => {
     await untilReady(a);
+    firstReady = (await readyCondition(a))?.lastTransitionTime ?? "";
   });
 
   it("A runs a SLURM job", async () => {
@@ -58,6 +61,13 @@ describe("PCs that boot from one USB stick", function () {
   });
 
   notebook(site, a);
+
+  it("A has been Ready for ten minutes without interruption, since it first was", async () => {
+    const hasLasted = async (): Promise<boolean> =>
+      Number(await a.run("date", "+%s")) * 1000 >= Date.parse(firstReady) + 10 * MINUTE_MS;
+    await a.until("ten minutes", hasLasted, 11, 30_000);
+    expect(await readyCondition(a)).to.include({ status: "True", lastTransitionTime: firstReady });
+  });
 
   it("B installs by UEFI from the same stick, with the same join key", async () => {
     const { joinKey } = await stick.settings();

@@ -33,7 +33,7 @@ export function notebook(site: Site, pc: Pc): void {
     await pc.until("its trial servers", async () => (await kubectl(pc, ...ready)) !== "", 30, SELDOM_MS);
   });
 
-  it("the setup code on A's screen creates an administrator, who runs a cell in a SLURM job", async () => {
+  it("the setup code on A's screen creates an administrator, who runs a cell in a pod and in a SLURM job", async () => {
     const codeOnScreen = async (): Promise<string | undefined> =>
       /Setup code +(\S+)/.exec(await pc.run("cat", "/dev/vcs1"))?.[1];
     await pc.until("the setup code", async () => (await codeOnScreen()) !== undefined, 10, SELDOM_MS);
@@ -53,10 +53,18 @@ export function notebook(site: Site, pc: Pc): void {
     });
     const user = new HubUser(client, hub, USER, session ?? expect.fail(`the setup page returned ${status}`));
 
-    await user.start("slurm");
-    const printed = await user.runCell(`${WHO_AND_WHERE}\nwith open("cell.txt", "w") as f: f.write("hello")`);
-    expect(printed).to.match(new RegExp(`^${await pc.run("id", "--user", USER)} \\d+\\n$`));
-    expect(await pc.run("cat", `/home/${USER}/cell.txt`)).to.equal("hello");
-    await user.stop();
+    const uid = await pc.run("id", "--user", USER);
+    for (const [profile, job] of [
+      ["pod", "none"],
+      ["slurm", "\\d+"],
+    ] as const) {
+      await user.start(profile);
+      const printed = await user.runCell(
+        `${WHO_AND_WHERE}\nwith open("${profile}.txt", "w") as f: f.write("hello")`,
+      );
+      expect(printed).to.match(new RegExp(`^${uid} ${job}\\n$`));
+      expect(await pc.run("cat", `/home/${USER}/${profile}.txt`)).to.equal("hello");
+      await user.stop();
+    }
   });
 }

@@ -1,6 +1,6 @@
 /** Emulated PCs on a private network that boot the stick, for the scenarios and the benchmarks. */
 export { cpuUseOf, type CpuUse } from "./cpu.ts";
-export { kubectl, runJob, statusOf, untilReady } from "./node.ts";
+export { kubectl, readyCondition, runJob, statusOf, untilReady } from "./node.ts";
 export { Pc } from "./pc.ts";
 export { built, Site } from "./site.ts";
 export { partitionOf, Stick } from "./stick.ts";

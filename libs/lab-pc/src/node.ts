@@ -1,5 +1,11 @@
 /** Questions to the node that runs on an emulated PC. They use small programs, because starting the CLI is slow there. */
-import { findCondition, LOCAL_API_SOCKET, type ClusterNodeObject, type NodeStatus } from "@cluster-os/api";
+import {
+  findCondition,
+  LOCAL_API_SOCKET,
+  type ClusterNodeObject,
+  type Condition,
+  type NodeStatus,
+} from "@cluster-os/api";
 import type { Pc } from "./pc.ts";
 
 /** kubectl and sinfo take CPU time from the services that the test waits for. */
@@ -16,15 +22,19 @@ export function kubectl(pc: Pc, ...args: readonly string[]): Promise<string> {
   return pc.run("kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=60s", ...args);
 }
 
+/** The Ready condition of a server's own ClusterNode. */
+export async function readyCondition(pc: Pc): Promise<Condition | undefined> {
+  const { name } = await statusOf(pc);
+  const { status } = JSON.parse(
+    await kubectl(pc, "get", "clusternode", name, "--output=json"),
+  ) as ClusterNodeObject;
+  return findCondition(status?.conditions, "Ready");
+}
+
 /** Waits until a server's ClusterNode is Ready. */
 export async function untilReady(pc: Pc): Promise<void> {
   await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 45, SELDOM_MS);
-  const { name } = await statusOf(pc);
-  const clusterNode = async (): Promise<ClusterNodeObject> =>
-    JSON.parse(await kubectl(pc, "get", "clusternode", name, "--output=json")) as ClusterNodeObject;
-  const isReady = async (): Promise<boolean> =>
-    findCondition((await clusterNode()).status?.conditions, "Ready")?.status === "True";
-  await pc.until("Ready", isReady, 30, SELDOM_MS);
+  await pc.until("Ready", async () => (await readyCondition(pc))?.status === "True", 30, SELDOM_MS);
 }
 
 /** Waits until the node accepts jobs, runs a command there as a SLURM job, and returns its output. */
