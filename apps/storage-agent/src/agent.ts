@@ -5,20 +5,22 @@ import {
   type HomeStatus,
   type StorageNodeStatus,
 } from "@cluster-os/api";
-import { Loop } from "@cluster-os/reconcile/drivers";
+import { directoryChanged } from "@cluster-os/host";
+import { distinct, Notifier } from "@cluster-os/reconcile";
+import { Loop, RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { cephLayout, type StorageRoots } from "@cluster-os/storage";
+import { BUSY_MS } from "./ceph/node.ts";
 import { openCeph, type CephParts } from "./ceph/parts.ts";
 import type { StorageContext, StoragePart } from "./context.ts";
-import { DiskReport } from "./disk-report.ts";
+import { DiskReport, type DiskFacts } from "./disk-report.ts";
 import { exists, makeDirectory, readJson } from "./drivers/files.ts";
 import type { Host } from "./host.ts";
 import { mountedMarker } from "./mount/keeper.ts";
 
-const ROUND_MS = 1_000;
-/** node-agent takes an old report for a sign that the agent is dead. */
-const REWRITE_REPORT_MS = 5_000;
+/** node-agent considers this agent dead when the report is a minute old. */
+const REWRITE_REPORT_MS = 15_000;
 
 export interface AgentOptions {
   readonly roots: StorageRoots;
@@ -26,7 +28,7 @@ export interface AgentOptions {
   /** An upper limit for the OSD's file. */
   readonly limitBytes: number | undefined;
   readonly host: Host;
-  /** How many times slower than usual this machine is. It is asked once the mesh address exists. */
+  /** How many times slower than usual this node is. It is called once the mesh address exists. */
   patience(): Promise<number>;
   openHome(context: StorageContext): StoragePart<HomeStatus>;
   openDirectories(context: StorageContext): StoragePart<DirectoriesStatus>;
@@ -55,10 +57,13 @@ class Agent {
   readonly #directories: StoragePart<DirectoriesStatus>;
   /** The error of each loop whose last round failed. */
   readonly #problems = new Map<string, string>();
+  /** Fires when the agent's state may have changed. Each loop selects from it what it depends on. */
+  readonly #changed = new Notifier();
+  readonly #diskChanged = new Notifier();
+  readonly #resources = new DisposableStack();
   #desired: StorageNodeSpec | undefined;
   #ceph: CephParts | undefined;
-  #cephLoops: Loop[] = [];
-  /** What is reported until the mount has been looked at. */
+  /** What is reported until the first probe of the mount. */
   #waiting: StorageNodeStatus["mount"] = { state: "Starting" };
   #written = { text: "", at: 0 };
 
@@ -67,11 +72,14 @@ class Agent {
     this.#options = options;
     this.#signal = AbortSignal.any([signal, this.#restart.signal]);
     this.#disk = new DiskReport(host, roots, clock, limitBytes);
+    const inputs = (): unknown => [this.#desired, this.#mount(), this.#ceph?.adminRoot()];
     const context: StorageContext = {
       nodeName: () => this.#desired?.node.name,
       desired: () => this.#desired,
       mount: () => this.#mount(),
       adminRoot: () => this.#ceph?.adminRoot(),
+      changed: distinct(this.#changed.trigger, inputs),
+      probe: host.probe,
       clock,
       logger,
     };
@@ -80,6 +88,7 @@ class Agent {
   }
 
   async run(): Promise<void> {
+    using _resources = this.#resources;
     // A restart must not make a working mount look broken, so the first round comes before any report.
     await this.#follow().catch((error: unknown) => this.#problems.set("configuration", describeError(error)));
     if ((await exists(`${this.#options.roots.run}/mount-shared.json`)) && this.#desired?.disabled !== true)
@@ -87,26 +96,54 @@ class Agent {
         what: "the first probe",
         timeoutMs: 5_000,
       }).catch(() => {});
-    this.#loop("home", (signal) => this.#home.round(signal));
-    this.#loop("directories", (signal) => this.#directories.round(signal));
-    this.#loop("report", () => this.#report());
+    for (const [name, part] of Object.entries({ home: this.#home, directories: this.#directories }))
+      this.#startLoop({ name, triggers: part.triggers, round: (signal) => part.round(signal) });
+    this.#startLoop({
+      name: "report",
+      triggers: [
+        distinct(this.#changed.trigger, () => [this.#desired, this.#ceph?.osd.state(), this.#status()]),
+        this.#diskChanged.trigger,
+      ],
+      round: () => this.#report(),
+    });
     // The other loops are not awaited. Each can be cut off at any step, and some may be waiting for a dead mount.
-    await this.#loop("configuration", () => this.#follow()).stopped;
+    await this.#startLoop({
+      name: "configuration",
+      triggers: [
+        directoryChanged(
+          this.#options.roots.state,
+          (name) => name === "desired.json" || name === "ceph.conf",
+        ),
+        distinct(this.#changed.trigger, () => this.#ceph?.monitor.addresses()),
+      ],
+      round: async () => {
+        await this.#follow();
+        return this.#desired !== undefined && this.#ceph === undefined ? BUSY_MS : RESYNC_MS;
+      },
+    }).stopped;
   }
 
-  #loop(name: string, act: (signal: AbortSignal) => Promise<number | void>): Loop {
+  /**
+   * Only rounds change the agent's state, so the other loops are notified after each one. A round may also change it before
+   * a long wait, such as a copy, so they are notified every second while it lasts, unless `isPassive` is set.
+   */
+  #startLoop(spec: LoopSpec, { isPassive = false }: { readonly isPassive?: boolean } = {}): Loop {
     const { clock, rng, logger } = this.#options;
     const round = async (signal: AbortSignal): Promise<number | void> => {
+      const progress = isPassive ? undefined : setInterval(this.#changed.notify, BUSY_MS).unref();
       try {
-        const pause = await act(signal);
-        this.#problems.delete(name);
+        const pause = await spec.round(signal);
+        this.#problems.delete(spec.name);
         return pause;
       } catch (error) {
-        this.#problems.set(name, describeError(error));
+        this.#problems.set(spec.name, describeError(error));
         throw error;
+      } finally {
+        clearInterval(progress);
+        this.#changed.notify();
       }
     };
-    return new Loop({ name, round, everyMs: ROUND_MS, clock, rng, logger }, this.#signal);
+    return new Loop({ ...spec, round, clock, rng, logger }, this.#signal);
   }
 
   #mount(): StorageNodeStatus["mount"] {
@@ -124,10 +161,10 @@ class Agent {
       !isDeepStrictEqual(identityOf(before), identityOf(desired))
     )
       return this.#restart.abort(new Error("the node's cluster, name or address has changed"));
-    this.#desired = desired;
+    // An unchanged object makes the comparisons of the triggers cheap.
+    if (!isDeepStrictEqual(before, desired)) this.#desired = desired;
     if (this.#ceph === undefined) return this.#startCeph(desired);
     await this.#ceph.configure();
-    if (!isDeepStrictEqual(before, desired)) for (const loop of this.#cephLoops) loop.poke();
   }
 
   async #startCeph(desired: StorageNodeSpec): Promise<void> {
@@ -147,19 +184,22 @@ class Agent {
         });
     };
     const node = { desired: () => this.#desired ?? desired, roots, layout, patience, host, clock, logger };
-    this.#ceph = await openCeph(node, { mountPoint, limitBytes, beforeUnmount });
-    this.#cephLoops = Object.entries(this.#ceph.rounds).map(([name, round]) => this.#loop(name, round));
+    const changed = this.#changed.trigger;
+    const ceph = (this.#ceph = await openCeph(node, { mountPoint, limitBytes, changed, beforeUnmount }));
+    this.#resources.use(directoryChanged(layout.cluster)(this.#diskChanged.notify));
+    this.#resources.defer(() => ceph.leader.disconnect());
+    for (const loop of ceph.loops) this.#startLoop(loop);
+    this.#startLoop(ceph.openFiles, { isPassive: true });
   }
 
-  async #report(): Promise<void> {
-    const { roots, clock } = this.#options;
+  /** The report, with the given facts about the disks. */
+  #status(disk: DiskFacts = {}): StorageNodeStatus {
     const ceph = this.#ceph;
-    const disk = await this.#disk.read(this.#desired, ceph?.osd.state() ?? "Stopped");
     const problems = [...this.#problems].map(([loop, error]) => `${loop}: ${error}`);
     const messages = [disk.message, ...problems, ceph?.leader.refusal()].filter(
       (message) => message !== undefined,
     );
-    const status: StorageNodeStatus = {
+    return {
       ...disk,
       monitor: ceph?.monitor.state(),
       mount: this.#mount(),
@@ -168,9 +208,16 @@ class Agent {
       cluster: ceph?.leader.report(),
       message: messages.length === 0 ? undefined : messages.join("; ").slice(0, 1000),
     };
-    const text = JSON.stringify(status);
-    if (text === this.#written.text && clock.now() - this.#written.at < REWRITE_REPORT_MS) return;
+  }
+
+  async #report(): Promise<number> {
+    const { roots, clock } = this.#options;
+    const disk = await this.#disk.read(this.#desired, this.#ceph?.osd.state() ?? "Stopped");
+    const text = JSON.stringify(this.#status(disk));
+    const remainingMs = this.#written.at + REWRITE_REPORT_MS - clock.now();
+    if (text === this.#written.text && remainingMs > 0) return remainingMs;
     await writeFileAtomic(`${roots.run}/report.json`, text, { mode: 0o644 });
     this.#written = { text, at: clock.now() };
+    return REWRITE_REPORT_MS;
   }
 }

@@ -1,6 +1,8 @@
-/** What the parts of storage-agent share. Every function answers from memory and never blocks. */
+/** What the parts of storage-agent share. The functions of the context read from memory and never block. */
 import type { StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
+import type { Trigger } from "@cluster-os/reconcile";
 import type { Clock, Logger } from "@cluster-os/std";
+import type { Probe } from "./host.ts";
 
 export interface MountView {
   /** The state of the mount at /srv/cluster-os. Only "Mounted" means that it answered its last probe. */
@@ -16,14 +18,18 @@ export interface StorageContext {
   mount(): MountView;
   /** A root-only mount of the file system's root that may set quotas. Only Ceph's quorum leader has one. */
   adminRoot(): string | undefined;
+  /** Fires when the result of one of the functions above changes. */
+  readonly changed: Trigger;
+  readonly probe: Probe;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** A part of the agent that runs in a loop of its own. */
 export interface StoragePart<Status> {
-  /** Runs about once a second, never twice at the same time. An error is logged, and the round is tried again. */
-  round(signal: AbortSignal): Promise<void>;
+  readonly triggers: readonly Trigger[];
+  /** Resolves to the longest pause before the next round. An error is logged, and the round is retried. */
+  round(signal: AbortSignal): Promise<number>;
   status(): Status | undefined;
   /** Releases bind mounts before /srv/cluster-os is detached. It may be called during a round. */
   beforeUnmount?(): Promise<void>;

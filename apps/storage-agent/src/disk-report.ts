@@ -3,6 +3,7 @@ import type { Clock } from "@cluster-os/std";
 import { cephLayout, type CephLayout, type StorageRoots } from "@cluster-os/storage";
 import { clustersWithData } from "./ceph/local-data.ts";
 import { findOsdSpace, readOsdRecord } from "./ceph/osd-store.ts";
+import { listDataPartitions, partitionFingerprint, type Partition } from "./ceph/partition.ts";
 import type { Host } from "./host.ts";
 
 export type DiskFacts = Pick<StorageNodeStatus, "fsid" | "osd" | "availableBytes" | "message">;
@@ -10,6 +11,8 @@ export type DiskFacts = Pick<StorageNodeStatus, "fsid" | "osd" | "availableBytes
 /** Free space is measured this seldom and rounded, because every change of the report is a write to etcd. */
 const MEASURE_MS = 60_000;
 const ROUNDING_BYTES = 2 ** 30;
+/** Only listing the partitions again shows that one has been renamed. */
+const LIST_MS = 600_000;
 
 /** Reports the Ceph data on this node's disks, which needs neither the desired state nor a running daemon. */
 export class DiskReport {
@@ -18,6 +21,7 @@ export class DiskReport {
   readonly #clock: Clock;
   readonly #limitBytes: number | undefined;
   #space: { bytes: number; at: number } | undefined;
+  #partitions: { list: readonly Partition[]; fingerprint: string; at: number } | undefined;
 
   constructor(host: Host, roots: StorageRoots, clock: Clock, limitBytes: number | undefined) {
     this.#host = host;
@@ -50,7 +54,12 @@ export class DiskReport {
   async #measure(): Promise<number> {
     const now = this.#clock.now();
     if (this.#space === undefined || now - this.#space.at >= MEASURE_MS) {
-      const { bytes } = await findOsdSpace(this.#host, this.#roots, { limitBytes: this.#limitBytes });
+      const fingerprint = await partitionFingerprint(this.#host);
+      if (this.#partitions?.fingerprint !== fingerprint || now - this.#partitions.at >= LIST_MS)
+        this.#partitions = { list: await listDataPartitions(this.#host), fingerprint, at: now };
+      const { bytes } = await findOsdSpace(this.#host, this.#roots, this.#partitions.list, {
+        limitBytes: this.#limitBytes,
+      });
       this.#space = { bytes: bytes - (bytes % ROUNDING_BYTES), at: now };
     }
     return this.#space.bytes;

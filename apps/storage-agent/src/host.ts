@@ -1,4 +1,6 @@
-/** What the agent needs from the machine, apart from files. */
+/** What the agent needs from the node, apart from local files. */
+import type { Units } from "@cluster-os/host";
+import type { Trigger } from "@cluster-os/reconcile";
 import type { CephCommand } from "@cluster-os/storage";
 
 export interface CephAnswer {
@@ -9,6 +11,10 @@ export interface CephAnswer {
 }
 
 export type CephSend = (command: CephCommand) => Promise<CephAnswer>;
+
+export interface CephConnection extends Disposable {
+  readonly send: CephSend;
+}
 
 export interface CephLogin {
   readonly conf: string;
@@ -33,14 +39,41 @@ export class CephConnectError extends Error {
 /** The named arguments of an admin socket's command. */
 export type DaemonArguments = Readonly<Record<string, string | readonly string[]>>;
 
+export interface DirectoryEntry {
+  readonly name: string;
+  readonly isDirectory: boolean;
+  readonly uid: number;
+  /** The values of the requested attributes, 0 where one is missing. Empty unless this is a directory. */
+  readonly attributes: readonly number[];
+}
+
+/** Calls to the shared file system. They run in another process, and may never settle. */
+export interface Probe {
+  /** Resolves when the file system's client has responded, and not from the kernel's cache. */
+  stat(path: string): Promise<void>;
+  /**
+   * Holds a file open and reads from it periodically. When a read fails, resolves to the Unix time of the last one that worked.
+   * Resolves to undefined at the end of the file, after about a day.
+   */
+  holdOpen(path: string): Promise<number | undefined>;
+  /** @param attributes the names of numeric extended attributes */
+  list(path: string, attributes: readonly string[]): Promise<readonly DirectoryEntry[]>;
+  /** Whether the trees hold anything but directories and files whose modification time is `ignoredMtime`, in Unix seconds. */
+  hasFiles(roots: readonly string[], ignoredMtime: number): Promise<boolean>;
+  /** Fires when a mount at or below one of the paths changes. */
+  mountsChanged(...paths: readonly string[]): Trigger;
+}
+
 export interface Host {
+  readonly units: Units;
+  readonly probe: Probe;
   /** Resolves to the program's output. Without a timeout it waits for as long as the program takes. */
   run(program: string, args: readonly string[], timeoutMs?: number): Promise<string>;
-  /** Connects for the duration of `use`. Throws a {@link CephConnectError} if it cannot. */
-  withCeph<T>(login: CephLogin, use: (send: CephSend) => Promise<T>): Promise<T>;
+  /** Throws a {@link CephConnectError} if it cannot connect. */
+  connectCeph(login: CephLogin): Promise<CephConnection>;
   /** The JSON answer of a daemon's admin socket, or undefined if the daemon does not answer. */
   askDaemon(socket: string, prefix: string, timeoutMs: number, args?: DaemonArguments): Promise<unknown>;
   hasAddress(address: string): boolean;
-  readProc(name: "self/mountinfo" | "filesystems"): Promise<string>;
+  readProc(name: "self/mountinfo" | "filesystems" | "partitions"): Promise<string>;
   diskSpace(path: string): Promise<{ totalBytes: number; freeBytes: number }>;
 }

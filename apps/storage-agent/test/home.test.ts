@@ -17,7 +17,7 @@ describe("homes and directories, with real mounts in private namespaces", functi
     this.skip();
   });
 
-  for (const suite of ["directories", "switch", "binds"]) {
+  for (const suite of ["directories", "switch", "binds", "probe"]) {
     it(`passes home/${suite}.suite.ts`, async () => {
       const file = join(import.meta.dirname, `home/${suite}.suite.ts`);
       const mocha = [

@@ -8,7 +8,7 @@ import {
   type CephDaemon,
 } from "@cluster-os/storage";
 import { makeDirectory, readText } from "../drivers/files.ts";
-import { systemctl, unitOf } from "./daemon.ts";
+import { controlUnit, unitOf } from "./daemon.ts";
 import { runLocal, type CephNode } from "./node.ts";
 
 const DAEMONS: readonly CephDaemon[] = ["mds", "mgr", "osd", "mon"];
@@ -26,7 +26,8 @@ export async function prepareNode(node: CephNode): Promise<void> {
   const path = `${roots.state}/node.env`;
   const environment = `FSID=${fsid}\nADDRESS=${self.address}\nMONITOR_ID=${self.name}\nDAEMON_ID=${daemonName(self.name)}\n`;
   const before = await readText(path);
-  if (before !== undefined && before !== environment) await systemctl(node, "stop", ...DAEMONS.map(unitOf));
+  if (before !== undefined && before !== environment)
+    for (const daemon of DAEMONS) await controlUnit(node, "stop", unitOf(daemon));
   await writeFileIfChanged(path, environment, { mode: 0o644 });
 }
 

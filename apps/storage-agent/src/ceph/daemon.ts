@@ -1,22 +1,24 @@
+import type { UnitVerb } from "@cluster-os/host";
 import type { CephDaemon } from "@cluster-os/storage";
 import type { CephNode } from "./node.ts";
-
-/** systemd restarts a daemon that fails. This repeats the start for one that was stopped by hand. */
-const REPEAT_START_MS = 60_000;
 
 export function unitOf(daemon: CephDaemon): string {
   return `cluster-os-ceph-${daemon}.service`;
 }
 
-export function systemctl({ host, patience }: CephNode, ...args: string[]): Promise<string> {
-  return host.run("systemctl", args, 90_000 * patience);
+export function controlUnit(
+  { host, patience }: CephNode,
+  verb: UnitVerb,
+  unit: string,
+  { wait = true }: { readonly wait?: boolean } = {},
+): Promise<void> {
+  return host.units.command(verb, unit, { wait, signal: AbortSignal.timeout(Math.ceil(90_000 * patience)) });
 }
 
-/** The unit of one of Ceph's daemons. Both methods are cheap to call in every round. */
+/** The unit of one of Ceph's daemons. Neither method starts a process if it has nothing to do. */
 export class Daemon {
   readonly #node: CephNode;
   readonly #unit: string;
-  #startedAt: number | undefined;
   #isStopped = false;
 
   constructor(node: CephNode, daemon: CephDaemon) {
@@ -24,18 +26,18 @@ export class Daemon {
     this.#unit = unitOf(daemon);
   }
 
+  /** Leaves a daemon that has crashed to systemd, which restarts it with backoff. */
   async start(): Promise<void> {
-    const now = this.#node.clock.now();
-    if (this.#startedAt !== undefined && now - this.#startedAt < REPEAT_START_MS) return;
     this.#isStopped = false;
-    await systemctl(this.#node, "start", "--no-block", this.#unit);
-    this.#startedAt = now;
+    const state = await this.#node.host.units.state(this.#unit);
+    if (state === "inactive" || state === "failed")
+      await controlUnit(this.#node, "start", this.#unit, { wait: false });
   }
 
+  /** Also cancels a start that systemd has only queued. */
   async stop(): Promise<void> {
     if (this.#isStopped) return;
-    this.#startedAt = undefined;
-    await systemctl(this.#node, "stop", this.#unit);
+    await controlUnit(this.#node, "stop", this.#unit);
     this.#isStopped = true;
   }
 }

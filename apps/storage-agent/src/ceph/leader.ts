@@ -1,4 +1,5 @@
 import type { StorageClusterReport } from "@cluster-os/api";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import {
   isLedBy,
   isOutdated,
@@ -8,7 +9,7 @@ import {
   type CephCommand,
   type CephSnapshot,
 } from "@cluster-os/storage";
-import type { CephSend } from "../host.ts";
+import type { CephConnection, CephSend } from "../host.ts";
 import { BUSY_MS, loginAs, type CephNode } from "./node.ts";
 import { takeSnapshot } from "./queries.ts";
 
@@ -16,6 +17,7 @@ const STEADY_MS = 10_000;
 /** One change is usually followed by others, so the leader looks more often for this long. */
 const SETTLING_MS = 30_000;
 const REPORT_LIFETIME_MS = 60_000;
+const ETIMEDOUT = -110;
 
 /** Measures how long a value has stayed the same. */
 class Steadiness {
@@ -39,6 +41,8 @@ export class Leader {
   readonly #cluster = new Steadiness();
   #last: { ceph: CephSnapshot; report: StorageClusterReport; at: number } | undefined;
   #refusal: string | undefined;
+  /** Stays open between rounds, because connecting costs more than a round. */
+  #connection: CephConnection | undefined;
 
   constructor(node: CephNode, isLeader: () => boolean) {
     this.#node = node;
@@ -59,31 +63,51 @@ export class Leader {
   async round(): Promise<number> {
     if (!this.#isLeader()) {
       this.#last = undefined;
-      return BUSY_MS / 2;
+      this.disconnect();
+      return RESYNC_MS;
     }
     const login = loginAs(this.#node, monitorEntities(this.#node.desired().node.name).admin.name);
-    return this.#node.host.withCeph(login, async (send) => {
-      const ceph = await takeSnapshot(send, this.#last?.ceph);
-      const { clock, patience } = this.#node;
-      const desired = this.#node.desired();
-      if (!isLedBy(ceph, desired)) {
-        this.#last = undefined;
-        return BUSY_MS;
-      }
-      const now = clock.now();
-      const report = reportCluster(ceph, desired, new Date(clock.wallTime()).toISOString());
-      this.#last = { ceph, report, at: now };
-      const monitorsUnchangedForMs = this.#monitors.unchangedForMs(
-        [ceph.monitors.epoch, desired.monitors],
-        now,
-      );
-      const outdatedForMs = this.#outdated.unchangedForMs([isOutdated(ceph, desired), ceph.revision], now);
-      if (
-        await this.#apply(send, planCeph(ceph, desired, { patience, monitorsUnchangedForMs, outdatedForMs }))
-      )
-        return BUSY_MS / 4;
-      return this.#pauseAfter(ceph, report, now);
-    });
+    const { send } = (this.#connection ??= await this.#node.host.connectCeph(login));
+    // A connection that has had a timeout or an error may never recover.
+    let hasTimedOut = false;
+    try {
+      return await this.#reconcile(async (command) => {
+        const response = await send(command);
+        hasTimedOut ||= response.code === ETIMEDOUT;
+        return response;
+      });
+    } catch (error) {
+      this.disconnect();
+      throw error;
+    } finally {
+      if (hasTimedOut) this.disconnect();
+    }
+  }
+
+  disconnect(): void {
+    this.#connection?.[Symbol.dispose]();
+    this.#connection = undefined;
+  }
+
+  async #reconcile(send: CephSend): Promise<number> {
+    const ceph = await takeSnapshot(send, this.#last?.ceph);
+    const { clock, patience } = this.#node;
+    const desired = this.#node.desired();
+    if (!isLedBy(ceph, desired)) {
+      this.#last = undefined;
+      return BUSY_MS;
+    }
+    const now = clock.now();
+    const report = reportCluster(ceph, desired, new Date(clock.wallTime()).toISOString());
+    this.#last = { ceph, report, at: now };
+    const monitorsUnchangedForMs = this.#monitors.unchangedForMs(
+      [ceph.monitors.epoch, desired.monitors],
+      now,
+    );
+    const outdatedForMs = this.#outdated.unchangedForMs([isOutdated(ceph, desired), ceph.revision], now);
+    if (await this.#apply(send, planCeph(ceph, desired, { patience, monitorsUnchangedForMs, outdatedForMs })))
+      return BUSY_MS / 4;
+    return this.#pauseAfter(ceph, report, now);
   }
 
   /** A refused command does not hold up the others. Resolves to whether Ceph accepted any. */

@@ -12,7 +12,7 @@ import {
 } from "@cluster-os/storage";
 import { exists, makeDirectory, readText } from "../drivers/files.ts";
 import { clustersWithData } from "./local-data.ts";
-import { handOver, loginAs, runLocal, type CephNode } from "./node.ts";
+import { handOver, loginAs, runLocal, withCeph, type CephNode } from "./node.ts";
 import { demand } from "./queries.ts";
 
 const SECRET = { mode: 0o600 };
@@ -89,9 +89,9 @@ async function createStore(node: CephNode, map: string): Promise<void> {
 
 /** Fetches the keys of this monitor's manager, MDS, leader and quota mount, and creates those that Ceph does not have. */
 export async function issueKeys(node: CephNode): Promise<void> {
-  const { layout, host } = node;
+  const { layout } = node;
   const entities = monitorEntities(node.desired().node.name);
-  await host.withCeph(loginAs(node, MONITOR_ENTITY.name), async (send) => {
+  await withCeph(node, loginAs(node, MONITOR_ENTITY.name), async (send) => {
     const save = async ({ name, caps }: CephEntity, path: string): Promise<boolean> => {
       const command = cephCommand("auth get-or-create", { entity: name, caps: Object.entries(caps).flat() });
       return writeFileIfChanged(path, (await demand(send, command)).toString("utf8"), SECRET);

@@ -1,4 +1,5 @@
 import type { StorageNodeStatus } from "@cluster-os/api";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import {
   addressOfMonitor,
   cephCommand,
@@ -20,7 +21,7 @@ import {
   setStoreAside,
   writeMonitorKeyring,
 } from "./monitor-store.ts";
-import { BUSY_MS, clientLogin, IDLE_MS, loginAs, type CephNode } from "./node.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, loginAs, withCeph, type CephNode } from "./node.ts";
 import { demand, query } from "./queries.ts";
 
 /** How often a monitor without a quorum asks whether it has been removed. */
@@ -72,7 +73,7 @@ export class Monitor {
     if (!(await exists(layout.data("mon")))) {
       const { monitors, node: self, monitorKey } = this.#node.desired();
       this.#state = undefined;
-      if (monitorKey === undefined || !monitors.some(({ name }) => name === self.name)) return IDLE_MS;
+      if (monitorKey === undefined || !monitors.some(({ name }) => name === self.name)) return RESYNC_MS;
       this.#state = "Starting";
       await writeMonitorKeyring(this.#node, monitorKey);
       if (!(await this.#create())) return BUSY_MS;
@@ -89,7 +90,7 @@ export class Monitor {
     if (this.#status?.state !== "leader" && this.#status?.state !== "peon") return this.#withoutQuorum();
     this.#state = "InQuorum";
     this.#nextRemovalCheck = undefined;
-    if (this.#hasKeys) return 2 * BUSY_MS;
+    if (this.#hasKeys) return IDLE_MS;
     await issueKeys(this.#node);
     this.#hasKeys = true;
     return 0;
@@ -97,14 +98,15 @@ export class Monitor {
 
   /** Resolves to whether there is a store now. */
   async #create(): Promise<boolean> {
-    const { host, clock, logger } = this.#node;
+    const { clock, logger } = this.#node;
     const desired = this.#node.desired();
     if (desired.founder === desired.node.name) {
       await foundCluster(this.#node);
       logger.info("created the Ceph cluster", { fsid: desired.fsid });
       return true;
     }
-    const map = await host.withCeph(
+    const map = await withCeph(
+      this.#node,
       this.#searching(loginAs(this.#node, MONITOR_ENTITY.name)),
       async (send) => {
         this.#waitingSince ??= clock.now();
@@ -136,16 +138,16 @@ export class Monitor {
   }
 
   async #withoutQuorum(): Promise<number> {
-    const { host, clock, logger, patience } = this.#node;
+    const { clock, logger, patience } = this.#node;
     if (this.#state === "InQuorum") this.#state = "OutOfQuorum";
     this.#nextRemovalCheck ??= clock.now() + REMOVAL_CHECK_MS * patience;
     if (clock.now() < this.#nextRemovalCheck) return BUSY_MS / 2;
     this.#state = "OutOfQuorum";
-    const map = await host
-      .withCeph(this.#searching(clientLogin(this.#node)), (send) => query(send, "mon dump", MonDump))
-      .catch((error: unknown) => {
-        if (!(error instanceof CephConnectError)) throw error;
-      });
+    const map = await withCeph(this.#node, this.#searching(clientLogin(this.#node)), (send) =>
+      query(send, "mon dump", MonDump),
+    ).catch((error: unknown) => {
+      if (!(error instanceof CephConnectError)) throw error;
+    });
     this.#nextRemovalCheck = undefined;
     if (map === undefined || !isMonitorRemoved(this.#node.desired(), this.#status, map)) return 0;
     await this.stop();

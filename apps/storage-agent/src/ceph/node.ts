@@ -1,7 +1,7 @@
 import type { StorageNodeSpec } from "@cluster-os/api";
 import type { Clock, Logger } from "@cluster-os/std";
 import { clientEntity, type CephLayout, type StorageRoots } from "@cluster-os/storage";
-import type { CephLogin, Host } from "../host.ts";
+import type { CephLogin, CephSend, Host } from "../host.ts";
 
 /** This node in one Ceph cluster. The fsid, name and address in `desired()` never change. */
 export interface CephNode {
@@ -14,7 +14,7 @@ export interface CephNode {
   readonly logger: Logger;
 }
 
-/** The pause between rounds while something changes, and while nothing does. */
+/** The pause between rounds while something changes, and between the probes of a daemon or a mount. */
 export const BUSY_MS = 1_000;
 export const IDLE_MS = 5_000;
 
@@ -24,6 +24,16 @@ export function loginAs({ layout, patience }: CephNode, entity: string): CephLog
 
 export function clientLogin(node: CephNode): CephLogin {
   return loginAs(node, clientEntity(node.desired().node.name).name);
+}
+
+/** Connects to Ceph for the duration of `use`. */
+export async function withCeph<T>(
+  { host }: CephNode,
+  login: CephLogin,
+  use: (send: CephSend) => Promise<T>,
+): Promise<T> {
+  using connection = await host.connectCeph(login);
+  return await use(connection.send);
 }
 
 /** Runs a program that works on the local disk. */

@@ -11,7 +11,7 @@ import {
 import { makeDirectory, readJson } from "../drivers/files.ts";
 import type { Host } from "../host.ts";
 import { handOver, runLocal, type CephNode } from "./node.ts";
-import { eraseOsdPartition, findBlankPartition } from "./partition.ts";
+import { eraseOsdPartition, findBlankPartition, type Partition } from "./partition.ts";
 
 export type OsdSpace = Pick<OsdRecord, "partition" | "bytes">;
 
@@ -22,8 +22,13 @@ export interface SpaceLimits {
 }
 
 /** Where a new OSD would go. `bytes` is 0 if there is no room. */
-export async function findOsdSpace(host: Host, roots: StorageRoots, limits: SpaceLimits): Promise<OsdSpace> {
-  const partition = await findBlankPartition(host);
+export async function findOsdSpace(
+  host: Host,
+  roots: StorageRoots,
+  partitions: readonly Partition[],
+  limits: SpaceLimits,
+): Promise<OsdSpace> {
+  const partition = await findBlankPartition(partitions);
   if (partition !== undefined) return { partition: partition.path, bytes: partition.bytes };
   const { sharePercent = 100, maxBytes, limitBytes } = limits;
   return {

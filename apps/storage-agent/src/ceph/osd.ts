@@ -1,11 +1,13 @@
 import { storageSizeText, type StorageNodeSpec } from "@cluster-os/api";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { writeFileIfChanged } from "@cluster-os/std/drivers";
 import { isPurged, MIN_OSD_BYTES, OsdDump, OsdStatus, type OsdRecord } from "@cluster-os/storage";
 import { exists } from "../drivers/files.ts";
 import { CephConnectError } from "../host.ts";
 import { Daemon } from "./daemon.ts";
-import { BUSY_MS, clientLogin, IDLE_MS, type CephNode } from "./node.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, withCeph, type CephNode } from "./node.ts";
 import { createOsd, eraseOsd, findOsdSpace, readOsdRecord, writeOsdRecord } from "./osd-store.ts";
+import { listDataPartitions } from "./partition.ts";
 import { query } from "./queries.ts";
 
 /** How often an OSD that is not up asks whether it has been purged. */
@@ -45,7 +47,7 @@ export class Osd {
       await eraseOsd(this.#node, record);
     }
     const { osd } = this.#node.desired();
-    return osd === undefined ? IDLE_MS : this.#create(osd);
+    return osd === undefined ? RESYNC_MS : this.#create(osd);
   }
 
   async #create(osd: NonNullable<StorageNodeSpec["osd"]>): Promise<number> {
@@ -63,7 +65,10 @@ export class Osd {
         `OSD ${entry.osd} has run before, but its data is not on this node. ` +
           "Bring its disk back, or take the storage role from this node and give it back to create a new OSD",
       );
-    const space = await findOsdSpace(host, roots, { ...osd, limitBytes: this.#limitBytes });
+    const space = await findOsdSpace(host, roots, await listDataPartitions(host), {
+      ...osd,
+      limitBytes: this.#limitBytes,
+    });
     if (space.bytes === 0)
       throw new Error(
         `there is no room for an OSD of at least ${storageSizeText(MIN_OSD_BYTES)} in ${roots.state}. ` +
@@ -107,9 +112,7 @@ export class Osd {
   /** Undefined while Ceph cannot be reached or does not know this node yet. */
   async #readMap(): Promise<OsdDump | undefined> {
     try {
-      return await this.#node.host.withCeph(clientLogin(this.#node), (send) =>
-        query(send, "osd dump", OsdDump),
-      );
+      return await withCeph(this.#node, clientLogin(this.#node), (send) => query(send, "osd dump", OsdDump));
     } catch (error) {
       if (error instanceof CephConnectError) return undefined;
       throw error;

@@ -1,6 +1,6 @@
 /** The partition that the installer leaves for shared storage. */
 import { constants } from "node:fs";
-import { open } from "node:fs/promises";
+import { open, readdir } from "node:fs/promises";
 import { describeError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { blueStoreUuid } from "@cluster-os/storage";
@@ -11,6 +11,7 @@ const PARTITION_NAME = "cluster-os-data";
 /** The installer zeroes this much at each end. The signatures of file systems, RAID and LVM lie within it. */
 const EDGE_BYTES = 4 * 2 ** 20;
 const LABEL_BYTES = 4096;
+const LINKS = "/dev/disk/by-partuuid";
 
 const BlockDevices = z.object({
   blockdevices: z.array(
@@ -27,10 +28,18 @@ export interface Partition {
   readonly bytes: number;
 }
 
-export async function findBlankPartition(
+/** Changes when a partition is added, removed or resized, or udev has linked it. Starts no process. */
+export async function partitionFingerprint(host: Host): Promise<string> {
+  return [
+    await host.readProc("partitions").catch(() => ""),
+    ...(await readdir(LINKS).catch(() => [])),
+  ].join();
+}
+
+export async function listDataPartitions(
   host: Host,
-  directory = "/dev/disk/by-partuuid",
-): Promise<Partition | undefined> {
+  directory: string = LINKS,
+): Promise<readonly Partition[]> {
   // lsblk fails in a container without block devices.
   const listing = await host
     .run("lsblk", ["--json", "--list", "--bytes", "--output", "PARTLABEL,PARTUUID,SIZE"], 60_000)
@@ -38,10 +47,16 @@ export async function findBlankPartition(
       if (describeError(error).includes("did not finish")) throw error;
       return "";
     });
-  if (listing.trim() === "") return undefined;
-  for (const { partlabel, partuuid, size } of BlockDevices.parse(JSON.parse(listing)).blockdevices) {
-    if (partlabel !== PARTITION_NAME || partuuid === null || size === null) continue;
-    const partition = { path: `${directory}/${partuuid}`, bytes: size };
+  if (listing.trim() === "") return [];
+  return BlockDevices.parse(JSON.parse(listing)).blockdevices.flatMap(({ partlabel, partuuid, size }) =>
+    partlabel !== PARTITION_NAME || partuuid === null || size === null
+      ? []
+      : [{ path: `${directory}/${partuuid}`, bytes: size }],
+  );
+}
+
+export async function findBlankPartition(partitions: readonly Partition[]): Promise<Partition | undefined> {
+  for (const partition of partitions) {
     if ((await contentAfterRetries(partition)) === "blank") return partition;
   }
   return undefined;

@@ -1,13 +1,16 @@
 /** Puts together the loops that run once the node has its desired state and its mesh address. */
+import { distinct, type Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { clientEntity, monitorEntities } from "@cluster-os/storage";
 import { makeDirectory } from "../drivers/files.ts";
 import { MountKeeper } from "../mount/keeper.ts";
 import { LockRecovery } from "../mount/lost-locks.ts";
 import { watchOpenFiles } from "../mount/open-files.ts";
 import { prepareNode, writeConfiguration } from "./configuration.ts";
+import { unitOf } from "./daemon.ts";
 import { Leader } from "./leader.ts";
 import { Monitor } from "./monitor.ts";
-import { BUSY_MS, IDLE_MS, type CephNode } from "./node.ts";
+import { IDLE_MS, type CephNode } from "./node.ts";
 import { Osd } from "./osd.ts";
 
 /** When storage is disabled, the daemons outlast the mounts by this much, so that all nodes can flush. */
@@ -19,6 +22,8 @@ export interface CephOptions {
   readonly mountPoint: string;
   /** An upper limit for the OSD's file. */
   readonly limitBytes: number | undefined;
+  /** Fires when anything in the agent's memory may have changed. */
+  readonly changed: Trigger;
   beforeUnmount(): Promise<void>;
 }
 
@@ -29,16 +34,19 @@ export interface CephParts {
   readonly mount: MountKeeper;
   adminRoot(): string | undefined;
   configure(): Promise<void>;
-  /** Each resolves to the pause before its next round. */
-  readonly rounds: Readonly<Record<string, () => Promise<number>>>;
+  readonly loops: readonly LoopSpec[];
+  /** A loop whose round lasts for as long as nothing happens, and that has no status. */
+  readonly openFiles: LoopSpec;
 }
 
 export async function openCeph(node: CephNode, options: CephOptions): Promise<CephParts> {
-  const { clock, roots } = node;
+  const { clock, host, roots } = node;
   const { name } = node.desired().node;
   const monitor = new Monitor(node);
   const osd = new Osd(node, options.limitBytes);
-  const leader = new Leader(node, () => monitor.isLeader());
+  const isDisabled = (): boolean => node.desired().disabled === true;
+  const isLeading = (): boolean => monitor.isLeader() && !isDisabled();
+  const leader = new Leader(node, isLeading);
   const monitorAddresses = (): string[] => monitor.addresses();
   const mount = new MountKeeper(node, {
     target: { name: "shared", path: options.mountPoint, entity: clientEntity(name).name },
@@ -57,17 +65,35 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
   await makeDirectory(`${roots.run}/admin`, 0o700);
   await configure();
 
-  const isDisabled = (): boolean => node.desired().disabled === true;
-  let enabledAt = clock.now();
+  let disabledAt: number | undefined;
   const unlessDisabled = async (part: Monitor | Osd): Promise<number> => {
     if (!isDisabled()) {
-      enabledAt = clock.now();
+      disabledAt = undefined;
       return part.round();
     }
-    if (clock.now() - enabledAt >= DISABLE_GRACE_MS) await part.stop();
-    return IDLE_MS;
+    disabledAt ??= clock.now();
+    const remainingMs = disabledAt + DISABLE_GRACE_MS - clock.now();
+    if (remainingMs > 0) return remainingMs;
+    await part.stop();
+    return RESYNC_MS;
   };
+
+  const isMounted = (): boolean => mount.status()?.state === "Mounted";
+  const usesFuse = (): boolean => isMounted() && mount.status()?.client === "fuse";
   let ledAt = clock.now();
+  const reconcileAdminMount = async (): Promise<number> => {
+    if (isLeading()) {
+      ledAt = clock.now();
+      return isMounted() ? admin.round() : IDLE_MS;
+    }
+    const remainingMs = ledAt + ADMIN_GRACE_MS - clock.now();
+    if (remainingMs > 0 && !isDisabled()) return remainingMs;
+    await admin.release("this node does not lead");
+    return RESYNC_MS;
+  };
+
+  const when = (select: () => unknown): Trigger => distinct(options.changed, select);
+  const desiredChanged = when(() => node.desired());
   return {
     monitor,
     osd,
@@ -75,30 +101,38 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
     mount,
     configure,
     adminRoot: () => (monitor.isLeader() && admin.status()?.state === "Mounted" ? adminPath : undefined),
-    rounds: {
-      monitor: () => unlessDisabled(monitor),
-      osd: () => unlessDisabled(osd),
-      leader: async () => (isDisabled() ? IDLE_MS : leader.round()),
-      mount: async () => {
-        if (!isDisabled()) return mount.round();
-        await mount.release("shared storage is disabled");
-        return IDLE_MS;
+    loops: [
+      {
+        name: "monitor",
+        triggers: [desiredChanged, host.units.changed(unitOf("mon"), unitOf("mgr"), unitOf("mds"))],
+        round: () => unlessDisabled(monitor),
       },
-      "open-files": async () =>
-        mount.status()?.state === "Mounted" ? watchOpenFiles(node, options.mountPoint) : BUSY_MS,
-      "lost-locks": async () => {
-        const status = mount.status();
-        return status?.state === "Mounted" && status.client === "fuse" ? locks.round() : IDLE_MS;
+      {
+        name: "osd",
+        triggers: [desiredChanged, host.units.changed(unitOf("osd"))],
+        round: () => unlessDisabled(osd),
       },
-      "admin-mount": async () => {
-        if (monitor.isLeader() && !isDisabled()) {
-          ledAt = clock.now();
-          return mount.status()?.state === "Mounted" ? admin.round() : BUSY_MS / 2;
-        }
-        if (isDisabled() || clock.now() - ledAt >= ADMIN_GRACE_MS)
-          await admin.release("this node does not lead");
-        return 2 * BUSY_MS;
+      { name: "leader", triggers: [desiredChanged, when(isLeading)], round: () => leader.round() },
+      {
+        name: "mount",
+        triggers: [desiredChanged, host.probe.mountsChanged(options.mountPoint)],
+        round: () => (isDisabled() ? mount.release("shared storage is disabled") : mount.round()),
       },
+      {
+        name: "lost-locks",
+        triggers: [when(usesFuse)],
+        round: async () => (usesFuse() ? locks.round() : RESYNC_MS),
+      },
+      {
+        name: "admin-mount",
+        triggers: [when(() => [isLeading(), isDisabled(), isMounted()]), host.probe.mountsChanged(adminPath)],
+        round: reconcileAdminMount,
+      },
+    ],
+    openFiles: {
+      name: "open-files",
+      triggers: [when(isMounted)],
+      round: async () => (isMounted() ? watchOpenFiles(node, options.mountPoint) : RESYNC_MS),
     },
   };
 }

@@ -1,5 +1,7 @@
 /** Reconciles homes and volumes in the shared file system. Only the node that leads Ceph does this. */
 import { DIRECTORIES_FILE, DirectoriesSpec, type DirectoriesStatus } from "@cluster-os/api";
+import { fileChanged } from "@cluster-os/host";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { StorageContext, StoragePart } from "../context.ts";
@@ -20,7 +22,7 @@ export function openDirectories(
   context: StorageContext,
   { specFile = DIRECTORIES_FILE, skeleton = "/etc/skel", attributePrefix = "ceph." }: DirectoriesOptions = {},
 ): StoragePart<DirectoriesStatus> {
-  const { clock, logger } = context;
+  const { clock, logger, probe } = context;
   let status: DirectoriesStatus | undefined;
   let last: { readonly text: string | undefined; readonly nextAt: number } | undefined;
   /** The mount on which the top-level directories were last checked. */
@@ -59,19 +61,21 @@ export function openDirectories(
   }
 
   return {
+    triggers: [context.changed, fileChanged(specFile)],
     status: () => status,
     async round(signal) {
       const root = context.adminRoot();
       const nodeName = context.nodeName();
       if (root === undefined || nodeName === undefined) {
         status = last = layout = undefined;
-        return;
+        return RESYNC_MS;
       }
       const text = (await readFileIfExists(specFile))?.toString("utf8");
-      if (last !== undefined && last.text === text && clock.now() < last.nextAt) return;
+      if (last !== undefined && last.text === text && clock.now() < last.nextAt)
+        return last.nextAt - clock.now();
       let isDone = false;
       try {
-        isDone = await reconcile({ root, skeleton, attributePrefix, nodeName, signal }, text);
+        isDone = await reconcile({ root, skeleton, attributePrefix, nodeName, probe, signal }, text);
       } catch (error) {
         layout = undefined;
         if (status !== undefined) status = { ...status, message: describeError(error).slice(0, 1024) };
@@ -79,6 +83,7 @@ export function openDirectories(
       } finally {
         last = { text, nextAt: clock.now() + (isDone ? REFRESH_MS : RETRY_MS) };
       }
+      return last.nextAt - clock.now();
     },
   };
 }

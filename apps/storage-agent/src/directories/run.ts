@@ -1,6 +1,8 @@
 /** Child processes for everything that touches the shared file system, where any call can block. */
 import { execa } from "execa";
 
+const TIMEOUT_MS = 30_000;
+
 export interface RunOptions {
   readonly signal?: AbortSignal | undefined;
   /** Default 30 s. */
@@ -25,11 +27,27 @@ export class ProgramError extends Error {
   }
 }
 
+/** Waits for a call of the probe, which cannot be cancelled, until the timeout or the abort. */
+export async function bounded<T>(what: string, call: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  signal.throwIfAborted();
+  const stopped = Promise.withResolvers<never>();
+  const stop = (reason: string): void => stopped.reject(new Error(`${what} ${reason}`));
+  const onAbort = (): void => stop("was interrupted");
+  const timer = setTimeout(stop, TIMEOUT_MS, `did not finish within ${TIMEOUT_MS / 1000} s`);
+  signal.addEventListener("abort", onAbort, { once: true });
+  try {
+    return await Promise.race([call(), stopped.promise]);
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener("abort", onAbort);
+  }
+}
+
 /** Runs a program. Settles at the timeout even if the process is blocked in the kernel and cannot be killed. */
 export async function run(
   program: string,
   args: readonly string[],
-  { signal, timeoutMs = 30_000, allowedCodes = [] }: RunOptions = {},
+  { signal, timeoutMs = TIMEOUT_MS, allowedCodes = [] }: RunOptions = {},
 ): Promise<RunResult> {
   signal?.throwIfAborted();
   // In a process group of its own, so that the children of a script are killed with it.

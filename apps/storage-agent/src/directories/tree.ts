@@ -1,10 +1,11 @@
 /**
  * Reads and changes the directories of the shared file system. Only root can write to home/ and volumes/, so their
- * entries are safe to name. Below those only find and rm work, which follow no symbolic link.
+ * entries are safe to name. Below those only the probe, find and rm work, which follow no symbolic link.
  */
 import { join } from "node:path";
+import type { Probe } from "../host.ts";
 import type { DirectoryAction, Entries, Entry } from "./plan.ts";
-import { run } from "./run.ts";
+import { bounded, run } from "./run.ts";
 
 export interface TreeOptions {
   /** The root of the file system. */
@@ -13,6 +14,7 @@ export interface TreeOptions {
   /** What the names of Ceph's extended attributes start with. */
   readonly attributePrefix: string;
   readonly nodeName: string;
+  readonly probe: Probe;
   readonly signal: AbortSignal;
 }
 
@@ -35,72 +37,28 @@ export async function createLayout({ root, signal }: TreeOptions): Promise<void>
   await run("chown", ["65532:65532", join(root, "system/jupyterhub")], { signal });
 }
 
-/** Lists homes and volumes with three processes, however many there are. */
-export async function readEntries(options: TreeOptions): Promise<Entries> {
-  const { root, signal } = options;
-  const parents = [join(root, "home"), join(root, "volumes")];
-  const format = ["-mindepth", "1", "-maxdepth", "1", "-printf", "%y %U %p\\0"];
-  const { stdout } = await run("find", [...parents, ...format], { signal });
-  const found = [...stdout.matchAll(/(.) (\d+) ([^\0]*)\0/g)].map(([, type, uid, path = ""]) => ({
-    path,
-    isDirectory: type === "d",
-    uid: Number(uid),
-  }));
-  const directories = found.filter(({ isDirectory }) => isDirectory).map(({ path }) => path);
-  const used = await readAttribute(options, "dir.rbytes", directories);
-  const quotas = await readAttribute(options, "quota.max_bytes", directories);
-  return new Map<string, Entry>(
-    found.map(({ path, ...entry }) => [
-      path.slice(root.length + 1),
-      { ...entry, usedBytes: used.get(path) ?? 0, quotaBytes: quotas.get(path) ?? 0 },
-    ]),
-  );
-}
-
-async function readAttribute(
-  { attributePrefix, signal }: TreeOptions,
-  name: string,
-  paths: readonly string[],
-): Promise<ReadonlyMap<string, number>> {
-  if (paths.length === 0) return new Map();
-  const args = ["--no-dereference", "--absolute-names", "-e", "text", "-n", attributePrefix + name, ...paths];
-  // getfattr exits with 1 if any directory lacks the attribute.
-  const { stdout } = await run("getfattr", args, { signal, allowedCodes: [1] });
-  const values = [...stdout.matchAll(/^# file: (.*)\n.*="(\d+)/gm)];
-  return new Map(
-    values.map(([, path = "", value]) => [path, Math.min(Number(value), Number.MAX_SAFE_INTEGER)]),
-  );
+/** Lists homes and volumes. */
+export async function readEntries({ root, attributePrefix, probe, signal }: TreeOptions): Promise<Entries> {
+  const names = ["dir.rbytes", "quota.max_bytes"].map((name) => attributePrefix + name);
+  const entries = new Map<string, Entry>();
+  for (const parent of ["home", "volumes"]) {
+    const path = join(root, parent);
+    const found = await bounded(`listing ${path}`, () => probe.list(path, names), signal);
+    for (const { name, isDirectory, uid, attributes } of found) {
+      const [usedBytes = 0, quotaBytes = 0] = attributes.map((bytes) =>
+        Math.min(bytes, Number.MAX_SAFE_INTEGER),
+      );
+      entries.set(`${parent}/${name}`, { isDirectory, uid, usedBytes, quotaBytes });
+    }
+  }
+  return entries;
 }
 
 /** Whether there is anything but directories and unchanged skeleton files. Stops at the first file. */
-export async function hasUserFiles({ root, signal }: TreeOptions): Promise<boolean> {
+export function hasUserFiles({ root, probe, signal }: TreeOptions): Promise<boolean> {
   const tops = ["shared", "volumes", "home"].map((name) => join(root, name));
-  const isChanged = [
-    "(",
-    "-newermt",
-    `@${SKELETON_TIME}`,
-    "-o",
-    "!",
-    "-newermt",
-    `@${SKELETON_TIME - 1}`,
-    ")",
-  ];
-  const args = [
-    ...tops,
-    "-ignore_readdir_race",
-    "!",
-    "-type",
-    "d",
-    ...isChanged,
-    "-printf",
-    "found",
-    "-quit",
-  ];
   // What cannot be searched counts as files: a cluster without files may be dissolved in a merge.
-  return run("find", args, { signal }).then(
-    ({ stdout }) => stdout !== "",
-    () => true,
-  );
+  return bounded("the search for files", () => probe.hasFiles(tops, SKELETON_TIME), signal).catch(() => true);
 }
 
 export async function applyAction(options: TreeOptions, action: DirectoryAction): Promise<unknown> {

@@ -1,13 +1,16 @@
 import { readFile, statfs } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
+import { runProgram, systemUnits } from "@cluster-os/host";
 import type { Host } from "../host.ts";
 import { askAdminSocket } from "./admin-socket.ts";
-import { runProgram } from "./programs.ts";
-import { withRados } from "./rados.ts";
+import { ProbeProcess } from "./probe.ts";
+import { connectRados } from "./rados.ts";
 
 export const systemHost: Host = {
-  run: runProgram,
-  withCeph: withRados,
+  units: systemUnits,
+  probe: new ProbeProcess(),
+  run: (program, args, timeoutMs) => runProgram(program, args, { timeoutMs }),
+  connectCeph: connectRados,
   askDaemon: askAdminSocket,
   hasAddress: (address) =>
     Object.values(networkInterfaces()).some((entries) => entries?.some((entry) => entry.address === address)),

@@ -1,11 +1,11 @@
 /**
  * Sends commands through librados, by its Python binding. The `ceph` program uses the same binding, but costs half a
- * second of CPU for each command; this costs a fraction of that for a whole round.
+ * second of CPU for each command; here one process serves a connection for as long as it is open.
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import { CephConnectError, type CephAnswer, type CephLogin, type CephSend } from "../host.ts";
+import { CephConnectError, type CephAnswer, type CephConnection, type CephLogin } from "../host.ts";
 
 /** One JSON line in, one out. The first request is the login. */
 const RELAY = `
@@ -33,7 +33,7 @@ const Answer = z.object({ code: z.number(), output: z.string(), message: z.strin
 const EPERM = -1;
 const EACCES = -13;
 
-export async function withRados<T>(login: CephLogin, use: (send: CephSend) => Promise<T>): Promise<T> {
+export async function connectRados(login: CephLogin): Promise<CephConnection> {
   const { conf, entity, keyring, monitors, timeoutMs } = login;
   const child = spawn("/usr/bin/python3", ["-I", "-c", RELAY]);
   let problem = "";
@@ -65,12 +65,16 @@ export async function withRados<T>(login: CephLogin, use: (send: CephSend) => Pr
     };
     const code = (await exchange({ conf, entity, settings }))?.code;
     if (code !== 0) throw new CephConnectError(entity, code === EPERM || code === EACCES);
-    return await use(async (command) => {
+  } catch (error) {
+    child.kill("SIGKILL");
+    throw error;
+  }
+  return {
+    send: async (command) => {
       const answer = await exchange(command);
       if (answer === undefined) throw new Error(`Ceph did not answer "${command.arguments.prefix}"`);
       return answer;
-    });
-  } finally {
-    child.kill("SIGKILL");
-  }
+    },
+    [Symbol.dispose]: () => void child.kill("SIGKILL"),
+  };
 }

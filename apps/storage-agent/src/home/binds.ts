@@ -6,7 +6,8 @@
  */
 import { mkdir, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { run } from "../directories/run.ts";
+import { bounded, run } from "../directories/run.ts";
+import type { Probe } from "../host.ts";
 import { COVER_SOURCE, coverAt, type Mount, readMounts } from "./mount-table.ts";
 import type { HomePaths } from "./paths.ts";
 
@@ -62,7 +63,12 @@ export async function unbind(binds: readonly Mount[]): Promise<void> {
 }
 
 /** Creates the missing bind mounts. /shared comes last, because SLURM starts jobs once it is there. */
-export async function bind(paths: HomePaths, kept: readonly string[], signal: AbortSignal): Promise<void> {
+export async function bind(
+  paths: HomePaths,
+  kept: readonly string[],
+  probe: Probe,
+  signal: AbortSignal,
+): Promise<void> {
   const bound = new Set(bindsOf(await readMounts(), paths, kept).map(({ target }) => target));
   const bindOne = async (source: string, target: string): Promise<void> => {
     if (bound.has(target)) return;
@@ -70,7 +76,7 @@ export async function bind(paths: HomePaths, kept: readonly string[], signal: Ab
   };
   if (kept.length === 0 || bound.has(paths.home)) await bindOne("home", paths.home);
   else {
-    const missing = (await listSharedHomes(paths, signal))
+    const missing = (await listSharedHomes(paths, probe, signal))
       .filter((name) => !kept.includes(name))
       .map((name) => join(paths.home, name))
       .filter((target) => !bound.has(target));
@@ -80,10 +86,16 @@ export async function bind(paths: HomePaths, kept: readonly string[], signal: Ab
   await bindOne("shared", paths.shared);
 }
 
-async function listSharedHomes({ root }: HomePaths, signal: AbortSignal): Promise<readonly string[]> {
-  const args = [join(root, "home"), "-mindepth", "1", "-maxdepth", "1", "-type", "d", "-printf", "%f\\0"];
-  const { stdout } = await run("find", args, { signal });
-  return stdout.split("\0").filter((name) => /^\w[\w.-]*$/.test(name));
+async function listSharedHomes(
+  { root }: HomePaths,
+  probe: Probe,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const path = join(root, "home");
+  const entries = await bounded(`listing ${path}`, () => probe.list(path, []), signal);
+  return entries
+    .filter(({ name, isDirectory }) => isDirectory && /^\w[\w.-]*$/.test(name))
+    .map(({ name }) => name);
 }
 
 async function createMountPoints(home: string, targets: readonly string[]): Promise<void> {

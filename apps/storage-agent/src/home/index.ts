@@ -2,6 +2,9 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import type { HomeStatus } from "@cluster-os/api";
+import { fileChanged } from "@cluster-os/host";
+import type { Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { StorageContext, StoragePart } from "../context.ts";
@@ -12,14 +15,16 @@ import { type HomePaths, homePaths } from "./paths.ts";
 import { recordMount } from "./remount.ts";
 import { returnToLocal, switchToShared } from "./switch.ts";
 
-/** How often a node with one bind mount for each home looks for new homes. For as long after a change it does so every round. */
+/** How often a node with one bind mount for each home looks for new homes. For as long after a change it does so every second. */
 const LIST_EVERY_MS = 30_000;
+const SHORTEST_PAUSE_MS = 1_000;
 
 export function openHome(context: StorageContext, paths: HomePaths = homePaths()): StoragePart<HomeStatus> {
   return new Home(context, paths);
 }
 
 class Home implements StoragePart<HomeStatus> {
+  readonly triggers: readonly Trigger[];
   readonly #context: StorageContext;
   readonly #paths: HomePaths;
   #status: HomeStatus | undefined;
@@ -36,6 +41,12 @@ class Home implements StoragePart<HomeStatus> {
   constructor(context: StorageContext, paths: HomePaths) {
     this.#context = context;
     this.#paths = paths;
+    this.triggers = [
+      context.changed,
+      context.probe.mountsChanged(paths.root, paths.home, paths.shared),
+      fileChanged(paths.directories),
+      fileChanged(paths.marker),
+    ];
   }
 
   status(): HomeStatus | undefined {
@@ -43,12 +54,13 @@ class Home implements StoragePart<HomeStatus> {
     return { ...this.#status, remountedAt: this.#remountedAt };
   }
 
-  async round(stop: AbortSignal): Promise<void> {
+  async round(stop: AbortSignal): Promise<number> {
     const work = (this.#work = new AbortController());
     const abort = (): void => work.abort();
     stop.addEventListener("abort", abort);
     try {
       await this.#reconcile(work.signal);
+      return this.#pauseMs();
     } catch (error) {
       const state = existsSync(this.#paths.marker) ? "Unmounted" : "Waiting";
       // A failed search for new homes does not affect the bound ones.
@@ -65,6 +77,21 @@ class Home implements StoragePart<HomeStatus> {
     this.#kept ??= await cover(this.#paths);
     this.#report("Unmounted");
     await unbind(bindsOf(await readMounts(), this.#paths, this.#kept));
+  }
+
+  /** The time until a retry of the switch, or a search for new homes, is due. */
+  #pauseMs(): number {
+    const now = this.#context.clock.now();
+    const until = (at: number): number => Math.min(RESYNC_MS, Math.max(SHORTEST_PAUSE_MS, at - now));
+    if (this.#context.mount().state !== "Mounted" || this.#context.desired()?.disabled === true)
+      return RESYNC_MS;
+    if (this.#status?.state !== "Shared") return until(this.#nextSwitchAt);
+    if (this.#kept?.length === 0) return RESYNC_MS;
+    return until(this.#hasRecentChange(now) ? now : this.#nextListAt);
+  }
+
+  #hasRecentChange(now: number): boolean {
+    return now < (this.#directories?.changedAt ?? 0) + LIST_EVERY_MS;
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
@@ -135,10 +162,10 @@ class Home implements StoragePart<HomeStatus> {
     // A stalled mount stays bound: programs then wait for it, and do not fail.
     if (state !== "Mounted" || device === undefined) return this.#report(isBound ? "Shared" : "Unmounted");
     const now = clock.now();
-    const isListDue = now >= this.#nextListAt || now < (this.#directories?.changedAt ?? 0) + LIST_EVERY_MS;
+    const isListDue = now >= this.#nextListAt || this.#hasRecentChange(now);
     if (!isBound || (kept.length > 0 && isListDue)) {
       this.#nextListAt = now + LIST_EVERY_MS;
-      await bind(paths, kept, signal);
+      await bind(paths, kept, this.#context.probe, signal);
     }
     if (id !== undefined) this.#remountedAt = await recordMount(paths.lastMount, id, clock);
     this.#report("Shared", await this.#describeLocalHomes(kept));

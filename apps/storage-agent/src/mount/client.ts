@@ -11,7 +11,7 @@ import {
   type StorageRoots,
 } from "@cluster-os/storage";
 import { z } from "zod";
-import { systemctl } from "../ceph/daemon.ts";
+import { controlUnit } from "../ceph/daemon.ts";
 import type { CephNode } from "../ceph/node.ts";
 import { exists, readJson, readText } from "../drivers/files.ts";
 import type { Host } from "../host.ts";
@@ -74,9 +74,9 @@ export class CephMount {
     return { client: type === "ceph" ? "kernel" : "fuse", id };
   }
 
-  /** A probe that hangs is awaited again, not repeated: it may be impossible to kill. */
+  /** A probe that hangs is awaited again, not repeated: it cannot be cancelled. */
   async probe(): Promise<MountProbe> {
-    this.#probe ??= this.#node.host.run("stat", ["--cached=never", "--format=%a %Y", this.#target.path]).then(
+    this.#probe ??= this.#node.host.probe.stat(this.#target.path).then(
       () => "ok",
       (error) => (describeError(error).includes("not connected") ? "disconnected" : "error"),
     );
@@ -99,7 +99,7 @@ export class CephMount {
 
   async attach(client: ClientKind, monitorAddresses: readonly string[]): Promise<void> {
     // A ceph-fuse of an earlier attempt could still mount.
-    await systemctl(this.#node, "stop", this.#unit);
+    await controlUnit(this.#node, "stop", this.#unit);
     if ((await this.attachment()) !== undefined) return;
     if (!(await exists(this.#target.path))) await mkdir(this.#target.path, { recursive: true, mode: 0o555 });
     const record = { id: randomUUID(), fsid: this.#node.desired().fsid };
@@ -119,7 +119,7 @@ export class CephMount {
       if ((await this.attachment()) !== undefined) throw error;
     }
     this.#probe = undefined;
-    await systemctl(this.#node, "stop", this.#unit);
+    await controlUnit(this.#node, "stop", this.#unit);
   }
 
   async #mountByKernel(monitorAddresses: readonly string[]): Promise<void> {
@@ -142,18 +142,15 @@ export class CephMount {
   }
 
   async #mountByFuse(): Promise<void> {
-    const { roots, clock, patience } = this.#node;
+    const { host, roots, clock, patience } = this.#node;
     const { name, path, entity } = this.#target;
     await writeFileIfChanged(`${roots.run}/fuse-${name}.env`, `ENTITY=${entity}\nMOUNT_POINT=${path}\n`, {
       mode: 0o644,
     });
-    await systemctl(this.#node, "start", this.#unit);
+    await controlUnit(this.#node, "start", this.#unit);
     const deadline = clock.now() + MOUNT_TIMEOUT_S * 1000 * patience;
     while ((await this.attachment()) === undefined) {
-      const isRunning = await systemctl(this.#node, "is-active", this.#unit).then(
-        () => true,
-        () => false,
-      );
+      const isRunning = (await host.units.state(this.#unit)) === "active";
       if (!isRunning || clock.now() > deadline)
         throw new Error(`ceph-fuse did not mount ${path}; see: journalctl -u ${this.#unit}`);
       await delay(300);

@@ -12,7 +12,7 @@ import {
   stateWhileUnmounted,
   type MountProbe,
 } from "@cluster-os/storage";
-import { BUSY_MS, clientLogin, IDLE_MS, type CephNode } from "../ceph/node.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, withCeph, type CephNode } from "../ceph/node.ts";
 import { query } from "../ceph/queries.ts";
 import { exists } from "../drivers/files.ts";
 import { CephConnectError } from "../host.ts";
@@ -77,7 +77,7 @@ export class MountKeeper {
     }
     const probe = await this.#mount.probe();
     if (probe !== "ok") return this.#repair(attachment, probe);
-    await writeFileIfChanged(this.#marker, "", { mode: 0o644 });
+    if (this.#status?.state !== "Mounted") await writeFileIfChanged(this.#marker, "", { mode: 0o644 });
     this.#status = { state: "Mounted", ...attachment };
     this.#brokenSince = this.#unexplainedSince = undefined;
     this.#failures = 0;
@@ -172,7 +172,7 @@ export class MountKeeper {
 
   async #askCeph(): Promise<Service> {
     try {
-      return await this.#node.host.withCeph(clientLogin(this.#node), async (send) => {
+      return await withCeph(this.#node, clientLogin(this.#node), async (send) => {
         const filesystems = await query(send, "fs dump", FsDump);
         if (!hasActiveMds(filesystems)) return "down";
         return isServing(await query(send, "status", CephStatus), filesystems) ? "serving" : "degraded";

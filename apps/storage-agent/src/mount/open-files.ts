@@ -3,8 +3,6 @@ import { describeError } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { IDLE_MS, type CephNode } from "../ceph/node.ts";
 
-const PROGRAM = "/usr/lib/cluster-os/libexec/storage-open-file";
-
 /**
  * Records when the files that are open on this node stop working. The mount itself does not show that: after an eviction, the client
  * reconnects, and only its open files and unflushed writes are gone. A round lasts as long as one open file works.
@@ -12,13 +10,13 @@ const PROGRAM = "/usr/lib/cluster-os/libexec/storage-open-file";
 export async function watchOpenFiles(node: CephNode, mountPoint: string): Promise<number> {
   const { host, roots, clock, logger } = node;
   const file = `${mountPoint}/system/open-${node.desired().node.name}`;
-  const output = await host.run(PROGRAM, [file]).catch((error: unknown) => {
+  const workedAt = await host.probe.holdOpen(file).catch((error: unknown) => {
     // The leader has yet to create the directory, or the file system is full.
     logger.debug("cannot open a file to watch for evictions", { error: describeError(error) });
-    return "";
+    return undefined;
   });
-  if (!/^\d+\n$/.test(output)) return IDLE_MS;
-  const lost: StorageFilesLost = { workedAt: Number(output), failedAt: Math.floor(clock.wallTime() / 1000) };
+  if (workedAt === undefined) return IDLE_MS;
+  const lost: StorageFilesLost = { workedAt, failedAt: Math.floor(clock.wallTime() / 1000) };
   logger.warn(
     "open files on shared storage have failed: Ceph evicted this node, or its mount was replaced",
     lost,

@@ -7,7 +7,7 @@ import { runAgent } from "../../src/agent.ts";
 import { FSID, KEY, TestNode } from "./node.ts";
 
 async function firstReport(test: TestNode): Promise<StorageNodeStatus> {
-  const part = () => ({ round: async () => {}, status: () => undefined });
+  const part = () => ({ triggers: [], round: async () => 60_000, status: () => undefined });
   const stopping = new AbortController();
   const running = runAgent(
     {

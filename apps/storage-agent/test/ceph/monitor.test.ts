@@ -21,10 +21,13 @@ describe("the monitor", () => {
     expect(existsSync(test.layout.data("mon"))).to.equal(false);
     test.onRun = () => {};
     await test.rounds(new Monitor(test.node), 3);
+    test.stopUnit("cluster-os-ceph-mon.service");
     test.ran.length = 0;
     delete test.spec.monitorKey;
     await new Monitor(test.node).round();
-    expect(test.ran).to.deep.equal(["systemctl start --no-block cluster-os-ceph-mon.service"]);
+    expect(test.ran.filter((line) => !line.startsWith("systemctl show"))).to.deep.equal([
+      "systemctl start --no-block cluster-os-ceph-mon.service",
+    ]);
     expect(readFileSync(`${test.roots.state}/monitor.key`, "utf8")).to.equal(KEY);
   });
 

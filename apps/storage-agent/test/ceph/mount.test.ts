@@ -24,6 +24,7 @@ async function setUp(test: TestNode) {
     if (broken.pattern?.test(line)) throw new Error("Permission denied");
     if (line.startsWith("mount")) test.mountinfo = `2 1 0:2 / ${path} rw - ceph x rw\n`;
     if (line.startsWith("umount")) test.mountinfo = "";
+    return line.includes("ceph-fuse") ? "exits" : "";
   };
   await writeConfiguration(test.node, []);
   const open = () =>
@@ -103,7 +104,7 @@ describe("the mount", () => {
   it("has failed when neither client can mount a healthy file system", async () => {
     using test = new TestNode();
     const { open, broken } = await setUp(test);
-    broken.pattern = /^mount|is-active/;
+    broken.pattern = /^mount/;
     const keeper = open();
     await test.rounds(keeper, 3);
     expect(keeper.status()?.state).to.equal("Starting");

@@ -1,7 +1,9 @@
 /** A node whose files are real, in a temporary directory. Its programs, Ceph's answers and its clock are the test's. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { StorageNodeSpec } from "@cluster-os/api";
+import { Units } from "@cluster-os/host";
+import { Notifier } from "@cluster-os/reconcile";
 import { silentLogger } from "@cluster-os/std";
 import { cephLayout } from "@cluster-os/storage";
 import type { CephNode } from "../../src/ceph/node.ts";
@@ -23,6 +25,13 @@ export class TestNode implements Disposable {
   /** Every program that was run, as a line. */
   readonly ran: string[] = [];
   onRun: (line: string) => string | void = () => {};
+  /** Every call of the probe, as a line. `onRun` sees these too. */
+  readonly probed: string[] = [];
+  holdOpen: () => Promise<number | undefined> = () => new Promise(() => {});
+  readonly mounts = new Notifier();
+  readonly connections = { opened: 0, closed: 0 };
+  readonly #running = new Set<string>();
+  readonly #invocations = `${this.directory}/units`;
   readonly roots = { state: `${this.directory}/state`, run: `${this.directory}/run` };
   readonly layout = cephLayout(this.roots, FSID);
 
@@ -34,6 +43,20 @@ export class TestNode implements Disposable {
     clock: { now: () => this.now, wallTime: () => this.now },
     logger: silentLogger,
     host: {
+      units: new Units({ systemctl: async (args) => this.#systemctl(args), invocations: this.#invocations }),
+      probe: {
+        stat: async (path) => {
+          this.probed.push(`stat ${path}`);
+          this.onRun(`stat ${path}`);
+        },
+        holdOpen: (path) => {
+          this.probed.push(`hold ${path}`);
+          return this.holdOpen();
+        },
+        list: async () => [],
+        hasFiles: async () => false,
+        mountsChanged: () => this.mounts.trigger,
+      },
       run: async (program, args) => {
         const after = (flag: string) => args[args.indexOf(flag) + 1]!;
         const line = [program, ...args].join(" ");
@@ -44,13 +67,18 @@ export class TestNode implements Disposable {
           writeFileSync(`${after("--mon-data")}/keyring`, readFileSync(after("--keyring")));
         return output;
       },
-      withCeph: async ({ entity }, use) => {
-        const { answers } = this;
-        if (answers === undefined) throw new CephConnectError(entity, false);
-        return use(async (command) => {
-          const output = Buffer.from(JSON.stringify(answers[command.arguments.prefix] ?? ""));
-          return { code: 0, output, message: "" };
-        });
+      connectCeph: async ({ entity }) => {
+        if (this.answers === undefined) throw new CephConnectError(entity, false);
+        this.connections.opened += 1;
+        return {
+          send: async ({ arguments: { prefix } }) => {
+            if (this.answers === undefined) throw new Error(`Ceph did not answer "${prefix}"`);
+            const answer = this.answers[prefix] ?? "";
+            const output = Buffer.from(typeof answer === "string" ? answer : JSON.stringify(answer));
+            return { code: 0, output, message: "" };
+          },
+          [Symbol.dispose]: () => void (this.connections.closed += 1),
+        };
       },
       askDaemon: async () => this.daemonAnswer,
       hasAddress: () => true,
@@ -60,7 +88,27 @@ export class TestNode implements Disposable {
   };
 
   constructor() {
-    for (const path of [this.layout.keys, this.roots.run]) mkdirSync(path, { recursive: true });
+    for (const path of [this.layout.keys, this.roots.run, this.#invocations])
+      mkdirSync(path, { recursive: true });
+  }
+
+  stopUnit(unit: string): void {
+    this.#running.delete(unit);
+    rmSync(`${this.#invocations}/invocation:${unit}`, { force: true });
+  }
+
+  /** A unit for which `onRun` returns "exits" stops as soon as it has started. */
+  #systemctl(args: readonly string[]): string {
+    const line = ["systemctl", ...args].join(" ");
+    const unit = args.at(-1)!;
+    this.ran.push(line);
+    const outcome = this.onRun(line);
+    if (args[0] === "stop") this.stopUnit(unit);
+    if (args[0] === "start" && outcome !== "exits" && !this.#running.has(unit)) {
+      this.#running.add(unit);
+      symlinkSync(String(this.ran.length), `${this.#invocations}/invocation:${unit}`);
+    }
+    return `ActiveState=${this.#running.has(unit) ? "active" : "inactive"}`;
   }
 
   /** Runs a round every 20 seconds of the test's clock. */

@@ -7,9 +7,9 @@ describe("the watch on open files", () => {
   it("records when the file last worked and when it failed", async () => {
     using test = new TestNode();
     test.now = 1_130_500;
-    test.onRun = () => "1000\n";
+    test.holdOpen = async () => 1000;
     await watchOpenFiles(test.node, "/mount");
-    expect(test.ran).to.deep.equal(["/usr/lib/cluster-os/libexec/storage-open-file /mount/system/open-n1"]);
+    expect(test.probed).to.deep.equal(["hold /mount/system/open-n1"]);
     expect(JSON.parse(readFileSync(`${test.roots.run}/files-lost.json`, "utf8"))).to.deep.equal({
       workedAt: 1000,
       failedAt: 1130,
@@ -18,12 +18,13 @@ describe("the watch on open files", () => {
 
   it("records nothing if the file was read to its end, or could not be opened", async () => {
     using test = new TestNode();
+    test.holdOpen = async () => undefined;
     await watchOpenFiles(test.node, "/mount");
-    test.onRun = () => {
+    test.holdOpen = async () => {
       throw new Error("No space left on device");
     };
     await watchOpenFiles(test.node, "/mount");
-    expect(test.ran).to.have.length(2);
+    expect(test.probed).to.have.length(2);
     expect(existsSync(`${test.roots.run}/files-lost.json`)).to.equal(false);
   });
 });

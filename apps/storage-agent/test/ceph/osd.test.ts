@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect } from "chai";
 import { readOsdRecord } from "../../src/ceph/osd-store.ts";
 import { Osd } from "../../src/ceph/osd.ts";
-import { eraseOsdPartition, findBlankPartition } from "../../src/ceph/partition.ts";
+import { eraseOsdPartition, findBlankPartition, listDataPartitions } from "../../src/ceph/partition.ts";
 import { failureOf, FSID, KEY, TestNode, UUID } from "./node.ts";
 
 const ENTRY = { osd: 4, uuid: UUID, up: 0, in: 1, up_from: 0, state: [] };
@@ -43,6 +43,7 @@ describe("the OSD", () => {
     const rebuilt = osdMap({ epoch: 9, osds: [], created: "2027-01-01T00:00:00.000000+0000" });
     for (const answers of [undefined, osdMap({ epoch: 9 }), rebuilt]) {
       test.answers = answers;
+      test.stopUnit("cluster-os-ceph-osd.service");
       await test.rounds(new Osd(test.node, undefined), 3);
     }
     expect(test.count(/systemctl start/)).to.equal(3);
@@ -86,7 +87,9 @@ describe("the data partition", () => {
     ];
     for (const mark of marks) {
       const partition = disk(test, mark);
-      expect(await findBlankPartition(test.node.host, test.directory)).to.equal(undefined);
+      expect(await findBlankPartition(await listDataPartitions(test.node.host, test.directory))).to.equal(
+        undefined,
+      );
       expect(await eraseOsdPartition(partition, UUID)).to.equal(false);
       expect(readFileSync(partition.path).includes(mark[0])).to.equal(true);
     }
@@ -96,6 +99,8 @@ describe("the data partition", () => {
     using test = new TestNode();
     const partition = disk(test, [label(UUID), 0], ["data", 9000], ["data", bytes - 9000]);
     expect(await eraseOsdPartition(partition, UUID)).to.equal(true);
-    expect(await findBlankPartition(test.node.host, test.directory)).to.deep.equal(partition);
+    expect(await findBlankPartition(await listDataPartitions(test.node.host, test.directory))).to.deep.equal(
+      partition,
+    );
   });
 });

@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import { openHome } from "../../src/home/index.ts";
-import { ANN, newFilesystem, Node, read, sh, useWorld, write } from "./nodes.ts";
+import { ANN, newFilesystem, Node, read, sh, signal, useWorld, write } from "./nodes.ts";
 
 for (const hasUnmanaged of [false, true]) {
   describe(`the shared /home on a node ${hasUnmanaged ? "with" : "without"} an unmanaged account`, () => {
@@ -33,6 +34,13 @@ for (const hasUnmanaged of [false, true]) {
       await node.want({ homes: [{ name: "bob", uid: ANN + 1 }] });
       await node.round();
       expect(readdirSync(node.at("home/bob"))).to.eql([".bashrc"]);
+    });
+
+    it("pauses for long when idle, and briefly while a new user's home may appear", async () => {
+      await node.round();
+      expect(await node.home.round(signal)).to.be.at.least(30_000);
+      await node.want({ homes: [{ name: "bob", uid: ANN + 1 }] });
+      expect(await node.home.round(signal)).to.equal(hasUnmanaged ? 1_000 : RESYNC_MS);
     });
 
     it("is read-only after a boot, until the file system is mounted", async () => {

@@ -14,16 +14,19 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { execaSync } from "execa";
 import type { DirectoriesSpec } from "@cluster-os/api";
+import { Notifier } from "@cluster-os/reconcile";
 import { silentLogger } from "@cluster-os/std";
 import type { MountView, StorageContext } from "../../src/context.ts";
 import { openDirectories } from "../../src/directories/index.ts";
+import { ProbeProcess } from "../../src/drivers/probe.ts";
 import { openHome } from "../../src/home/index.ts";
 import { homePaths } from "../../src/home/paths.ts";
 
 if (process.pid !== 1)
   throw new Error("run these suites through test/home.test.ts, which gives them their own namespaces");
 
-const LIBEXEC = join(import.meta.dirname, "../../../../infra/systemd/libexec");
+export const LIBEXEC = join(import.meta.dirname, "../../../../infra/systemd/libexec");
+const probe = new ProbeProcess(join(LIBEXEC, "storage-probe"));
 export const ANN = 10_000;
 export const signal: AbortSignal = new AbortController().signal;
 
@@ -78,6 +81,8 @@ export class Node {
       desired: () => (this.isDisabled ? ({ disabled: true } as never) : undefined),
       mount: () => this.mount,
       adminRoot: () => (this.isLeader ? paths.root : undefined),
+      changed: new Notifier().trigger,
+      probe,
       clock: { now: () => this.now, wallTime: () => this.now },
       logger: { ...silentLogger, info: (_, fields) => void this.states.push(String(fields?.["state"])) },
     };
