@@ -17,6 +17,7 @@ touch "$root/node" && mount --bind "$NODE" "$root/node"
 mount --make-rshared "$root"
 
 cp -r "$repository/infra/deb/cluster-os-environments/root/." "$root/"
+install -D "$repository/infra/systemd/libexec/environment-check" "$root/usr/lib/cluster-os/libexec/environment-check"
 inside systemd-sysusers cluster-os-environments.conf
 inside systemd-tmpfiles --create cluster-os-environments.conf
 inside useradd --uid 10000 --create-home --shell /bin/bash ada

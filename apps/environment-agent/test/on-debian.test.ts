@@ -28,7 +28,7 @@ describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", funct
     this.skip();
   });
 
-  for (const suite of ["images", "builds", "shells", "sessions"]) {
+  for (const suite of ["images", "settled", "builds", "shells", "sessions"]) {
     it(`passes ${suite}.suite.ts`, async () => {
       const folder = await mkdtemp(join(tmpdir(), "environments-"));
       try {

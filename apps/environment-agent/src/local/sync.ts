@@ -18,6 +18,7 @@ import type { Units } from "../drivers/units.ts";
 import { readDesired, readOpenBuild, readStoreRecord, type StoreRecord } from "../state.ts";
 import { applyCatalog, readDefaults } from "./catalog.ts";
 import { discardLocal, localDirectory, localIds, mountLocal, removeLocal, verifyLocal } from "./image.ts";
+import { recordIfSettled, type Settled } from "./settled.ts";
 import { provideVolume } from "./volume.ts";
 
 const MAX_MESSAGE_LENGTH = 1024;
@@ -35,18 +36,19 @@ interface Outcome {
   readonly needsFetch?: boolean;
 }
 
-export async function sync(units: Pick<Units, "start">, logger: Logger): Promise<void> {
+export function sync(units: Pick<Units, "start">, logger: Logger): Promise<void> {
+  return recordIfSettled(() => reconcile(units, logger));
+}
+
+/** Resolves to undefined if work is left that the next run must continue or retry. */
+async function reconcile(units: Pick<Units, "start">, logger: Logger): Promise<Settled | undefined> {
   const desired = await readDesired();
-  if (!desired) return;
+  if (!desired) return undefined;
   const store = await readStoreRecord();
   const retired = desired.remove.filter(({ id }) => existsSync(environmentPrefix(id)));
   const ids = [...new Set([...[...retired, ...desired.images].map(({ id }) => id), ...(await localIds())])];
-  const round = {
-    desired,
-    store,
-    logger,
-    used: await versionsInUse(ids.filter((id) => !isDefault(desired, id))),
-  };
+  const superseded = ids.filter((id) => !isDefault(desired, id));
+  const round = { desired, store, logger, used: await versionsInUse(superseded) };
 
   const outcomes: Outcome[] = [];
   for (const id of ids) {
@@ -57,11 +59,23 @@ export async function sync(units: Pick<Units, "start">, logger: Logger): Promise
       }),
     );
   }
-  await writeJson(ENVIRONMENTS_REPORT_PATH, await offerToUsers(outcomes, round));
+  const report = await offerToUsers(outcomes, round);
+  await writeJson(ENVIRONMENTS_REPORT_PATH, report);
 
-  if (outcomes.some(({ needsFetch }) => needsFetch) || !isDeepStrictEqual(desired.remove, store.removed))
-    await units.start("store");
-  if (await readOpenBuild()) await units.start("build");
+  const needsStore =
+    outcomes.some(({ needsFetch }) => needsFetch) || !isDeepStrictEqual(desired.remove, store.removed);
+  if (needsStore) await units.start("store");
+  const needsBuild = (await readOpenBuild()) !== undefined;
+  if (needsBuild) await units.start("build");
+
+  const hasFailure = report.message !== undefined || report.images.some(({ state }) => state !== "Mounted");
+  // No fact of the record shows when a mount stops being busy.
+  const isBusy = retired.some(({ id }) => !round.used.has(id));
+  if (needsStore || needsBuild || hasFailure || isBusy) return undefined;
+  return {
+    mounted: report.images.map(({ id }) => id),
+    usage: new Map(superseded.map((id) => [id, round.used.has(id)])),
+  };
 }
 
 async function syncImage(id: string, { desired, store, used, logger }: Round): Promise<Outcome> {

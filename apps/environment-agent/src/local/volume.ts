@@ -19,8 +19,13 @@ import { writeEntries } from "./catalog.ts";
 const STAGING = `${ENVIRONMENTS_RUN_DIRECTORY}/staging`;
 const SOURCE = "cluster-os-environment";
 
+/** The mount points of a volume: its root, and the version in it. */
+export function volumeMounts(id: string): readonly [string, string] {
+  return [dirname(environmentVolumePath(id)), join(environmentVolumePath(id), "envs", id)];
+}
+
 export async function provideVolume({ id, variables }: EnvironmentManifest): Promise<void> {
-  if (await isMounted(join(environmentVolumePath(id), "envs", id))) return;
+  if (await isMounted(volumeMounts(id)[1])) return;
   await removeVolume(id);
   await unmount(STAGING);
   // Private, so that unmounting the staged tree leaves its copy alone.
