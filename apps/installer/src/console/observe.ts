@@ -21,10 +21,8 @@ import { parseInstalledConfig } from "../setup/config.ts";
 import type { Bootstrap, Card, Facts, WifiFailure } from "./facts.ts";
 import { isNetworkStarting, wifiFailureOf } from "./network.ts";
 import { readClusterNode, readSharedHome, type NodeFiles } from "./readiness.ts";
+import { RescueShell } from "./rescue-shell.ts";
 
-const HAS_LOGIN = "usr/lib/cluster-os/libexec/has-login";
-/** The exit status of has-login when nobody can log in. */
-const NOBODY = 3;
 const ARPHRD_ETHER = "1";
 const IFF_UP = 1;
 const PROGRAM_TIMEOUT_MS = 30_000;
@@ -32,6 +30,7 @@ const EXIT_MESSAGE = "cluster-os-bootstrap: ";
 
 export class Observer {
   readonly #root: string;
+  readonly #rescueShell: RescueShell;
   /** The last valid config file, which is also the one that the network is set up from. */
   #config: ClusterConfigFile = {};
   #configBytes: Buffer | undefined;
@@ -42,6 +41,7 @@ export class Observer {
   /** `root` is the root of the node's file system. */
   constructor(root: string) {
     this.#root = root;
+    this.#rescueShell = new RescueShell(root, run, systemClock);
   }
 
   async observe(): Promise<Facts> {
@@ -65,7 +65,7 @@ export class Observer {
       ...(sharedHome && { sharedHome }),
       hasJoinKey: this.#config.joinKey !== undefined,
       configProblems: this.#configProblems,
-      isRescueShellOpen: (await run(join(this.#root, HAS_LOGIN), [this.#root])).status === NOBODY,
+      isRescueShellOpen: await this.#rescueShell.isOpen(),
       ...this.#jupyter(),
       ...(overview && { overview }),
       patience,
