@@ -53,6 +53,20 @@ flock --nonblock "$root$data/lock" echo free >"$seen/lock" || echo held >"$seen/
 knows() { inside sshare --all | grep "$1"; }
 slowly knows ada
 
+# An idle slurm-accounting commits nothing and starts nothing for three rounds. The page faults of its children show any process.
+cost() {
+  local supervisor
+  read -r _ _ _ supervisor _ <"$root/proc/$(cat "$root/run/slurmdbd/slurmdbd.pid")/stat"
+  cut -d' ' -f11 "$root/proc/$supervisor/stat"
+  as slurm mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-database/socket --execute="SELECT time FROM cluster_os.probe"
+}
+for _ in $(seq 8); do
+  cost >"$seen/cost-before"
+  sleep 13
+  cost >"$seen/cost-after"
+  if cmp --silent "$seen/cost-"{before,after}; then break; fi
+done
+
 # A user is added while slurmdbd is down.
 kill -KILL "$(cat "$root/run/slurmdbd/slurmdbd.pid")"
 inside useradd --groups cluster-os-users bob

@@ -22,7 +22,7 @@ const INPUTS: Record<string, Readonly<Record<string, string | Uint8Array>>> = {
 };
 
 describe("the managed database, with the real SLURM and MariaDB", function () {
-  this.timeout(400_000);
+  this.timeout(500_000);
   let folder: string;
   const seen = (name: string): Promise<string> => readFile(join(folder, "seen", name), "utf8");
 
@@ -37,7 +37,7 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
       await mkdir(join(folder, name));
       for (const [file, content] of Object.entries(files)) await writeFile(join(folder, name, file), content);
     }
-    await execa(SCRIPT, [found.tree, folder], { timeout: 390_000, killSignal: "SIGKILL" });
+    await execa(SCRIPT, [found.tree, folder], { timeout: 490_000, killSignal: "SIGKILL" });
   });
 
   after(() => rm(folder, { recursive: true, force: true }));
@@ -49,6 +49,12 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
   it("changes nothing without the lock, and holds it while MariaDB runs", async () => {
     expect(await seen("locked")).to.equal("data.new\nlock\n");
     expect(await seen("lock")).to.equal("held\n");
+  });
+
+  it("starts no process and commits nothing in most rounds while idle", async () => {
+    expect(await seen("cost-after"))
+      .to.equal(await seen("cost-before"))
+      .and.match(/^\d+\ntime\n\d{4}-/);
   });
 
   it("gives a new user an account", async () => {
