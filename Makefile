@@ -19,7 +19,7 @@ endif
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
-.PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
+.PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
 	go k3s-program test-k3s bench-addons bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
@@ -139,7 +139,10 @@ fmt: node_modules ## Format everything
 lint: node_modules ## Check lint rules, layering and types
 	node tools/run-tests/main.ts lint typecheck
 
-bench: deps ## Measure cluster formation and the idle daemons' resource use
+bench: node ## Measure an idle node with every feature, beside the last release (as root)
+	node --conditions=@cluster-os/source bench/src/idle.ts
+
+bench-formation: deps ## Measure cluster formation and the idle daemons' resource use, without features
 	node --conditions=@cluster-os/source bench/src/formation.ts
 
 bench-kube: deps ## Measure how soon informers see a change after each fault

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { extractRelease, LAST_RELEASE, releasedPackages } from "../scenarios/compat/released-packages.ts";
+import { extractRelease, LAST_RELEASE, releasedPackages } from "@cluster-os/tools/released-packages";
 
 describe("the released packages", () => {
   let folder = "";

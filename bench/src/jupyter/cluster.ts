@@ -51,7 +51,7 @@ export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
   return user;
 }
 
-async function clusterOs(lab: Lab, args: readonly string[]): Promise<string> {
+export async function clusterOs(lab: Lab, args: readonly string[]): Promise<string> {
   const root = join(import.meta.dirname, "../../..");
   const options = { cwd: root, env: { CLUSTER_OS_LAB: lab.name }, preferLocal: true, localDir: root };
   return (await execa("cluster-os", args, { ...options, stdin: "ignore", stderr: "inherit" })).stdout;

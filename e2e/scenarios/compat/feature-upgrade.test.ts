@@ -10,7 +10,7 @@ import { endLab, eventually, MINUTE_MS, timed, waitAtLeast } from "../../support
 import { isRedundant } from "../../support/storage.ts";
 import { becomeWell } from "../../support/well.ts";
 import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
-import { LAST_RELEASE, packagesOf } from "./released-packages.ts";
+import { LAST_RELEASE, packagesOf } from "@cluster-os/tools/released-packages";
 import { printAttempts, Rollout } from "./rollout.ts";
 import { UserData } from "./user-data.ts";
 

@@ -17,7 +17,7 @@ import {
 import { autopilotLeader, becomeWell, rolesOf } from "../../support/well.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
 import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
-import { FIRST_RELEASE } from "./released-packages.ts";
+import { FIRST_RELEASE } from "@cluster-os/tools/released-packages";
 
 /** Three servers and a worker. */
 const NODES = 4;

@@ -7,7 +7,7 @@ import { execa } from "execa";
 import { kubectlJson, must } from "../../support/cluster-os.ts";
 import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
 import { becomeWell, statuses } from "../../support/well.ts";
-import { packagesOf, releasedPackages, type Release } from "./released-packages.ts";
+import { packagesOf, releasedPackages, type Release } from "@cluster-os/tools/released-packages";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 /** The tag of an operator's image in a released build. */
