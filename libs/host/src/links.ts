@@ -1,23 +1,37 @@
+import { createInterface } from "node:readline";
 import { execa } from "execa";
-import { Notifier, type Trigger } from "@cluster-os/reconcile";
+import type { Trigger } from "@cluster-os/reconcile";
 
 /** `ip monitor` subscribes a moment after it starts, and prints nothing when it has. */
 const STARTUP_MS = 1000;
 const RESTART_MS = 5000;
 
+/** Creates a trigger for those lines of a program's output that `accepts` selects. */
+export type LineTriggers = (accepts: (line: string) => boolean) => Trigger;
+
 /**
- * Fires whenever a program prints something. One process serves all subscribers, and runs only while there are any. If it exits,
- * it is restarted. The trigger also fires shortly after each start, for the events that the program has missed.
+ * Triggers from a program that prints a line per event. One process serves all subscribers, and runs only while there are any. If it
+ * exits, it is restarted. Events may have been missed shortly after each start and when it prints an error, so all triggers fire then.
  */
-export function programOutput(file: string, args: readonly string[]): Trigger {
-  const events = new Notifier();
+export function programLines(file: string, args: readonly string[]): LineTriggers {
+  const subscribers = new Set<{ readonly accepts: (line: string) => boolean; readonly fire: () => void }>();
+  const notify = (line?: string): void => {
+    for (const { accepts, fire } of [...subscribers]) if (line === undefined || accepts(line)) fire();
+  };
   let stop: (() => void) | undefined;
   const start = (): void => {
-    const child = execa(file, args, { reject: false, buffer: false, stdin: "ignore", stderr: "ignore" });
+    const child = execa(file, args, { reject: false, buffer: false, stdin: "ignore" });
     let isStopped = false;
+    let isStarted = false;
     let restart: NodeJS.Timeout | undefined;
-    const startup = setTimeout(events.notify, STARTUP_MS);
-    child.stdout.on("data", events.notify);
+    const startup = setTimeout(() => {
+      isStarted = true;
+      notify();
+    }, STARTUP_MS);
+    createInterface({ input: child.stdout })
+      .on("line", notify)
+      .on("error", () => child.kill());
+    child.stderr.on("data", () => isStarted && notify());
     void child.then(() => {
       if (!isStopped) restart = setTimeout(start, RESTART_MS);
     });
@@ -28,17 +42,31 @@ export function programOutput(file: string, args: readonly string[]): Trigger {
       child.kill();
     };
   };
-  return (fire) => {
-    if (!events.hasSubscribers) start();
-    const subscription = events.trigger(fire);
+  return (accepts) => (fire) => {
+    if (subscribers.size === 0) start();
+    const subscriber = { accepts, fire };
+    subscribers.add(subscriber);
     return {
       [Symbol.dispose]: () => {
-        subscription[Symbol.dispose]();
-        if (!events.hasSubscribers) stop?.();
+        if (subscribers.delete(subscriber) && subscribers.size === 0) stop?.();
       },
     };
   };
 }
 
+/** Fires whenever a program prints a line. See {@link programLines}. */
+export function programOutput(file: string, args: readonly string[]): Trigger {
+  return programLines(file, args)(() => true);
+}
+
+/** Fires for selected lines of `ip monitor`, each of which reports a changed interface, address or route. */
+export const linkChangedWhere: LineTriggers = programLines("ip", [
+  "-oneline",
+  "monitor",
+  "link",
+  "address",
+  "route",
+]);
+
 /** Fires when a network interface, address or route changes, including those of pods. */
-export const linkChanged: Trigger = programOutput("ip", ["-oneline", "monitor", "link", "address", "route"]);
+export const linkChanged: Trigger = linkChangedWhere(() => true);

@@ -1,5 +1,24 @@
 import { expect } from "chai";
-import { runProgram } from "../src/index.ts";
+import { programLines, runProgram } from "../src/index.ts";
+
+describe("programLines", () => {
+  it("passes each line only to the subscribers that accept it, even if it arrives in pieces", async () => {
+    const where = programLines("sh", ["-c", "printf 'one\\ntw'; sleep 0.1; echo o; exec sleep 30"]);
+    const accepted: string[] = [];
+    const last = Promise.withResolvers<void>();
+    let line = "";
+    using _first = where((text) => (line = text) === "one")(() => void accepted.push(line));
+    using _second = where((text) => {
+      if (text === "two") last.resolve();
+      return false;
+    })(() => undefined);
+    await last.promise;
+    expect(line).to.equal("two");
+    expect(accepted.filter((text) => text !== ""))
+      .to.include("one")
+      .and.not.include("two");
+  }).timeout(20_000);
+});
 
 describe("linkChanged", () => {
   it("fires for a new address, and lets the process exit after the last subscriber", async () => {
