@@ -15,6 +15,8 @@ export interface NetworkOptions {
   readonly callers: Callers;
   /** Whether an interface of this name takes part. */
   readonly isWanted: (name: string) => boolean;
+  /** Subscribes to changes of interfaces and addresses. Without it, they are polled every two seconds. */
+  readonly interfacesChanged?: (fire: () => void) => Disposable;
 }
 
 export interface Network extends AsyncDisposable {
@@ -29,10 +31,12 @@ export interface Network extends AsyncDisposable {
 const LARGEST_DATAGRAM_BYTES = 1_200;
 /** A cable that is plugged in is noticed within this time. */
 const RESCAN_MS = 2_000;
+/** With change events, a periodic scan only retries what failed. */
+const RESYNC_MS = 50_000;
 
 /** Opens the gossip port, UDP and TCP, on every sensible interface, and follows the interfaces as they come and go. */
 export async function openNetwork(options: NetworkOptions): Promise<Network> {
-  const { port, callers, onDatagram } = options;
+  const { port, callers, onDatagram, interfacesChanged } = options;
   const complaints = new Complaints(options.logger);
   // What is open already is closed again if the rest cannot be opened.
   await using opened = new AsyncDisposableStack();
@@ -47,11 +51,15 @@ export async function openNetwork(options: NetworkOptions): Promise<Network> {
   await rescan();
   const sockets = opened.move();
   let scanning = Promise.resolve();
-  const timer = setInterval(() => {
+  const queueScan = (): void => {
     scanning = scanning
       .then(rescan)
       .catch((error: unknown) => complaints.hear("listing the network interfaces", error));
-  }, RESCAN_MS);
+  };
+  const timer = setInterval(queueScan, interfacesChanged ? RESYNC_MS : RESCAN_MS);
+  const subscription = interfacesChanged?.(queueScan);
+  // An interface may have changed during the first scan.
+  if (subscription) queueScan();
   return {
     send: (to, bytes, { byStream = bytes.length > LARGEST_DATAGRAM_BYTES } = {}) => {
       const endpoint = parseAddress(to);
@@ -63,6 +71,7 @@ export async function openNetwork(options: NetworkOptions): Promise<Network> {
     interfaces: () => interfaces,
     [Symbol.asyncDispose]: async () => {
       clearInterval(timer);
+      subscription?.[Symbol.dispose]();
       await scanning;
       await sockets.disposeAsync();
     },
