@@ -6,6 +6,7 @@ import type { Ping } from "@cluster-os/mesh";
 import type { LinkDriver } from "@cluster-os/mesh/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import type { ClusterSettings } from "./cluster-settings.ts";
+import type { FirewallEvents } from "./firewall/events.ts";
 import type { FirewallFacts } from "./firewall/firewall-wish.ts";
 import type { HostNames } from "./host/host-name.ts";
 import type { MachineCapabilities } from "./host/machine.ts";
@@ -33,6 +34,7 @@ export interface DaemonOptions {
   readonly firewall: {
     readonly driver: FirewallDriver;
     readonly readFacts: () => Promise<FirewallFacts>;
+    readonly events?: FirewallEvents;
     readonly readMpiPeers?: () => Promise<readonly string[]>;
     readonly readFrontDoorPorts?: () => Promise<readonly string[]>;
   };

@@ -1,6 +1,6 @@
 /**
- * cluster-os-bootstrap: makes this machine a node of its cluster. This file chooses what of the real machine the parts
- * work on; `daemon.ts` puts them together.
+ * cluster-os-bootstrap: makes this host a node of its cluster. This file chooses the drivers for the real host, and
+ * `modules.ts` lists the modules that use them.
  */
 import {
   ConfigFileError,
@@ -10,7 +10,8 @@ import {
   settingsOfFile,
   type ClusterConfigFile,
 } from "@cluster-os/api";
-import { Nftables, readSshFacts } from "@cluster-os/firewall/drivers";
+import { cachedSshFacts, Nftables } from "@cluster-os/firewall/drivers";
+import { systemUnits } from "@cluster-os/host";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";
 import { KeyFileError, loadOrCreateKeys } from "@cluster-os/identity/drivers";
 import { NoDistributionError } from "@cluster-os/kubernetes";
@@ -31,15 +32,15 @@ import { ChronyOfHost } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { API_ACCESS_UNIT } from "./api-access/render.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
-import { Daemon } from "./daemon.ts";
+import { startDaemon } from "./daemon.ts";
+import { firewallEvents } from "./firewall/events.ts";
 import { closeFrontDoor, readFrontDoorPorts } from "./firewall/front-door.ts";
 import { readMpiPeers } from "./firewall/mpi-peers.ts";
 import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/machine.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
-import { SYSTEM_SETTINGS as settings } from "./settings.ts";
+import { AGENT_UNIT, SYSTEM_SETTINGS as settings } from "./settings.ts";
 import { Steps } from "./steps.ts";
-import { startUnit, stopUnit } from "./host/units.ts";
 import { wireGuardUnit } from "./mesh/wireguard-unit.ts";
 
 const EXIT_DEPARTED = 10; // RestartPreventExitStatus of the unit: this machine left its cluster.
@@ -69,7 +70,8 @@ async function main(): Promise<void> {
     logger,
   });
   const link = new IpLink();
-  const daemon = await Daemon.start({
+  const readSshFacts = cachedSshFacts(clock);
+  const daemon = await startDaemon({
     settings,
     config,
     clusterSettings,
@@ -94,6 +96,7 @@ async function main(): Promise<void> {
     firewall: {
       driver: new Nftables(),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
+      events: firewallEvents(),
       readFrontDoorPorts,
       readMpiPeers,
     },
@@ -107,6 +110,7 @@ async function main(): Promise<void> {
       host: witnessedHost(patientHost(linuxHost, config.patience ?? 1), (change) =>
         logger.info("changing Kubernetes on this node", { [CHANGE_FIELD]: "kubernetes", change }),
       ),
+      units: systemUnits,
       clock,
       rng: systemRng,
       logger,
@@ -114,11 +118,11 @@ async function main(): Promise<void> {
       certificateLifeMs: () => (durationSeconds(clusterSettings.current.certificateLife) ?? 0) * 1000,
     }),
     agent: {
-      start: (signal) => startUnit("cluster-os-node-agent.service", signal),
+      start: (signal) => systemUnits.ensureStarted(AGENT_UNIT, { signal }),
       stop: async (signal) => {
-        await stopUnit("cluster-os-node-agent.service", signal);
+        await systemUnits.command("stop", AGENT_UNIT, { signal });
         await closeFrontDoor(signal);
-        await stopUnit(API_ACCESS_UNIT, signal);
+        await systemUnits.command("stop", API_ACCESS_UNIT, { signal });
       },
     },
     steps,

@@ -1,5 +1,7 @@
 import { join } from "node:path";
 
+export const AGENT_UNIT = "cluster-os-node-agent.service";
+
 /** Where bootstrap finds what it is given, and keeps what it earned. */
 export interface Settings {
   /** The one file a person or a stick writes. */

@@ -165,10 +165,14 @@ export interface Distribution {
   resume(placement: NodePlacement, signal: AbortSignal): Promise<void>;
   /**
    * On a node that has joined: restores the kernel parameters, files, packet rules and units that Kubernetes needs, and serves
-   * the node ports among `openPorts` on all local addresses. Call it every ten seconds or more often, never during an act. It
-   * writes only what differs, and logs each repair.
+   * the node ports among `openPorts` on all local addresses. It writes only what differs, and logs each repair. Never call it during
+   * an act. It returns the milliseconds until the next call is due. `mayLackRules` reports that packet rules were deleted.
    */
-  repair(openPorts: readonly OpenPorts[], signal: AbortSignal): Promise<void>;
+  repair(
+    openPorts: readonly OpenPorts[],
+    signal: AbortSignal,
+    mayLackRules?: boolean,
+  ): Promise<number | void>;
   /** The name servers that this node uses now, without those on loopback or link-local addresses. Only reads files. */
   nameservers(): Promise<readonly string[]>;
   /** Makes this worker a server in place: its pods keep running. */

@@ -29,4 +29,5 @@ export { upstreamNameservers } from "./plan/nameservers.ts";
 export { withNodeDns, type NodeDns } from "./render/corefile.ts";
 export { withApiName } from "./render/hosts.ts";
 export { patientPods, PATIENCE_VARIABLE } from "./render/patient-pods.ts";
-export { API_URL, LABELS_OF_SERVERS } from "./settings.ts";
+export { K3S_UNITS } from "./k3s-settings.ts";
+export { API_URL, LABELS_OF_SERVERS, PATHS, UNITS } from "./settings.ts";

@@ -19,10 +19,12 @@ const RANGE: OpenPorts = { protocol: "udp", first: 31000, last: 31010 };
 /** A fake node whose iptables is the real one, in the network namespace of the process `pid`, if there is one. */
 class Node extends FakeMachine {
   pid: number | undefined;
+  iptablesRuns = 0;
 
   override async run(command: Command, signal: AbortSignal) {
     if (command.file !== "iptables")
       return super.run({ ...command, args: command.args.filter(isBlocking) }, signal);
+    this.iptablesRuns += 1;
     if (this.pid === undefined) return { exitCode: 0, stdout: "", stderr: "" };
     return this.inNamespace("iptables-nft", ...command.args);
   }
@@ -64,17 +66,18 @@ async function setUp(open: typeof kubeadmDistribution, pid?: number) {
     logger: { ...silentLogger, info: say, warn: say },
     meshInterface: "cos0",
   });
-  /** What was logged or changed in 40 s. */
+  /** What was logged or changed in 50 s. */
   const repair = async (...openPorts: OpenPorts[]) => {
     said.length = 0;
-    for (let round = 0; round < 4; round += 1) {
+    for (let round = 0; round < 5; round += 1) {
       now += 10_000;
       await distribution.repair(openPorts, signal);
     }
     return [...said];
   };
   await repair();
-  return { node, distribution, repair };
+  const wait = (ms: number) => void (now += ms);
+  return { node, distribution, repair, wait };
 }
 
 const DISTRIBUTIONS = [
@@ -116,6 +119,21 @@ for (const { open, units } of DISTRIBUTIONS) {
 }
 
 describe("host repair", () => {
+  it("checks the packet rules every 50 s, and at the next check after some were deleted", async () => {
+    const { node, distribution, wait } = await setUp(kubeadmDistribution);
+    const checksRules = async (afterMs: number, mayLackRules = false) => {
+      wait(afterMs);
+      node.iptablesRuns = 0;
+      await distribution.repair([], signal, mayLackRules);
+      return node.iptablesRuns > 0;
+    };
+    expect(await checksRules(50_000)).to.equal(true);
+    expect([await checksRules(25_000), await checksRules(25_000)]).to.deep.equal([false, true]);
+    expect(await checksRules(1000, true), "too soon after the last check").to.equal(false);
+    expect(await distribution.repair([], signal)).to.equal(7000);
+    expect(await checksRules(7000)).to.equal(true);
+  });
+
   it("pins the kubelet's node name", async () => {
     const { node } = await setUp(kubeadmDistribution);
     expect(node.files.get(PATHS.kubeletEnvironment)).to.include(

@@ -3,10 +3,10 @@ import { JUPYTER_PACKAGE_PATH } from "@cluster-os/api";
 import { nodeName } from "@cluster-os/identity";
 import type { KubeClient } from "@cluster-os/kube";
 import type { DaemonOptions } from "../daemon-options.ts";
-import type { FirewallPart } from "../firewall/firewall-part.ts";
+import type { FirewallModule } from "../firewall/module.ts";
 import { underlayAddresses } from "../host/machine.ts";
-import type { KubernetesPart } from "../kubernetes-part.ts";
 import { approveServingRequests, publishAddressPlan } from "../server/addon-support.ts";
+import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
 import { openKube } from "../server/kube.ts";
 import { describeLan, publishLan, readLoadBalancerPorts } from "./lan.ts";
@@ -19,8 +19,9 @@ const KUBELET_KUBECONFIG = {
 
 export interface NodeAddonsOptions {
   readonly machine: DaemonOptions;
-  readonly firewall: FirewallPart;
-  readonly kubernetes: KubernetesPart;
+  readonly firewall: FirewallModule;
+  readonly controlPlane: ControlPlane;
+  readonly isReady: () => boolean;
   readonly view: View;
 }
 
@@ -36,7 +37,7 @@ export class NodeAddons {
   }
 
   async round(signal: AbortSignal): Promise<void> {
-    if (this.#options.kubernetes.state !== "ready") return;
+    if (!this.#options.isReady()) return;
     try {
       await this.#asKubelet(signal);
     } finally {
@@ -45,8 +46,8 @@ export class NodeAddons {
   }
 
   async #asLeader(): Promise<void> {
-    const { kubernetes, view } = this.#options;
-    const { kube, leads } = kubernetes.controlPlane;
+    const { controlPlane, view } = this.#options;
+    const { kube, leads } = controlPlane;
     if (!kube || !leads || !view.addressPlan) return;
     await publishAddressPlan(kube, view.addressPlan);
     await approveServingRequests(kube, view.nodeAddresses());

@@ -2,16 +2,22 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ApiAccess } from "@cluster-os/api";
+import { systemUnits } from "@cluster-os/host";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import type { Clock, Instant } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { ClusterSettings } from "../cluster-settings.ts";
-import { startUnit, stopUnit } from "../host/units.ts";
 import { renderApiAccess, type ConfiguredUnit } from "./render.ts";
 
 /** A server reads the settings every 2 seconds. After this long without, it leaves the address to another. */
 const STALE_MS = 30_000;
-const RECHECK_MS = 60_000;
-const HOST = { directory: "/run/cluster-os-api", startUnit, stopUnit };
+const RECHECK_MS = 10_000;
+const HOST = {
+  directory: "/run/cluster-os-api",
+  startUnit: (unit: string, signal: AbortSignal) => systemUnits.ensureStarted(unit, { signal }),
+  stopUnit: (unit: string, signal: AbortSignal) => systemUnits.command("stop", unit, { signal }),
+};
 
 export interface ApiAccessOptions {
   readonly clusterSettings: Pick<ClusterSettings, "onRead">;
@@ -27,6 +33,10 @@ export class ApiAccessController {
   #readAt: Instant;
   #applied: readonly ConfiguredUnit[] | undefined;
   #appliedAt: Instant = -Infinity;
+  readonly #changes = new Notifier();
+
+  /** Fires when a read of the settings changes what has to run. */
+  readonly changed: Trigger = this.#changes.trigger;
 
   constructor(options: ApiAccessOptions, host = HOST) {
     this.#options = options;
@@ -35,22 +45,36 @@ export class ApiAccessController {
     options.clusterSettings.onRead(({ apiAccess }) => this.#follow(apiAccess));
   }
 
-  async round(signal: AbortSignal): Promise<void> {
+  /** Returns the milliseconds until the last read of the settings expires, or the usual period. */
+  async round(signal: AbortSignal): Promise<number> {
+    const { clock } = this.#options;
+    const wasFresh = this.#freshMs > 0;
+    const desired = this.#desired;
+    const isDue = !isDeepStrictEqual(desired, this.#applied) || clock.now() - this.#appliedAt >= RECHECK_MS;
+    if (desired !== undefined && isDue) {
+      this.#applied = undefined;
+      for (const unit of desired) await this.#apply(unit, signal);
+      this.#applied = desired;
+      this.#appliedAt = clock.now();
+    }
+    return wasFresh ? Math.max(0, Math.min(RESYNC_MS, this.#freshMs)) : RESYNC_MS;
+  }
+
+  get #freshMs(): number {
     const { clock, patience } = this.#options;
-    const now = clock.now();
-    const desired = now - this.#readAt > STALE_MS * patience ? renderApiAccess(undefined) : this.#read;
-    // A restart of bootstrap ends no connection.
-    if (desired === undefined) return;
-    if (isDeepStrictEqual(desired, this.#applied) && now - this.#appliedAt < RECHECK_MS) return;
-    this.#applied = undefined;
-    for (const unit of desired) await this.#apply(unit, signal);
-    this.#applied = desired;
-    this.#appliedAt = now;
+    return this.#readAt + STALE_MS * patience - clock.now();
+  }
+
+  /** Undefined until the first read, so that a restart of bootstrap closes no connection. */
+  get #desired(): readonly ConfiguredUnit[] | undefined {
+    return this.#freshMs > 0 ? this.#read : renderApiAccess(undefined);
   }
 
   #follow(access: ApiAccess | undefined): void {
+    const before = this.#desired;
     this.#read = renderApiAccess(access);
     this.#readAt = this.#options.clock.now();
+    if (!isDeepStrictEqual(before, this.#read)) this.#changes.notify();
   }
 
   async #apply({ unit, file, content }: ConfiguredUnit, signal: AbortSignal): Promise<void> {

@@ -7,8 +7,8 @@ import {
   JUPYTER_RUN_DIRECTORY,
   parseRunningFrontDoor,
 } from "@cluster-os/api";
+import { systemUnits } from "@cluster-os/host";
 import { readFileIfExists } from "@cluster-os/std/drivers";
-import { stopUnit } from "../host/units.ts";
 
 /** The ports of JupyterHub's front door while it runs on this node. They come from a local file, not from the API. */
 export async function readFrontDoorPorts(path = FRONT_DOOR_RUNNING_PATH): Promise<readonly string[]> {
@@ -18,6 +18,6 @@ export async function readFrontDoorPorts(path = FRONT_DOOR_RUNNING_PATH): Promis
 /** For a node that stops being part of its cluster. Call it after node-agent has stopped. */
 export async function closeFrontDoor(signal: AbortSignal): Promise<void> {
   if (!existsSync(JUPYTER_PACKAGE_PATH)) return;
-  await stopUnit(FRONT_DOOR_UNIT, signal);
+  await systemUnits.command("stop", FRONT_DOOR_UNIT, { signal });
   await rm(JUPYTER_RUN_DIRECTORY, { recursive: true, force: true });
 }

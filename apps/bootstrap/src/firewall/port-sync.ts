@@ -53,15 +53,18 @@ export class PortSync {
     ports.set(openPorts);
   }
 
-  /** Sends a request if one is due. */
-  poll(): void {
+  /** Sends a request if one is due. Returns the milliseconds until the next call, or undefined if there is no server to poll. */
+  poll(): number | undefined {
     const { clock, send } = this.#options;
-    if (this.#isFresh || clock.now() < this.#nextRequestAt) return;
+    const now = clock.now();
+    const dueAt = Math.max(this.#freshUntil, this.#nextRequestAt);
+    if (now < dueAt) return dueAt - now;
     this.#server = this.#chooseServer();
-    if (this.#server === undefined) return;
+    if (this.#server === undefined) return undefined;
     this.#isWaiting = true;
-    this.#nextRequestAt = clock.now() + RESPONSE_MS;
+    this.#nextRequestAt = now + RESPONSE_MS;
     send(this.#server, { topic: REQUEST_TOPIC, body: new Uint8Array() });
+    return RESPONSE_MS;
   }
 
   /** Handles a message from another member. Messages of other topics are ignored. */

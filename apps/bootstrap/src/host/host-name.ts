@@ -1,7 +1,7 @@
+import { runProgram } from "@cluster-os/host";
 import { withApiName, type ServerAddress } from "@cluster-os/kubernetes";
 import { CHANGE_FIELD, type Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 import { withNodeNames } from "./hosts-file.ts";
 import { editSharedFile } from "./shared-file.ts";
 
@@ -17,7 +17,7 @@ export const SYSTEM_NAMES: NameStore = {
   hostnamePath: "/etc/hostname",
   hostsPath: "/etc/hosts",
   kernelName: async () => (await readFileIfExists("/proc/sys/kernel/hostname"))?.toString("utf8").trim(),
-  setKernelName: (name) => execa("hostname", [name]),
+  setKernelName: (name) => runProgram("hostname", [name]),
 };
 
 /** Names belong to mesh addresses, so their changes are counted with those of the mesh. */

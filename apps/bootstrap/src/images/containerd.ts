@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { digestHex } from "@cluster-os/api";
+import { tryProgram } from "@cluster-os/host";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 import type { LocalImage } from "./blobs.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -103,12 +103,12 @@ export class Containerd {
 
 async function run(
   [program, ...args]: readonly [string, ...string[]],
-  cancelSignal: AbortSignal,
-  timeout = COMMAND_MS,
+  signal: AbortSignal,
+  timeoutMs = COMMAND_MS,
 ): Promise<string> {
-  const result = await execa(program, args, { cancelSignal, timeout, reject: false, stdin: "ignore" });
-  if (result.failed) throw new Error(result.stderr.split("\n").at(-1) || result.shortMessage);
-  return result.stdout;
+  const { exitCode, stdout, stderr } = await tryProgram(program, args, { signal, timeoutMs });
+  if (exitCode !== 0) throw new Error(stderr.split("\n").at(-1) || `${program} exited with code ${exitCode}`);
+  return stdout;
 }
 
 function bootId(): Promise<string> {

@@ -1,4 +1,5 @@
 import { ClusterConfigurationSpecSchema, type ClusterConfigurationSpec } from "@cluster-os/api";
+import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { Clock, Instant } from "@cluster-os/std";
 import type { z } from "zod";
 import type { Holder } from "../files/fetching.ts";
@@ -27,6 +28,10 @@ export class SettingsSync {
   readonly #options: SettingsSyncOptions;
   #current: ImageSettings | undefined;
   #readAt: Instant = -Infinity;
+  readonly #reads = new Notifier();
+
+  /** Fires after {@link current} has changed. */
+  readonly changed: Trigger = distinct(this.#reads.trigger, () => this.#current);
 
   constructor(options: SettingsSyncOptions) {
     this.#options = options;
@@ -40,6 +45,7 @@ export class SettingsSync {
   readFromApi({ proxy, registries, importedImages }: ClusterConfigurationSpec): void {
     this.#current = { proxy, registries, importedImages };
     this.#readAt = this.#options.clock.now();
+    this.#reads.notify();
   }
 
   answer(): Uint8Array {
@@ -55,7 +61,7 @@ export class SettingsSync {
       const answer = await this.#options.ask(server, signal).catch(() => undefined);
       if (answer === undefined) continue;
       if (!this.#isFresh()) this.#current = ImageSettings.parse(JSON.parse(Buffer.from(answer).toString()));
-      return;
+      return this.#reads.notify();
     }
   }
 

@@ -3,6 +3,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { AutopilotSnapshot } from "@cluster-os/election";
 import type { Distribution, EtcdMemberStatus, NodePlacement } from "@cluster-os/kubernetes";
 import { podNetwork } from "@cluster-os/mesh";
+import type { OtherServer } from "../time/clock-watch.ts";
 import type { View } from "../view.ts";
 import { balancedServers } from "./balanced-servers.ts";
 import type { KubernetesObserved } from "./plan.ts";
@@ -24,6 +25,16 @@ export function observeKubernetes(
     isEstablished,
     readyServers: view.readyServers(epoch),
   };
+}
+
+/** The other servers that are alive, whether or not they are ready. */
+export function livingServers(view: View, self: NodeId): readonly OtherServer[] {
+  return view
+    .members()
+    .filter(
+      ({ member: { status, nodeId } }) => status === "alive" && nodeId !== self && view.isServer(nodeId),
+    )
+    .map(({ member: { nodeId, name }, meshAddress }) => ({ nodeId, name, meshAddress }));
 }
 
 /** Names of the other servers that do not say that their API server answers. */

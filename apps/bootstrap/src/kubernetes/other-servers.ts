@@ -28,15 +28,6 @@ export class OtherServers {
     this.#options = options;
   }
 
-  get living() {
-    const { view, self } = this.#options;
-    return view
-      .members()
-      .filter(({ member }) => member.status === "alive" && member.nodeId !== self)
-      .filter(({ member }) => view.isServer(member.nodeId))
-      .map(({ member, meshAddress }) => ({ nodeId: member.nodeId, name: member.name, meshAddress }));
-  }
-
   /** One that says that its API server answers. */
   get ready(): NodeId | undefined {
     const { view, self } = this.#options;

@@ -37,6 +37,11 @@ export class Readmission {
     this.#options = options;
   }
 
+  /** When the next round is due. */
+  get dueAt(): Instant {
+    return this.#lookAt;
+  }
+
   /** One look, if it is time for one, and what follows from it. What fails is thrown, and tried again. */
   async round(kind: "server" | "worker" | "none", signal: AbortSignal): Promise<void> {
     const { distribution, clock, patience, step } = this.#options;

@@ -1,5 +1,6 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution } from "@cluster-os/kubernetes";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { Logger } from "@cluster-os/std";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 
@@ -14,7 +15,11 @@ export interface RegistrationOptions {
 /** Registers this node's Kubernetes Node again when a server has found it missing. */
 export class Registration {
   readonly #options: RegistrationOptions;
+  readonly #requests = new Notifier();
   #isRequested = false;
+
+  /** Fires when a request waits for the next round. */
+  readonly requested: Trigger = this.#requests.trigger;
 
   constructor(options: RegistrationOptions) {
     this.#options = options;
@@ -25,6 +30,7 @@ export class Registration {
     if (!this.#options.isServer(from))
       return Promise.reject(new PeerApiError(403, `${nodeName(from)} is not a server`));
     this.#isRequested = true;
+    this.#requests.notify();
     return Promise.resolve(new Uint8Array());
   };
 

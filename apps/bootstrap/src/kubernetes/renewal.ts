@@ -56,6 +56,12 @@ export class Renewal {
     this.#options = options;
   }
 
+  /** When the next round is due. That is soon while the lock's release or the audit record is outstanding. */
+  get dueAt(): Instant {
+    const isOwing = this.#owedUntil !== undefined || this.#unrecorded !== undefined;
+    return Math.min(this.#lookAt, isOwing ? this.#options.clock.now() + LOOK_MS / 6 : Infinity);
+  }
+
   /** One look, if it is time for one, and what follows from it. What fails is thrown, and tried again later. */
   async round(surroundings: Surroundings, signal: AbortSignal): Promise<void> {
     const { distribution, clock, patience, logger } = this.#options;

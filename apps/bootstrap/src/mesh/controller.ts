@@ -15,7 +15,7 @@ import type { MeshView } from "./view.ts";
 
 export interface MeshControllerOptions {
   readonly mesh: MeshInterface;
-  readonly link: LinkDriver;
+  readonly link: Pick<LinkDriver, "observe" | "act" | "meshMtu">;
   /** The key in use; another one after a rotation. */
   readonly key: () => AgreementKey;
   /** Sends a packet to each mesh address: under a new key, that is what makes the handshakes. */

@@ -16,6 +16,11 @@ export function isMeshKeyProven(key: Uint8Array, proof: Uint8Array | undefined, 
   return proof !== undefined && isAgreementKeyProven(key, proof, PURPOSE, nodeId);
 }
 
+/** Creates the proof that {@link isMeshKeyProven} checks. */
+export function proveMeshKey(key: AgreementKey, nodeId: NodeId): Uint8Array {
+  return proveAgreementKey(key, PURPOSE, nodeId);
+}
+
 /** The WireGuard keys that a machine has the members know, each with the proof that it is its own. */
 export interface DescribedKeys {
   readonly wireguardKey: Uint8Array;
@@ -90,7 +95,7 @@ export class MeshKeys {
   #prove(key: AgreementKey): Uint8Array {
     const known = this.#proofs.get(key);
     if (known) return known;
-    const made = proveAgreementKey(key, PURPOSE, this.#options.nodeId);
+    const made = proveMeshKey(key, this.#options.nodeId);
     this.#proofs.set(key, made);
     return made;
   }

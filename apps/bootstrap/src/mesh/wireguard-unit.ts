@@ -1,6 +1,6 @@
 import { access } from "node:fs/promises";
+import { systemUnits } from "@cluster-os/host";
 import { waitFor } from "@cluster-os/std/drivers";
-import { isUnitUp, startUnit, stopUnit } from "../host/units.ts";
 import { MESH_INTERFACE, type MeshInterfaceOptions } from "./interface.ts";
 
 const UNIT = "cluster-os-wireguard.service";
@@ -11,14 +11,14 @@ const SOCKET = `/run/wireguard/${MESH_INTERFACE}.sock`;
  * bootstrap.
  */
 export const wireGuardUnit: MeshInterfaceOptions["daemon"] = {
-  isRunning: () => isUnitUp(UNIT),
+  isRunning: async () => !["inactive", "failed"].includes(await systemUnits.state(UNIT)),
   async start(signal) {
-    await startUnit(UNIT, signal);
+    await systemUnits.ensureStarted(UNIT, { signal });
     await waitFor(() => access(SOCKET).then(() => true), {
       what: `the socket of ${UNIT}`,
       timeoutMs: 5_000,
       signal,
     });
   },
-  stop: (signal) => stopUnit(UNIT, signal),
+  stop: (signal) => systemUnits.command("stop", UNIT, { signal }),
 };

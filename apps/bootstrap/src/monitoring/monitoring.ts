@@ -3,8 +3,8 @@ import { MONITORING_PORTS, OVERVIEW_PATH, parseOverview, type ClusterOverview } 
 import { nodeName } from "@cluster-os/identity";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import type { DaemonOptions } from "../daemon-options.ts";
-import type { KubernetesPart } from "../kubernetes-part.ts";
 import { MESH_INTERFACE } from "../mesh/interface.ts";
+import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
 import { getText, serve, type Routes } from "./http.ts";
 import { hubMetrics, meshMetrics } from "./metrics.ts";
@@ -23,8 +23,9 @@ const TARGETS_LIFE_MS = 10_000;
 
 export interface MonitoringOptions {
   readonly machine: DaemonOptions;
-  readonly kubernetes: KubernetesPart;
+  readonly controlPlane: Pick<ControlPlane, "kube">;
   readonly view: View;
+  readonly isReady: () => boolean;
   readonly isMeshUp: () => boolean;
 }
 
@@ -45,9 +46,9 @@ export class Monitoring implements Disposable {
   }
 
   async round(signal: AbortSignal): Promise<number | void> {
-    const { machine, kubernetes, view, isMeshUp } = this.#options;
+    const { machine, view, isReady, isMeshUp } = this.#options;
     const address = view.selfAddress;
-    const isEarly = kubernetes.state !== "ready" && machine.clock.now() - this.#startedAt < HEAD_START_MS;
+    const isEarly = !isReady() && machine.clock.now() - this.#startedAt < HEAD_START_MS;
     if (address === undefined || !isMeshUp() || isEarly) return 5000;
     this.#server ??= await serve(address, MONITORING_PORTS.discovery, this.#routes());
     const hasAlerts = this.#isServer && machine.clusterSettings.current.monitoring === true;
@@ -85,10 +86,10 @@ export class Monitoring implements Disposable {
 
   /** While the API is down, the nodes are still listed, with the pods that were last known. */
   async #targets(): Promise<readonly TargetGroup[]> {
-    const { view, kubernetes, machine } = this.#options;
+    const { view, controlPlane, machine } = this.#options;
     if (!this.#isServer)
       throw new Error("this node is a worker; ask a server, which `cluster-os members` lists");
-    const { kube } = kubernetes.controlPlane;
+    const { kube } = controlPlane;
     if (kube && machine.clock.now() - this.#podsReadAt > TARGETS_LIFE_MS) {
       this.#podsReadAt = machine.clock.now();
       this.#pods = await readPodTargets(kube, limited()).catch(() => this.#pods);
@@ -103,8 +104,8 @@ export class Monitoring implements Disposable {
   }
 
   async #observe(prometheus: string | undefined, signal: AbortSignal): Promise<ClusterOverview> {
-    const { kubernetes, machine } = this.#options;
-    const { kube } = kubernetes.controlPlane;
+    const { controlPlane, machine } = this.#options;
+    const { kube } = controlPlane;
     // `status` and the alerts report an API that is down.
     this.#services = (kube && (await readServices(kube, limited(signal)).catch(() => undefined))) ?? {};
     const alerts = prometheus === undefined ? undefined : await this.#alerts(prometheus, signal);

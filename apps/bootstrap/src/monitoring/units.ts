@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { MONITORING_PORTS } from "@cluster-os/api";
+import { systemUnits } from "@cluster-os/host";
 import { writeFileIfChanged } from "@cluster-os/std/drivers";
-import { startUnit, stopUnit } from "../host/units.ts";
 
 const DIRECTORY = "/run/cluster-os-monitoring";
 
@@ -25,20 +25,20 @@ export function prometheusConfig(
   });
 }
 
-/** Starts or stops the node exporter and Prometheus. A unit's RuntimeDirectory shows whether it runs, without asking systemd. */
+/** Starts or stops the node exporter and Prometheus. */
 export async function applyUnits(
   address: string,
   wantsPrometheus: boolean,
   signal: AbortSignal,
 ): Promise<void> {
   const wanted = {
-    "cluster-os-node-exporter": existsSync("/usr/bin/prometheus-node-exporter"),
-    "cluster-os-prometheus": wantsPrometheus && hasPrometheus(),
+    "cluster-os-node-exporter.service": existsSync("/usr/bin/prometheus-node-exporter"),
+    "cluster-os-prometheus.service": wantsPrometheus && hasPrometheus(),
   };
   for (const [unit, isWanted] of Object.entries(wanted)) {
-    if (isWanted === existsSync(`/run/${unit}`)) continue;
+    if (isWanted === (systemUnits.invocation(unit) !== undefined)) continue;
     if (isWanted) await writeSettings(address);
-    await (isWanted ? startUnit : stopUnit)(`${unit}.service`, signal);
+    await systemUnits.command(isWanted ? "start" : "stop", unit, { signal });
   }
 }
 

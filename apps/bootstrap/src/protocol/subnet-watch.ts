@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import type { Subnets } from "../host/machine.ts";
 
 /** Before founding, a new lease must be seen quickly. A member's networks only go into its beacons. */
 const FOUNDING_MS = 250;
-const MEMBER_MS = 10_000;
 
 export interface SubnetWatchOptions {
   readonly read: () => Subnets;
@@ -32,6 +32,6 @@ export class SubnetWatch {
       await onChange(subnets);
       this.#reported = subnets;
     }
-    return isMember() ? MEMBER_MS : FOUNDING_MS;
+    return isMember() && isSettled ? RESYNC_MS : FOUNDING_MS;
   }
 }

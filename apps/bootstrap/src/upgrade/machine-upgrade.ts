@@ -1,6 +1,7 @@
 import { UpgradeOrder, type UpgradeProgress } from "@cluster-os/api";
 import { encodeCbor, type NodeId } from "@cluster-os/identity";
 import type { Distribution, UpgradePart } from "@cluster-os/kubernetes";
+import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import type { Holder } from "../files/fetching.ts";
@@ -51,6 +52,10 @@ export class MachineUpgrade {
   #owedUntil: Instant | undefined;
   /** Since when this server's API, where turns are taken, does not answer. */
   #unreachableSince: Instant | undefined;
+  readonly #progress = new Notifier();
+
+  /** Fires after {@link isPending} has changed. */
+  readonly changed: Trigger = distinct(this.#progress.trigger, () => this.isPending);
 
   constructor(options: MachineUpgradeOptions) {
     this.#options = options;
@@ -91,7 +96,7 @@ export class MachineUpgrade {
     const what = "fetching and installing the package";
     [this.#version, this.#ask] = [order.version, order.ask];
     this.#stage = { kind: "preparing", what };
-    void this.#prepare(order);
+    void this.#prepare(order).finally(this.#progress.notify);
     return { state: "working", what };
   }
 
@@ -110,6 +115,10 @@ export class MachineUpgrade {
 
   /** In the controller's round, on a machine that is what it is to be: so no other act is under way. */
   async round(isServer: boolean, signal: AbortSignal): Promise<void> {
+    await this.#advance(isServer, signal).finally(this.#progress.notify);
+  }
+
+  async #advance(isServer: boolean, signal: AbortSignal): Promise<void> {
     await this.#giveBack();
     const stage = this.#stage;
     if (stage?.kind !== "prepared") return;

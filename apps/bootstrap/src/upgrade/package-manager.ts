@@ -1,4 +1,5 @@
 import { rm } from "node:fs/promises";
+import { runProgram, systemUnits, tryProgram } from "@cluster-os/host";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
@@ -25,7 +26,7 @@ export function dpkg(wanted: string, patience: number): PackageManager {
   return {
     versionIn: (file) => versionIn(file, wanted),
     isInstalled: async () => {
-      const { stdout } = await execa("dpkg-query", ["--show", "--showformat=${db:Status-Status}", wanted]);
+      const stdout = await runProgram("dpkg-query", ["--show", "--showformat=${db:Status-Status}", wanted]);
       return stdout === "installed";
     },
     install: (file, signal) => install(file, INSTALL_MS * patience, signal),
@@ -34,15 +35,15 @@ export function dpkg(wanted: string, patience: number): PackageManager {
 
 async function versionIn(file: string, wanted: string): Promise<string> {
   const fields = ["Package", "Architecture", VERSION_FIELD];
-  const result = await execa("dpkg-deb", ["--field", file, ...fields], { reject: false });
-  if (result.failed) throw new Error(`${file} is not a Debian package: ${lastLine(result.stderr)}`);
+  const result = await tryProgram("dpkg-deb", ["--field", file, ...fields]);
+  if (result.exitCode !== 0) throw new Error(`${file} is not a Debian package: ${lastLine(result.stderr)}`);
   const found = new Map(result.stdout.split("\n").map((line) => line.split(/: */, 2) as [string, string]));
   const [name, architecture, version] = fields.map((field) => found.get(field));
   if (name !== wanted)
     throw new Error(
       `${file} is the package ${name ?? "without a name"}, but this node gets Kubernetes from ${wanted}`,
     );
-  const { stdout: own } = await execa("dpkg", ["--print-architecture"]);
+  const own = await runProgram("dpkg", ["--print-architecture"]);
   if (architecture !== own && architecture !== "all")
     throw new Error(`${file} is for ${architecture ?? "no"} machines, and this one is ${own}`);
   if (version === undefined)
@@ -86,9 +87,7 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
 }
 
 async function isInstalling(signal: AbortSignal): Promise<boolean> {
-  const args = ["show", "--property=ActiveState", "--value", `${INSTALL_UNIT}.service`];
-  const { stdout } = await execa("systemctl", args, { cancelSignal: signal });
-  return stdout !== "inactive" && stdout !== "failed";
+  return !["inactive", "failed"].includes(await systemUnits.state(`${INSTALL_UNIT}.service`, signal));
 }
 
 function lastLine(text: string): string {

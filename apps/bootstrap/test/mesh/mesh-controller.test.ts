@@ -33,7 +33,6 @@ class Machine {
       remove: () => Promise.resolve(),
     },
     link: {
-      addWireGuard: () => Promise.resolve(),
       observe: () => Promise.resolve(this.link),
       act: (_, action) => Promise.resolve(this.#act(action)),
       meshMtu: () => Promise.resolve(1420),

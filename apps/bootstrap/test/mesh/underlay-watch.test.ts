@@ -6,13 +6,10 @@ describe("a machine that moves on its network", () => {
   it("nudges every peer once, when its addresses changed and not before", async () => {
     let addresses: readonly string[] = ["192.0.2.7", "fe80::7"];
     const nudged: (readonly string[])[] = [];
-    let moves = 0;
     const watch = new UnderlayWatch({
       addresses: () => addresses,
       peers: () => ["10.86.0.2", "10.86.0.3"],
       nudge: (peers) => Promise.resolve(void nudged.push(peers)),
-      hasMesh: () => true,
-      onMoved: () => void (moves += 1),
       logger: silentLogger,
     });
     const rounds = async (next: readonly string[]): Promise<number> => {
@@ -26,25 +23,5 @@ describe("a machine that moves on its network", () => {
     expect(await rounds([]), "no cable").to.equal(1);
     expect(await rounds(["fe80::7"]), "another cable").to.equal(2);
     expect(nudged[0]).to.deep.equal(["10.86.0.2", "10.86.0.3"]);
-    expect(moves).to.equal(2);
-  });
-
-  it("has the mesh looked at once when its interface was made anew, and not before there is one", async () => {
-    let hasMesh = false;
-    let looks = 0;
-    const watch = new UnderlayWatch({
-      addresses: () => ["192.0.2.7"],
-      peers: () => ["10.86.0.2"],
-      nudge: () => Promise.reject(new Error("nobody moved")),
-      hasMesh: () => hasMesh,
-      onMoved: () => void (looks += 1),
-      logger: silentLogger,
-    });
-    const seen: number[] = [];
-    for (hasMesh of [false, true, true, false, false, true, false]) {
-      await watch.round();
-      seen.push(looks);
-    }
-    expect(seen).to.deep.equal([0, 0, 0, 1, 1, 1, 2]);
   });
 });

@@ -15,7 +15,7 @@ import { silentLogger, toHex } from "@cluster-os/std";
 import { IpLink, nudge, ping, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { createLogger, delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
-import { Daemon } from "../../src/daemon.ts";
+import { startDaemon } from "../../src/daemon.ts";
 import { MESH_INTERFACE } from "../../src/mesh/interface.ts";
 import { settingsUnder } from "../../src/settings.ts";
 import { Steps } from "../../src/steps.ts";
@@ -69,7 +69,7 @@ async function start() {
   await writeFile(settings.manifestsPath, JSON.stringify({ version: "0", digest: "0", objects: [] }));
   const config = parseConfigFile(decodeConfigFile(await readFile(settings.configPath)), settings.configPath);
   const keys = await loadOrCreateKeys(settings.identityFolder, systemRng);
-  await Daemon.start({
+  await startDaemon({
     settings,
     config,
     clusterSettings: await ClusterSettings.open({

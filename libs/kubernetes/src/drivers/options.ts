@@ -1,12 +1,14 @@
+import type { Units } from "@cluster-os/host";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { CERTIFICATE_LIFE_MS } from "../plan/certificates.ts";
 import { Balancer } from "./balancer/balancer.ts";
 import type { Context } from "./context.ts";
 import type { Host } from "./host/host.ts";
-import { unitWatch } from "./host/unit-watch.ts";
 
 export interface DistributionOptions {
   readonly host: Host;
+  /** Cached unit states. Without them, each query runs systemctl on `host`. */
+  readonly units?: Pick<Units, "state">;
   readonly clock: Clock;
   /** Makes tokens and keys: has to be the kernel's outside of tests. */
   readonly rng: Rng;
@@ -35,5 +37,11 @@ export function makeContext(
   };
   const { certificateLifeMs = () => CERTIFICATE_LIFE_MS } = options;
   const balancer = new Balancer(options.host);
-  return { ...options, certificateLifeMs, balancer, isActive: unitWatch(options), prepare };
+  const { host, units } = options;
+  const isActive: Context["isActive"] = async (unit, signal) => {
+    if (units) return (await units.state(unit, signal)) === "active";
+    const command = { file: "systemctl", args: ["is-active", "--quiet", unit], timeoutMs: 5000 };
+    return (await host.run(command, signal)).exitCode === 0;
+  };
+  return { ...options, certificateLifeMs, balancer, isActive, prepare };
 }

@@ -40,7 +40,8 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     initServer: (request, signal) => initServer(context, request, signal),
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
-    repair: (openPorts, signal) => repair.round(openPorts, signal).then(() => refreshAccess(context)),
+    repair: (openPorts, signal, mayLackRules) =>
+      repair.round(openPorts, signal, mayLackRules).then(() => refreshAccess(context)),
     nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),

@@ -5,13 +5,15 @@ import { renderCniConfig } from "../../render/cni.ts";
 import { PATHS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
-import { UNIT_LINKS } from "../host/unit-watch.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
 import { repairPodRules, setNodePorts } from "./packet-rules.ts";
 
 /** Files and /proc are cheap to read. Packet rules need a process for each chain, so they are checked less often. */
 const CHECK_MS = 8_000;
-const RULES_MS = 18_000;
+const RULES_MS = 50_000;
+
+/** systemd keeps a link here for each service that is neither inactive nor failed. */
+const UNIT_LINKS = "/run/systemd/units";
 
 const POD_BRIDGE = "cni0";
 const BRIDGE_FILTER = "net.bridge.bridge-nf-call-iptables";
@@ -46,22 +48,29 @@ export class HostRepair {
     this.#targets = targets;
   }
 
-  async round(openPorts: readonly OpenPorts[], signal: AbortSignal): Promise<void> {
+  /** Returns the milliseconds until the next check is due. */
+  async round(openPorts: readonly OpenPorts[], signal: AbortSignal, mayLackRules = false): Promise<number> {
     const { clock, host } = this.#context;
     const now = clock.now();
-    if (now - this.#checkedAt < CHECK_MS * host.patience) return;
+    const checkMs = Math.min(CHECK_MS * host.patience, RULES_MS / 2);
+    if (mayLackRules || !isDeepStrictEqual(openPorts, this.#openPorts)) this.#rulesCheckedAt = -Infinity;
+    if (now - this.#checkedAt < checkMs) return this.#checkedAt + checkMs - now;
     this.#checkedAt = now;
     const placement = await knownPlacement(this.#context);
     await this.#check("kernel parameters", signal, () => this.#kernelParameters(signal));
     await this.#check("files", signal, () => this.#files(placement));
     await this.#check("pod bridge", signal, () => this.#bridge(signal));
     await this.#check("units", signal, () => this.#units(signal));
-    const isSame = isDeepStrictEqual(openPorts, this.#openPorts);
-    if (isSame && now - this.#rulesCheckedAt < RULES_MS * host.patience) return;
-    this.#openPorts = openPorts;
-    this.#rulesCheckedAt = now;
-    await this.#check("pod rules", signal, () => this.#podRules(placement, signal));
-    await this.#check("node ports", signal, () => this.#nodePorts(openPorts, signal));
+    const hasFailed = this.#errors.has("pod rules") || this.#errors.has("node ports");
+    // Up to one check early, because the next call that is not skipped would be late.
+    if (hasFailed || now - this.#rulesCheckedAt >= RULES_MS - CHECK_MS) {
+      this.#openPorts = openPorts;
+      this.#rulesCheckedAt = now;
+      await this.#check("pod rules", signal, () => this.#podRules(placement, signal));
+      await this.#check("node ports", signal, () => this.#nodePorts(openPorts, signal));
+    }
+    const isPending = this.#stoppedUnits.length > 0 || this.#errors.size > 0;
+    return isPending ? checkMs : Math.max(checkMs, this.#rulesCheckedAt + RULES_MS - now);
   }
 
   /** A check that fails does not keep the others from running. */

@@ -1,32 +1,27 @@
-import type { NodeProtocol } from "@cluster-os/formation";
 import { nodeName } from "@cluster-os/identity";
+import type { KubernetesModule } from "../kubernetes/module.ts";
 import { namedMembers } from "../kubernetes/observe.ts";
-import type { DaemonOptions } from "../daemon-options.ts";
-import type { KubernetesPart } from "../kubernetes-part.ts";
-import type { View } from "../view.ts";
+import type { Module, ModuleContext } from "../module.ts";
+import type { SnapshotKeeper } from "../snapshots/keeper.ts";
 import { snapshotSources } from "./plan.ts";
 import { Recovery } from "./recovery.ts";
 
-interface Parts {
-  readonly machine: DaemonOptions;
-  readonly protocol: NodeProtocol;
-  readonly view: View;
-  readonly kubernetes: KubernetesPart;
-}
-
-/** How this machine brings the control plane back when its majority is lost. */
-export function recoveryOf({ machine, protocol, view, kubernetes }: Parts): Recovery {
-  const { keys, config, distribution, logger } = machine;
-  const self = nodeName(keys.identity.nodeId);
-  return new Recovery({
+/** Restores the control plane from this node after etcd has lost its quorum. */
+export function recoveryModule(
+  context: ModuleContext,
+  { kubernetes, snapshots }: { readonly kubernetes: KubernetesModule; readonly snapshots: SnapshotKeeper },
+): Module {
+  const { protocol, view, distribution, timeoutScale, logger } = context;
+  const self = nodeName(context.self);
+  const recovery = new Recovery({
     observe: async (wanted) => {
-      const signal = AbortSignal.timeout(6_000 * (config.patience ?? 1));
-      // Who is doubted may live.
+      const signal = AbortSignal.timeout(6_000 * timeoutScale);
+      // A suspect member may be alive.
       const alive = view
         .members()
         .filter(({ member: { status } }) => status === "alive" || status === "suspect");
-      const { snapshots, restoringFrom } = kubernetes;
-      // A recovery from a snapshot has moved them where nothing reads them.
+      const { restoringFrom } = kubernetes;
+      // A restore from a snapshot has archived this node's own data.
       const hasOwnData = restoringFrom === undefined || restoringFrom === "own";
       const [members, here, elsewhere] = await Promise.all([
         namedMembers(distribution, view, signal),
@@ -45,10 +40,9 @@ export function recoveryOf({ machine, protocol, view, kubernetes }: Parts): Reco
       };
     },
     sourceOf: async ({ name, holders }) =>
-      name === "own"
-        ? { kind: "own" }
-        : { kind: "snapshot", path: await kubernetes.snapshots.open(name, holders) },
+      name === "own" ? { kind: "own" } : { kind: "snapshot", path: await snapshots.open(name, holders) },
     restore: (source, name) => kubernetes.restore(source, name),
     logger,
   });
+  return { routes: { recover: (request) => recovery.recover(request) } };
 }

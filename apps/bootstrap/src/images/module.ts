@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { IMAGE_REPORT_ANNOTATION, type ImageReport, type ImportedImage, type Problem } from "@cluster-os/api";
-import { encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
-import type { Clock, Instant, Logger, Rng } from "@cluster-os/std";
-import { execa } from "execa";
-import type { ClusterSettings } from "../cluster-settings.ts";
+import { runProgram, systemUnits } from "@cluster-os/host";
+import { encodeCbor, nodeName } from "@cluster-os/identity";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
+import type { Instant, Logger } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
-import type { PeerApiClient } from "../peer-api/client.ts";
+import type { Module, ModuleContext } from "../module.ts";
 import { openBody, type PeerHandler } from "../peer-api/protocol.ts";
-import type { View } from "../view.ts";
+import type { UpgradeModule } from "../upgrade/module.ts";
 import { BlobRequest, Blobs } from "./blobs.ts";
 import { Containerd } from "./containerd.ts";
 import { importImages } from "./importer.ts";
@@ -18,30 +18,21 @@ import { SettingsSync } from "./settings-sync.ts";
 
 const SETTINGS_TOPIC = "image-settings";
 const BLOB_TOPIC = "image-blob";
+/** How often a worker queries a server for the settings. */
+const POLL_MS = 10_000;
 const SETTINGS_MS = 5_000;
 const PIECE_MS = 120_000;
 const FIRST_RETRY_MS = 5_000;
 const RECHECK_MS = 5 * 60_000;
 
-export interface ImagesPartOptions {
-  readonly self: NodeId;
-  readonly view: View;
-  readonly peers: Pick<PeerApiClient, "ask">;
-  readonly distribution: { readonly name: string };
-  readonly runtimeRoot: string;
-  readonly clusterSettings: Pick<ClusterSettings, "onRead">;
-  /** Whether Kubernetes runs on this node, with no role change or upgrade under way. */
-  readonly isSettled: () => boolean;
-  readonly patience: number;
-  readonly clock: Clock;
-  readonly rng: Rng;
-  readonly logger: Logger;
-}
-
 /** Applies the cluster's registries, proxy and imported images to this node's container runtime. */
-export class ImagesPart {
-  readonly handlers: Readonly<Record<string, PeerHandler>>;
-  readonly #options: ImagesPartOptions;
+export class ImagesModule implements Module {
+  readonly loops: readonly LoopSpec[];
+  readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
+  readonly #context: ModuleContext;
+  /** Whether Kubernetes runs on this node, with no role change or upgrade in progress. */
+  readonly #isSettled: () => boolean;
+  readonly #logger: Logger;
   readonly #runtime: Runtime;
   readonly #settings: SettingsSync;
   readonly #blobs: Blobs;
@@ -49,23 +40,25 @@ export class ImagesPart {
   #report: ImageReport = [];
   #last: { images: readonly ImportedImage[]; failures: number; nextAt: Instant } | undefined;
 
-  constructor(options: ImagesPartOptions) {
-    const { view, clock, patience } = options;
-    this.#options = options;
-    this.#runtime = runtimeUnder(options.runtimeRoot, runtimeOf(options.distribution.name));
+  constructor(context: ModuleContext, { upgrade }: { readonly upgrade: UpgradeModule }) {
+    const { view, description, settings, distribution, timeoutScale, clock } = context;
+    this.#context = context;
+    this.#isSettled = () => description.isReady && !upgrade.node.isPending;
+    this.#logger = context.logger.child({ part: "images" });
+    this.#runtime = runtimeUnder(settings.runtimeRoot, runtimeOf(distribution.name));
     this.#settings = new SettingsSync({
       servers: () => this.#others().filter(({ nodeId }) => view.isServer(nodeId)),
       ask: (server, signal) => this.#ask(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
       clock,
-      patience,
+      patience: timeoutScale,
     });
-    options.clusterSettings.onRead((spec) => this.#settings.readFromApi(spec));
+    context.clusterSettings.onRead((spec) => this.#settings.readFromApi(spec));
     this.#blobs = new Blobs({
       runtime: this.#runtime,
       holders: () => this.#others(),
       ask: (holder, request, signal) => this.#ask(holder, BLOB_TOPIC, encodeCbor(request), PIECE_MS, signal),
     });
-    this.handlers = {
+    this.peerHandlers = {
       [SETTINGS_TOPIC]: async () => this.#settings.answer(),
       [BLOB_TOPIC]: async (_from, body) =>
         this.#blobs.serve(
@@ -73,6 +66,19 @@ export class ImagesPart {
           this.#settings.current?.importedImages ?? [],
         ),
     };
+    const triggers = [this.#settings.changed, description.readinessChanged, upgrade.node.changed];
+    this.loops = [
+      {
+        name: "image-settings",
+        everyMs: POLL_MS * timeoutScale,
+        triggers: [description.readinessChanged],
+        round: async (signal) => {
+          if (this.#isSettled()) await this.#settings.refresh(signal);
+        },
+      },
+      { name: "registries", triggers, round: (signal) => this.#configure(signal) },
+      { name: "images", triggers, round: (signal) => this.#import(signal) },
+    ];
   }
 
   get problems(): readonly Problem[] {
@@ -84,14 +90,11 @@ export class ImagesPart {
     return [...this.#registryProblems, ...failures].map((message) => ({ kind: "images", message }));
   }
 
-  /** One round of learning the settings, and of applying the registries and the proxy. */
-  async configure(signal: AbortSignal): Promise<void> {
-    const { view, isSettled } = this.#options;
-    const plan = view.addressPlan;
-    if (!plan || !isSettled()) return;
-    await this.#settings.refresh(signal);
+  /** Applies the registries and the proxy. */
+  async #configure(signal: AbortSignal): Promise<void> {
+    const plan = this.#context.view.addressPlan;
     const settings = this.#settings.current;
-    if (!settings) return;
+    if (!plan || !settings || !this.#isSettled()) return;
     this.#registryProblems = await applyRegistries(this.#runtime, settings.registries);
     const text = renderProxy(
       settings.proxy,
@@ -101,21 +104,23 @@ export class ImagesPart {
     await applyProxy(this.#runtime.stateDirectory, text, () => this.#restart(signal));
   }
 
-  /** One round of importing, which can take many minutes. */
-  async import(signal: AbortSignal): Promise<void> {
-    const { clock, logger, isSettled } = this.#options;
+  /** Imports the missing images, which can take many minutes. Returns the milliseconds until a retry is due. */
+  async #import(signal: AbortSignal): Promise<number | undefined> {
+    const { clock } = this.#context;
     const settings = this.#settings.current;
     // A role change can empty containerd and replace the Node.
-    if (!settings || !isSettled()) return (this.#last = undefined);
+    if (!settings || !this.#isSettled()) return (this.#last = undefined);
     const images = settings.importedImages ?? [];
     const last = isDeepStrictEqual(images, this.#last?.images) ? this.#last : undefined;
-    if ((last && clock.now() < last.nextAt) || (images.length === 0 && !this.#blobs.isUsed)) return;
+    if (last && clock.now() < last.nextAt) return Math.min(RESYNC_MS, last.nextAt - clock.now());
+    if (images.length === 0 && !this.#blobs.isUsed) return undefined;
     const report = await importImages(
       images,
       { containerd: new Containerd(this.#runtime), blobs: this.#blobs },
       signal,
     );
-    if (!isDeepStrictEqual(report, this.#report)) logger.info("the imported images changed", { report });
+    if (!isDeepStrictEqual(report, this.#report))
+      this.#logger.info("the imported images changed", { report });
     this.#report = report;
     const failures = report.some(({ problem }) => problem !== undefined) ? (last?.failures ?? 0) + 1 : 0;
     if (failures === 0) await this.#blobs.sweep(clock.wallTime());
@@ -126,29 +131,30 @@ export class ImagesPart {
     );
     const pauseMs = failures === 0 ? RECHECK_MS : Math.min(RECHECK_MS, FIRST_RETRY_MS * 2 ** (failures - 1));
     this.#last = { images, failures, nextAt: clock.now() + pauseMs };
+    return Math.min(RESYNC_MS, pauseMs);
   }
 
-  async #publish(report: ImageReport, cancelSignal: AbortSignal): Promise<void> {
-    const { self, patience } = this.#options;
+  async #publish(report: ImageReport, signal: AbortSignal): Promise<void> {
+    const { self, timeoutScale } = this.#context;
     const annotation = `${IMAGE_REPORT_ANNOTATION}=${JSON.stringify(report)}`;
     const access = [`--kubeconfig=${this.#runtime.kubeletKubeconfig}`, "--cache-dir=/run/cluster-os/kubectl"];
-    await execa("kubectl", [...access, "annotate", "--overwrite", "node", nodeName(self), annotation], {
-      cancelSignal,
-      timeout: 60_000 * patience,
+    await runProgram("kubectl", [...access, "annotate", "--overwrite", "node", nodeName(self), annotation], {
+      signal,
+      timeoutMs: 60_000 * timeoutScale,
     });
   }
 
   /** Pods keep running. */
-  async #restart(cancelSignal: AbortSignal): Promise<void> {
+  async #restart(signal: AbortSignal): Promise<void> {
     const { unit } = this.#runtime;
     if (unit === undefined) return;
-    this.#options.logger.info("restarting the container runtime, because the proxy changed");
-    await execa("systemctl", ["try-restart", unit], { cancelSignal });
+    this.#logger.info("restarting the container runtime, because the proxy changed");
+    await systemUnits.command("try-restart", unit, { signal });
   }
 
   /** The other nodes that are ready, from a random one on, which spreads the load. */
   #others(): readonly Holder[] {
-    const { view, self, rng } = this.#options;
+    const { view, self, rng } = this.#context;
     const others = view
       .readyMembers(view.epoch.epoch)
       .filter(({ member }) => member.nodeId !== self)
@@ -164,8 +170,8 @@ export class ImagesPart {
     timeoutMs: number,
     stop: AbortSignal,
   ): Promise<Uint8Array> {
-    const { peers, patience } = this.#options;
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(timeoutMs * patience)]);
+    const { peers, timeoutScale } = this.#context;
+    const signal = AbortSignal.any([stop, AbortSignal.timeout(timeoutMs * timeoutScale)]);
     return peers.ask({ to: nodeId, address, topic, body, signal });
   }
 }

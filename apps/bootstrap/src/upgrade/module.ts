@@ -4,11 +4,15 @@ import { UpgradeProgress, type UpgradeOrder, type UpgradeReport, type UpgradeReq
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
 import { compareVersions, type Distribution } from "@cluster-os/kubernetes";
+import { distinct } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { Clock, Logger } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
 import { namedMembers, unreadyServers } from "../kubernetes/observe.ts";
 import { ownTurn } from "../kubernetes/own-turn.ts";
 import { unwellControlPlane } from "../kubernetes/renewal.ts";
+import type { LocalApiAnswers } from "../local-api/server.ts";
+import type { Module, ModuleContext } from "../module.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 import { releaseInstaller } from "../release/dpkg-installer.ts";
@@ -16,21 +20,23 @@ import { ReleasePart } from "../release/release-part.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
 import { MachineUpgrade, UPGRADE_TOPIC } from "./machine-upgrade.ts";
-import type { PackageManager } from "./package-manager.ts";
+import { dpkg, type PackageManager } from "./package-manager.ts";
 import { PackageStore } from "./package-store.ts";
 import { Rollout, type ClusterNode } from "./rollout.ts";
 import { refuseVersion } from "./version.ts";
 import { WishObject } from "./wish-object.ts";
 
-/** Another machine has so long to answer, in milliseconds. */
+/** How long another node has to respond. */
 const ANSWER_MS = 10_000;
 
-/** So long after a try to install the package that failed there is another one, in milliseconds. */
+/** The pause after a failed attempt to install the package. */
 const RETRY_MS = 15_000;
 
-export interface UpgradePartOptions {
+const LEADER_MS = 5_000;
+
+interface UpgradeOptions {
   readonly self: NodeId;
-  /** Where the package of an upgrade lies. */
+  /** Where the package of an upgrade is stored. */
   readonly folder: string;
   readonly view: View;
   readonly distribution: Distribution;
@@ -43,22 +49,32 @@ export interface UpgradePartOptions {
   readonly logger: Logger;
 }
 
-/** Everything of Kubernetes upgrades on one machine: upgrading itself, and, on the server that leads, having all upgraded. */
-export class UpgradePart {
-  readonly machine: MachineUpgrade;
-  /** Upgrades of Cluster-OS itself. */
-  readonly release: ReleasePart;
-  /** By topic. */
-  readonly handlers: Readonly<Record<string, PeerHandler>>;
-  readonly #options: UpgradePartOptions;
+/** Upgrades Kubernetes and Cluster-OS on this node. On the leader, it also runs their rollouts. */
+export class UpgradeModule implements Module {
+  readonly loops: readonly LoopSpec[];
+  readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
+  readonly routes: Partial<LocalApiAnswers>;
+  /** This node's own Kubernetes upgrade. The Kubernetes loop runs its rounds. */
+  readonly node: MachineUpgrade;
+  readonly #options: UpgradeOptions;
+  readonly #release: ReleasePart;
   readonly #packages: PackageStore;
   readonly #rollout: Rollout;
 
-  constructor(options: UpgradePartOptions) {
+  constructor(context: ModuleContext, modules: { readonly controlPlane: ControlPlane }) {
+    const options: UpgradeOptions = {
+      ...context,
+      folder: context.settings.packagesFolder,
+      controlPlane: () => modules.controlPlane,
+      manager: dpkg(context.distribution.package, context.timeoutScale),
+      patience: context.timeoutScale,
+      step: (name) => context.steps.reach(name),
+      logger: context.logger.child({ part: "upgrade" }),
+    };
     const { self, folder, view, controlPlane, peers, clock, logger } = options;
     this.#options = options;
     this.#packages = new PackageStore({ folder, peers, signal: () => this.#soon() });
-    this.machine = new MachineUpgrade({
+    this.node = new MachineUpgrade({
       ...options,
       retryMs: RETRY_MS * options.patience,
       packages: this.#packages,
@@ -66,13 +82,13 @@ export class UpgradePart {
       holders: (names) => this.#holders(names),
       isServer: (nodeId) => view.isServer(nodeId),
     });
-    this.release = new ReleasePart({
+    this.#release = new ReleasePart({
       ...options,
       folder: join(folder, "../releases"),
       installer: releaseInstaller(options.patience),
       holders: (names) => this.#holders(names),
     });
-    this.handlers = { ...this.release.handlers, ...this.machine.handlers, ...this.#packages.handlers };
+    this.peerHandlers = { ...this.#release.handlers, ...this.node.handlers, ...this.#packages.handlers };
     this.#rollout = new Rollout({
       self,
       nodes: () => this.#nodes(this.#kube),
@@ -88,23 +104,37 @@ export class UpgradePart {
       clock,
       logger,
     });
+    this.loops = [
+      {
+        name: "upgrade",
+        triggers: [distinct(controlPlane().changed, () => controlPlane().leads && !!controlPlane().kube)],
+        round: (signal) => this.#lead(signal),
+      },
+    ];
+    this.routes = {
+      upgrade: () => this.#report(),
+      upgradeKubernetes: (request) => this.#request(request),
+      release: () => this.#release.report(),
+      upgradeRelease: (request) => this.#release.ask(request),
+      cancelRelease: () => this.#release.cancel(),
+    };
   }
 
-  /** One round of the server that leads; nothing elsewhere. */
-  async lead(signal: AbortSignal): Promise<number | undefined> {
+  /** Advances both rollouts if this node is the leader. Returns the milliseconds until the next round. */
+  async #lead(signal: AbortSignal): Promise<number> {
     const { leads, kube } = this.#options.controlPlane();
-    if (!leads || !kube) return undefined;
+    if (!leads || !kube) return RESYNC_MS;
     await this.#rollout.round(new WishObject(kube), signal);
-    return this.release.lead();
+    return (await this.#release.lead()) ?? LEADER_MS * this.#options.patience;
   }
 
-  /** How far an upgrade is. Throws a PeerApiError where this machine is no server that answers. */
-  async report(): Promise<UpgradeReport> {
+  /** Reports the progress of a Kubernetes upgrade. Throws a PeerApiError unless this node is a ready server. */
+  async #report(): Promise<UpgradeReport> {
     return this.#rollout.report(await new WishObject(this.#kube).read(), this.#soon());
   }
 
-  /** A person's wish, or only what it would mean. Throws a PeerApiError that says why it is refused. */
-  async ask({ package: file, confirmed }: UpgradeRequest): Promise<UpgradeReport> {
+  /** Starts a Kubernetes upgrade, or only describes it. Throws a PeerApiError with the reason for a rejection. */
+  async #request({ package: file, confirmed }: UpgradeRequest): Promise<UpgradeReport> {
     const kube = this.#kube;
     const version = await this.#options.manager.versionIn(file).catch((cause: unknown) => {
       throw new PeerApiError(400, cause instanceof Error ? cause.message : String(cause), { cause });
@@ -117,13 +147,13 @@ export class UpgradePart {
       const sha256 = await this.#packages.take(file);
       await new WishObject(kube).ask({ version, sha256, from, ask }, this.#soon());
       await this.#packages.keepOnly(sha256);
-      return this.report();
+      return this.#report();
     }
     const report = await this.#rollout.report({ version, sha256: "", from, ask }, this.#soon());
     return { ...report, state: report.state === "done" ? "done" : "planned" };
   }
 
-  /** A worker that is away has its turn when it is back, however old it is: kubelets may be three minor versions behind. */
+  /** An offline worker is upgraded when it returns, whatever its version: kubelets may be three minor versions behind. */
   async #refusal(version: string, kube: KubeClient): Promise<string | undefined> {
     const begun = await new WishObject(kube).read();
     if (begun?.part !== undefined && compareVersions(begun.version, version) > 0)
@@ -155,7 +185,7 @@ export class UpgradePart {
 
   async #order(node: ClusterNode, order: UpgradeOrder, signal: AbortSignal): Promise<UpgradeProgress> {
     const { self, view, peers } = this.#options;
-    if (node.nodeId === self) return this.machine.order(order);
+    if (node.nodeId === self) return this.node.order(order);
     const address = view.find(node.nodeId)?.meshAddress;
     if (address === undefined) throw new Error(`${node.name} is no longer a member`);
     const soon = AbortSignal.any([signal, this.#soon()]);

@@ -1,0 +1,22 @@
+import type { FirewallModule } from "../firewall/module.ts";
+import type { Module, ModuleContext } from "../module.ts";
+import type { ControlPlane } from "../server/control-plane.ts";
+import { NodeAddons } from "./node-addons.ts";
+
+/** Supports LoadBalancer Services, NetworkPolicies and metrics-server. */
+export function addonsModule(
+  context: ModuleContext,
+  { firewall, controlPlane }: { readonly firewall: FirewallModule; readonly controlPlane: ControlPlane },
+): Module {
+  const { view, description, timeoutScale } = context;
+  const addons = new NodeAddons({
+    machine: context,
+    firewall,
+    controlPlane,
+    view,
+    isReady: () => description.isReady,
+  });
+  return {
+    loops: [{ name: "addons", everyMs: 10_000 * timeoutScale, round: (signal) => addons.round(signal) }],
+  };
+}

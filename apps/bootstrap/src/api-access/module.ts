@@ -1,0 +1,12 @@
+import type { Module, ModuleContext } from "../module.ts";
+import { ApiAccessController } from "./controller.ts";
+
+/** Offers the Kubernetes API to the LAN while `spec.apiAccess` is set. */
+export function apiAccessModule({ clusterSettings, clock, timeoutScale }: ModuleContext): Module {
+  const controller = new ApiAccessController({ clusterSettings, clock, patience: timeoutScale });
+  return {
+    loops: [
+      { name: "api-access", triggers: [controller.changed], round: (signal) => controller.round(signal) },
+    ],
+  };
+}

@@ -1,0 +1,94 @@
+import type { NodeStatus } from "@cluster-os/api";
+import { readHostNetworks } from "@cluster-os/mesh/drivers";
+import type { DepartureModule } from "../departure/module.ts";
+import type { FirewallModule } from "../firewall/module.ts";
+import { underlayAddresses } from "../host/machine.ts";
+import type { ImagesModule } from "../images/module.ts";
+import type { KubernetesModule } from "../kubernetes/module.ts";
+import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
+import { lookAtMesh, type MeshSight } from "../mesh/interface.ts";
+import type { MeshModule } from "../mesh/module.ts";
+import type { Module, ModuleContext } from "../module.ts";
+import type { ControlPlane } from "../server/control-plane.ts";
+import type { TimeModule } from "../time/module.ts";
+import { renderMetrics } from "./metrics.ts";
+import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
+import { requireAuthority, ringKeyReport } from "./ring-keys.ts";
+import { fetchSupportReport, SUPPORT_TOPIC, supportHandler } from "./support.ts";
+
+interface Dependencies {
+  readonly mesh: MeshModule;
+  readonly firewall: FirewallModule;
+  readonly time: TimeModule;
+  readonly controlPlane: ControlPlane;
+  readonly kubernetes: KubernetesModule;
+  readonly images: ImagesModule;
+  readonly departure: DepartureModule;
+}
+
+export interface StatusModule extends Module {
+  /** This node's status in Prometheus's text format. */
+  readonly metrics: () => Promise<string>;
+}
+
+/** Reports the state of this node and its cluster: status, members, ring keys, metrics and support bundles. */
+export function statusModule(context: ModuleContext, modules: Dependencies): StatusModule {
+  const { protocol, feed, view, peers, distribution, timeoutScale, clock } = context;
+  const status = () => nodeStatus(context, modules);
+  return {
+    metrics: async () => renderMetrics(await status()),
+    peerHandlers: { [SUPPORT_TOPIC]: supportHandler(view) },
+    routes: {
+      status,
+      // An administrator requests this, so it queries etcd. node-agent requests `status`, which is cached.
+      cluster: async () => {
+        const observed = await distribution.status(AbortSignal.timeout(4_000 * timeoutScale));
+        const autopilot = autopilotStatus(modules.controlPlane.autopilot, clock.now());
+        return clusterStatus(view, protocol.status.clusterId, observed, autopilot);
+      },
+      members: async () => memberList(view),
+      ringKeys: async () => ringKeyReport(view, protocol.status),
+      rotateRingKey: async () => {
+        requireAuthority(view, protocol.status);
+        await feed({ kind: "rotate-ring-key" });
+        return ringKeyReport(view, protocol.status);
+      },
+      supportReport: ({ node }, signal) => fetchSupportReport(view, peers, node, signal),
+    },
+  };
+}
+
+async function nodeStatus(context: ModuleContext, modules: Dependencies): Promise<NodeStatus> {
+  const { protocol, view, version, config, steps, clock } = context;
+  const { mesh, firewall, time, controlPlane, kubernetes, images, departure } = modules;
+  const device: MeshSight = mesh.mtu() === undefined ? {} : await lookAtMesh(context.mesh);
+  return nodeReport({
+    protocol: protocol.status,
+    view,
+    version,
+    label: config.label,
+    underlayAddresses: underlayAddresses(),
+    kubernetesState: kubernetes.state,
+    kubernetes: kubernetes.status,
+    kubernetesRole: kubernetes.role,
+    autopilot: autopilotStatus(controlPlane.autopilot, clock.now()),
+    mesh: device.mesh,
+    meshError: device.error,
+    leaving: departure.waitsFor(),
+    steps: steps.list(),
+    clocks: time.clocks,
+    interfaces: context.interfaces(),
+    counters: protocol.counters(),
+    firewallError: firewall.controller.error,
+    stateError: context.stateProblem(),
+    settingsProblem: context.clusterSettings.problem,
+    pathProblem: mesh.pathProblem(),
+    imageProblems: images.problems,
+    addressPlanProblems: addressPlanProblems({
+      plan: view.addressPlan,
+      configured: config.addressPlan,
+      networks: readHostNetworks(),
+    }),
+    patience: context.timeoutScale,
+  });
+}

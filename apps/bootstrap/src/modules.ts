@@ -1,0 +1,47 @@
+import { addonsModule } from "./addons/module.ts";
+import { apiAccessModule } from "./api-access/module.ts";
+import { controlPlaneModule } from "./control-plane/module.ts";
+import { departureModule } from "./departure/module.ts";
+import { firewallModule } from "./firewall/module.ts";
+import { hostModule } from "./host/module.ts";
+import { ImagesModule } from "./images/module.ts";
+import { KubernetesModule } from "./kubernetes/module.ts";
+import { statusModule } from "./local-api/module.ts";
+import { meshModule } from "./mesh/module.ts";
+import type { Module, ModuleContext } from "./module.ts";
+import { monitoringModule } from "./monitoring/module.ts";
+import { peerApiModule } from "./peer-api/module.ts";
+import { recoveryModule } from "./recovery/module.ts";
+import { snapshotsModule } from "./snapshots/module.ts";
+import { timeModule } from "./time/module.ts";
+import { UpgradeModule } from "./upgrade/module.ts";
+
+/** Creates all of bootstrap's modules. A module can depend only on those above it. */
+export async function createModules(context: ModuleContext): Promise<readonly Module[]> {
+  const modules: Module[] = [];
+  const add = <T extends Module>(module: T): T => {
+    modules.push(module);
+    return module;
+  };
+  add(hostModule(context));
+  const mesh = add(meshModule(context));
+  const firewall = add(await firewallModule(context));
+  const time = add(timeModule(context, { mesh }));
+  const { controlPlane, trust, probe } = add(controlPlaneModule(context));
+  const { snapshots } = add(snapshotsModule(context, { controlPlane, trust }));
+  const upgrade = add(new UpgradeModule(context, { controlPlane }));
+  const kubernetes = add(
+    new KubernetesModule(context, { mesh, firewall, time, controlPlane, probe, upgrade }),
+  );
+  const images = add(new ImagesModule(context, { upgrade }));
+  add(apiAccessModule(context));
+  add(addonsModule(context, { firewall, controlPlane }));
+  if (context.hasMonitoring) add(monitoringModule(context, { mesh, controlPlane }));
+  add(recoveryModule(context, { kubernetes, snapshots }));
+  const departure = add(departureModule(context, { mesh, firewall, controlPlane, kubernetes }));
+  const status = add(
+    statusModule(context, { mesh, firewall, time, controlPlane, kubernetes, images, departure }),
+  );
+  add(peerApiModule(context, { mesh, status, modules }));
+  return modules;
+}

@@ -1,0 +1,35 @@
+import type { Module, ModuleContext } from "../module.ts";
+import type { Trust } from "../server/admission/desk.ts";
+import type { ControlPlane } from "../server/control-plane.ts";
+import { SnapshotKeeper } from "./keeper.ts";
+
+const SCHEDULE_MS = 60_000;
+
+export interface SnapshotsModule extends Module {
+  readonly snapshots: SnapshotKeeper;
+}
+
+/** Takes etcd snapshots on the leader, and stores replicas of them on other nodes. */
+export function snapshotsModule(
+  context: ModuleContext,
+  { controlPlane, trust }: { readonly controlPlane: ControlPlane; readonly trust: Trust },
+): SnapshotsModule {
+  const snapshots = new SnapshotKeeper({
+    ...context,
+    folder: context.settings.snapshotsFolder,
+    controlPlane: () => controlPlane,
+    trust,
+    logger: context.logger.child({ part: "snapshots" }),
+  });
+  return {
+    snapshots,
+    loops: [
+      {
+        name: "snapshots",
+        everyMs: SCHEDULE_MS * context.timeoutScale,
+        round: (signal) => snapshots.round(signal),
+      },
+    ],
+    peerHandlers: snapshots.handlers,
+  };
+}
