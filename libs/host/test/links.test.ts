@@ -4,19 +4,20 @@ import { programLines, runProgram } from "../src/index.ts";
 describe("programLines", () => {
   it("passes each line only to the subscribers that accept it, even if it arrives in pieces", async () => {
     const where = programLines("sh", ["-c", "printf 'one\\ntw'; sleep 0.1; echo o; exec sleep 30"]);
-    const accepted: string[] = [];
+    const lines: string[] = [];
     const last = Promise.withResolvers<void>();
-    let line = "";
-    using _first = where((text) => (line = text) === "one")(() => void accepted.push(line));
-    using _second = where((text) => {
-      if (text === "two") last.resolve();
+    let fired = 0;
+    let firedByLines = 0;
+    // Subscribers are called in order, so the outer two count what each line causes in the middle one.
+    using _before = where(() => ((fired = 0), false))(() => undefined);
+    using _selective = where((line) => line === "one")(() => void (fired += 1));
+    using _after = where((line) => {
+      firedByLines += fired;
+      if (lines.push(line) === 2) last.resolve();
       return false;
     })(() => undefined);
     await last.promise;
-    expect(line).to.equal("two");
-    expect(accepted.filter((text) => text !== ""))
-      .to.include("one")
-      .and.not.include("two");
+    expect({ lines, firedByLines }).to.deep.equal({ lines: ["one", "two"], firedByLines: 1 });
   }).timeout(20_000);
 });
 

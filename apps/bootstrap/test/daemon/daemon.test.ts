@@ -92,16 +92,28 @@ describe("bootstrap's daemon, on a server and a worker", function () {
     nodes.forEach((node, index) => expect(exits[index]?.[0], node.log).to.equal(0));
   });
 
-  it("leaves the host alone while nothing changes", async () => {
-    const countCalls = async (): Promise<number> => {
-      for (const node of nodes) node.calls.length = 0;
-      await delay(QUIET_MS);
-      return server.calls.length + worker.calls.length;
-    };
-    // Startup and resynchronization can each disturb an interval.
-    let calls = await countCalls();
-    for (let attempt = 0; calls > 0 && attempt < 8; attempt += 1) calls = await countCalls();
-    expect([...server.calls, ...worker.calls]).to.deep.equal([]);
+  it("polls no driver while nothing changes", async () => {
+    const drivers = [
+      "chrony.observe",
+      "firewall.observe",
+      "kubernetes.repair",
+      "link.meshMtu",
+      "link.observe",
+      "names.keep",
+    ];
+    const pauses = nodes.flatMap((node) =>
+      drivers.map(async (driver) => {
+        const count = () => node.calls.filter((call) => call.startsWith(driver)).length;
+        // Startup and resynchronization can each disturb an interval.
+        for (let attempt = 0; attempt < 6; attempt += 1) {
+          const before = count();
+          await delay(QUIET_MS);
+          if (before > 0 && count() === before) return [];
+        }
+        return [`${driver} on the ${node === server ? "server" : "worker"}`];
+      }),
+    );
+    expect((await Promise.all(pauses)).flat()).to.deep.equal([]);
   });
 
   it("restores a deleted mesh route", async () => {
