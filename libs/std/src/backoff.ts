@@ -3,15 +3,15 @@ import type { Rng } from "./rng.ts";
 export interface BackoffPolicy {
   /** Delay after the first failure, in milliseconds. */
   readonly initialMs: number;
-  /** No delay is longer than this, in milliseconds. */
+  /** The maximum delay, in milliseconds. */
   readonly maxMs: number;
-  /** Growth per further failure. */
+  /** The multiplier for each further failure. */
   readonly factor: number;
 }
 
 /**
- * The delay before the next try, after `failures` failures in a row (1 or more), in milliseconds. Half of it is random,
- * so that machines that failed together do not come back together.
+ * Returns the retry delay in milliseconds after `failures` consecutive failures (1 or more). Half of the
+ * delay is random, so that nodes that failed together do not retry together.
  */
 export function backoffMs(policy: BackoffPolicy, failures: number, rng: Rng): number {
   const full = Math.min(policy.maxMs, policy.initialMs * policy.factor ** Math.max(0, failures - 1));

@@ -3,7 +3,7 @@ export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");
 }
 
-/** The bytes of a string of hexadecimal digits. Throws a RangeError if it is anything else. */
+/** Decodes a hexadecimal string. Throws a RangeError if it is malformed. */
 export function fromHex(hex: string): Uint8Array {
   if (hex.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(hex))
     throw new RangeError("not hexadecimal digits in pairs");
@@ -40,12 +40,12 @@ export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   return Buffer.compare(left, right) === 0;
 }
 
-/** Orders byte strings as unsigned numbers read from the left: the order of every sorted list of keys here. */
+/** Compares byte strings lexicographically. All sorted lists of keys use this order. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   return Buffer.compare(left, right);
 }
 
-/** Orders strings by code unit: the same on every machine, whatever its locale. */
+/** Compares strings by code unit, so that the order does not depend on the locale. */
 export function compareText(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }

@@ -1,13 +1,13 @@
 /**
- * A point on a monotonic time line, in milliseconds since an arbitrary origin. Only differences mean anything: cores
- * compare instants, they never print them.
+ * A monotonic time in milliseconds since an arbitrary origin. Only differences are meaningful, so instants
+ * are compared but never printed.
  */
 export type Instant = number;
 
-/** Where drivers and apps get the time. Cores do not hold a clock: they are handed `now`. */
+/** The time source for drivers and apps. Pure cores have no clock and take `now` as an argument. */
 export interface Clock {
-  /** Monotonic milliseconds: never steps back, not even when the wall clock is set. */
+  /** Monotonic milliseconds. Never steps back, even when the wall clock is set. */
   now(): Instant;
-  /** Wall-clock time as Unix milliseconds, for what people read and for certificates. */
+  /** Wall-clock time in Unix milliseconds, for display and for certificates. */
   wallTime(): number;
 }

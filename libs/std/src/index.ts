@@ -1,7 +1,4 @@
-/**
- * What every part needs and no part owns: time, chance, bytes, logs, waiting. Nothing here knows what a node or a
- * cluster is.
- */
+/** Shared basics: time, randomness, bytes, logging and backoff. Nothing here depends on nodes or clusters. */
 export * from "./backoff.ts";
 export * from "./byte-memo.ts";
 export * from "./bytes.ts";

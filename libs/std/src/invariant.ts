@@ -1,9 +1,12 @@
-/** A programmer's error: something that the code relies on does not hold. It is never caught and handled. */
+/** A programming error: an assumption of the code is violated. It is never caught and handled. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";
 }
 
-/** Throws {@link InvariantError} unless `condition` holds. `reason` says why it must hold. Stays on in production. */
+/**
+ * Throws {@link InvariantError} unless `condition` is true. `reason` explains the assumption. Also active in
+ * production.
+ */
 export function invariant(condition: unknown, reason: string): asserts condition {
   if (!condition) throw new InvariantError(reason);
 }

@@ -1,14 +1,14 @@
 import type { Clock, Instant } from "./clock.ts";
 
 /**
- * Answers of the machine that cost a process each, taken for true for a while, unless something is done here that changes them. Asked at every
- * look, systemd and nft took more of the processor than all else that a daemon does.
+ * Caches query results for a fixed time, or until the caller invalidates them. It is meant for queries that
+ * start a process: without it, polling systemd and nft uses more CPU than the rest of a daemon.
  */
 export class Remembered<Answer> {
   readonly #trueMs: number;
   readonly #clock: Pick<Clock, "now">;
   readonly #answers = new Map<string, { readonly answer: Answer; readonly askedAt: Instant }>();
-  /** Grows with each {@link forget}: what was asked before says nothing of what is so after. */
+  /** Incremented by {@link forget}, so that the result of a query that started earlier is not cached. */
   #forgotten = 0;
 
   constructor(trueMs: number, clock: Pick<Clock, "now">) {
@@ -16,7 +16,7 @@ export class Remembered<Answer> {
     this.#clock = clock;
   }
 
-  /** `lasts`: whether an answer is one that stays as it is by itself. */
+  /** `lasts` returns whether a result is stable enough to cache. */
   async get(question: string, ask: () => Promise<Answer>, lasts = (_: Answer) => true): Promise<Answer> {
     const askedAt = this.#clock.now();
     for (const [old, known] of this.#answers)
@@ -29,7 +29,7 @@ export class Remembered<Answer> {
     return answer;
   }
 
-  /** Call it when what was done has ended, however it ended. */
+  /** Invalidates the cache. Call it after a change has finished, even if it failed. */
   forget(): void {
     this.#forgotten += 1;
     this.#answers.clear();

@@ -1,4 +1,4 @@
-/** Randomness as an argument, so that a seed replays a whole history. */
+/** An injectable source of randomness, so that a seed reproduces a whole simulation run. */
 export interface Rng {
   /** `count` random bytes. */
   bytes(count: number): Uint8Array;
@@ -22,8 +22,8 @@ export function shuffled<T>(rng: Rng, items: readonly T[]): T[] {
 }
 
 /**
- * A small deterministic generator (SplitMix64's mixing, truncated to 32 bits per step) for simulations and tests. It is
- * not for keys of a real cluster.
+ * Returns a small deterministic generator for simulations and tests: SplitMix64, truncated to 32 bits per
+ * step. Never use it for the keys of a real cluster.
  */
 export function seededRng(seed: number): Rng {
   const start = BigInt.asUintN(64, BigInt(Math.trunc(seed)));
@@ -34,7 +34,10 @@ export function seededRng(seed: number): Rng {
   };
 }
 
-/** In halves of 32 bits: simulations spend a good part of their time on chance, and 64-bit integers are slow here. */
+/**
+ * Uses 32-bit halves, because BigInt is slow and simulations spend much of their time generating random
+ * numbers.
+ */
 class SplitMix64 {
   #high: number;
   #low: number;
@@ -44,7 +47,7 @@ class SplitMix64 {
     this.#low = low | 0;
   }
 
-  /** The upper 32 bits of the next number. */
+  /** Returns the upper 32 bits of the next number. */
   next(): number {
     const sum = (this.#low >>> 0) + 0x7f4a7c15;
     this.#high = (this.#high + 0x9e3779b9 + (sum > 0xffffffff ? 1 : 0)) | 0;
@@ -60,12 +63,12 @@ class SplitMix64 {
     low ^= (low >>> 27) | (high << 5);
     high ^= high >>> 27;
     high = highProduct(high, low, 0x94d049bb, 0x133111eb);
-    // mixed ^= mixed >> 31; of that the upper half
+    // mixed ^= mixed >> 31; return the upper half
     return (high ^ (high >>> 31)) >>> 0;
   }
 }
 
-/** The upper half of the lower 64 bits of a product of two 64-bit numbers. */
+/** Returns bits 32 to 63 of the product of two 64-bit numbers. */
 function highProduct(leftHigh: number, leftLow: number, rightHigh: number, rightLow: number): number {
   const a = leftLow >>> 16;
   const b = leftLow & 0xffff;

@@ -13,13 +13,13 @@ function run(...args: readonly string[]) {
   });
 }
 
-describe("a program's arguments", () => {
-  it("are given to it", () => {
+describe("readArguments", () => {
+  it("parses valid arguments", () => {
     expect(run("--runs", "7")).to.include({ status: 0, stdout: "7\n" });
   });
 
   for (const wrong of ["--rusn", "--runs", "stray"]) {
-    it(`${wrong} is named, with the options that there are`, () => {
+    it(`reports ${wrong} and lists the options`, () => {
       const { status, stderr } = run(wrong);
       const [reason, ...rest] = stderr.trimEnd().split("\n");
       expect(status).to.equal(2);

@@ -5,7 +5,7 @@ import { requestCertificate } from "../src/drivers/index.ts";
 
 const SUBJECT = { commonName: "agent:n-aaaaaaaaaa", organizations: ["agents", "others"] };
 
-/** Everything openssl says, on both of its outputs: it tells a wrong signature, and ends with 0. */
+/** Returns both stdout and stderr, because openssl reports a bad signature but still exits with 0. */
 function openssl(args: readonly string[], input: string): string {
   const { stdout, stderr } = spawnSync("openssl", args, { input, encoding: "utf8" });
   return `${stdout}${stderr}`;
@@ -31,7 +31,7 @@ describe("DER", () => {
 });
 
 describe("certificate request", () => {
-  it("is what openssl takes for a request in that name, signed by its key", () => {
+  it("is accepted by openssl with the expected subject and signature algorithm", () => {
     const { csrPem } = requestCertificate(SUBJECT);
     const report = openssl(
       ["req", "-verify", "-noout", "-subject", "-nameopt", "multiline,utf8", "-text"],
@@ -46,7 +46,7 @@ describe("certificate request", () => {
       .and.contain("Version: 1 (0x0)");
   });
 
-  it("one changed byte, and the signature is wrong", () => {
+  it("fails verification if one byte changes", () => {
     const { csrPem } = requestCertificate(SUBJECT);
     const der = Buffer.from(csrPem.replaceAll(/-.*-|\n/g, ""), "base64");
     der.write("X", der.indexOf("agent:n-"));

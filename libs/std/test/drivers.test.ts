@@ -6,12 +6,12 @@ import { execa } from "execa";
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "../src/drivers/index.ts";
 
 describe("files", () => {
-  let folder = "";
-  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "cluster-os-std-"))));
-  afterEach(() => rm(folder, { recursive: true }));
+  let directory = "";
+  beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "cluster-os-std-"))));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("two writers of one file do not disturb each other", async () => {
-    const path = join(folder, "hosts");
+  it("supports two concurrent writers of one file", async () => {
+    const path = join(directory, "hosts");
     for (let round = 0; round < 5; round += 1) {
       await Promise.all([
         writeFileAtomic(path, "one", { mode: 0o644 }),
@@ -21,20 +21,20 @@ describe("files", () => {
     }
   });
 
-  it("replaces a file whole, with the wished mode, and leaves no draft", async () => {
-    const path = join(folder, "deep", "file");
+  it("replaces a file with the requested mode and leaves no temporary file", async () => {
+    const path = join(directory, "deep", "file");
     await writeFileAtomic(path, "one", { mode: 0o600 });
     await writeFileAtomic(path, "two", { mode: 0o640 });
     expect(await readFile(path, "utf8")).to.equal("two");
     expect((await stat(path)).mode & 0o777).to.equal(0o640);
-    expect(await readdir(join(folder, "deep"))).to.deep.equal(["file"]);
+    expect(await readdir(join(directory, "deep"))).to.deep.equal(["file"]);
   });
 
-  it("writes in place what is a mount by itself, as a container's /etc/hosts is", async function () {
-    const path = join(folder, "hosts");
+  it("writes in place if the file is a mount point, like /etc/hosts in a container", async function () {
+    const path = join(directory, "hosts");
     await writeFile(path, "a line that is longer than what comes");
     const { ino } = await stat(path);
-    // In a mount namespace of its own, which goes with the process.
+    // The mount is in a private namespace, which disappears with the process.
     const script = 'mount --bind "$1" "$1" && exec "$2" --conditions=@cluster-os/source "$3" "$1"';
     const program = join(import.meta.dirname, "write-one.ts");
     const args = ["--mount", "sh", "-c", script, "sh", path, process.execPath, program];
@@ -43,26 +43,26 @@ describe("files", () => {
     expect(stderr).to.equal("");
     expect(await readFile(path, "utf8")).to.equal("new\n");
     expect((await stat(path)).ino).to.equal(ino);
-    expect(await readdir(folder)).to.deep.equal(["hosts"]);
+    expect(await readdir(directory)).to.deep.equal(["hosts"]);
   });
 
-  it("writes only what changed", async () => {
-    const path = join(folder, "file");
+  it("writes only if the content changed", async () => {
+    const path = join(directory, "file");
     expect(await writeFileIfChanged(path, "x", { mode: 0o600 })).to.equal(true);
     expect(await writeFileIfChanged(path, "x", { mode: 0o600 })).to.equal(false);
-    expect(await readFileIfExists(join(folder, "none"))).to.equal(undefined);
+    expect(await readFileIfExists(join(directory, "none"))).to.equal(undefined);
   });
 });
 
 describe("waitFor", () => {
-  it("returns what appears", async () => {
-    let looks = 0;
+  it("returns the value once it is available", async () => {
+    let calls = 0;
     expect(
-      await waitFor(() => (looks += 1) === 3 && "here", { what: "it", timeoutMs: 1000, everyMs: 1 }),
+      await waitFor(() => (calls += 1) === 3 && "here", { what: "it", timeoutMs: 1000, everyMs: 1 }),
     ).to.equal("here");
   });
 
-  it("names what did not come, with the last error as its cause", async () => {
+  it("names the condition on timeout, with the last error as the cause", async () => {
     const failure = await waitFor(() => Promise.reject(new Error("refused")), {
       what: "the API",
       timeoutMs: 5,

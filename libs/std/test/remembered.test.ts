@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { Remembered } from "../src/index.ts";
 
-describe("an answer that is remembered", () => {
+describe("Remembered", () => {
   const TRUE_MS = 1000;
   let now: number;
   let truth: string;
@@ -17,7 +17,7 @@ describe("an answer that is remembered", () => {
     memory = new Remembered(TRUE_MS, { now: () => now });
   });
 
-  it("is asked for once, until its time is over", async () => {
+  it("caches a result until it expires", async () => {
     await memory.get("q", ask);
     [now, truth] = [TRUE_MS - 1, "two"];
     expect([await memory.get("q", ask), asked]).to.deep.equal(["one", 1]);
@@ -25,19 +25,19 @@ describe("an answer that is remembered", () => {
     expect([await memory.get("q", ask), asked]).to.deep.equal(["two", 2]);
   });
 
-  it("is no answer to another question", async () => {
+  it("caches each query separately", async () => {
     await memory.get("q", ask);
     truth = "two";
     expect(await memory.get("r", ask)).to.equal("two");
   });
 
-  it("is not kept when it will not last", async () => {
+  it("does not cache an unstable result", async () => {
     await memory.get("q", ask, (answer) => answer !== "one");
     truth = "two";
     expect(await memory.get("q", ask)).to.equal("two");
   });
 
-  it("is forgotten with what is done, also when it was asked for before and came after", async () => {
+  it("does not cache a query that was in flight during forget()", async () => {
     const reply = Promise.withResolvers<string>();
     const early = memory.get("q", () => reply.promise);
     memory.forget();

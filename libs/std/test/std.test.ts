@@ -13,7 +13,7 @@ import {
 } from "../src/index.ts";
 
 describe("seededRng", () => {
-  it("gives the same numbers for the same seed, and others for another", () => {
+  it("returns the same sequence for the same seed, and a different one for another seed", () => {
     const numbers = (seed: number) =>
       Array.from(
         { length: 5 },
@@ -26,7 +26,7 @@ describe("seededRng", () => {
     expect(numbers(7)).not.to.deep.equal(numbers(8));
   });
 
-  it("is uniform enough to simulate loss with", () => {
+  it("is uniform enough to simulate packet loss", () => {
     const rng = seededRng(3);
     const hits = Array.from({ length: 20_000 }, () => rng.fraction()).filter((value) => value < 0.05).length;
     expect(hits).to.be.within(850, 1150);
@@ -42,7 +42,7 @@ describe("seededRng", () => {
 });
 
 describe("backoffMs", () => {
-  it("stays between half and all of the growing delay, up to its limit", () => {
+  it("stays between half and all of the exponential delay, up to the maximum", () => {
     const policy = { initialMs: 100, maxMs: 5000, factor: 2 };
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.integer(), (failures, seed) => {
@@ -54,7 +54,7 @@ describe("backoffMs", () => {
 });
 
 describe("bytes", () => {
-  it("hexadecimal there and back", () => {
+  it("round-trips through hexadecimal", () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).to.deep.equal(bytes);

@@ -1,4 +1,4 @@
-/** Replaces the file at the path that it is given: for tests in a mount namespace of their own. */
+/** Replaces the file at the given path. Tests run it in a private mount namespace. */
 import { writeFileAtomic } from "../src/drivers/index.ts";
 
 const [, , path] = process.argv;

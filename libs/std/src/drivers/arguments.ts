@@ -1,8 +1,8 @@
 import { parseArgs, type ParseArgsConfig } from "node:util";
 
 /**
- * `parseArgs` for a program that a person starts. Arguments that it does not take end the process with status 2, after the
- * reason and the options that there are.
+ * Wraps `parseArgs` for command-line programs. On invalid arguments, it prints the error and the available
+ * options and exits with status 2.
  */
 export function readArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
   try {

@@ -5,19 +5,19 @@ const ORGANIZATION = "2.5.4.10";
 const COMMON_NAME = "2.5.4.3";
 const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
 
-/** Whom a client certificate names. To Kubernetes, the organizations are the user's groups. */
+/** The subject of a client certificate. Kubernetes treats the organizations as the user's groups. */
 export interface CertificateSubject {
   readonly commonName: string;
   readonly organizations: readonly string[];
 }
 
-/** A new key pair and the request for its certificate. The private key never leaves this process's memory. */
+/** A new private key and its certificate signing request. The key never leaves this process's memory. */
 export interface CertificateRequest {
   readonly keyPem: string;
   readonly csrPem: string;
 }
 
-/** A fresh ECDSA P-256 key, and a PKCS#10 request (RFC 2986) for a certificate in this name. */
+/** Generates an ECDSA P-256 key and a PKCS#10 request (RFC 2986) for the subject. */
 export function requestCertificate(subject: CertificateSubject): CertificateRequest {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   return {
@@ -34,7 +34,7 @@ function renderRequest(subject: CertificateSubject, publicKey: KeyObject, privat
       nameOf(COMMON_NAME, subject.commonName),
     ),
     publicKey.export({ type: "spki", format: "der" }),
-    // Attributes [0], none: not even names, since the signer of client certificates would ignore them.
+    // Empty attributes [0]. The signer of client certificates would ignore alternative names.
     element(0xa0),
   );
   const signature = sign("sha256", info, { key: privateKey, dsaEncoding: "der" });

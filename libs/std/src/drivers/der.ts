@@ -1,9 +1,9 @@
 /**
- * The few DER encodings a certificate request needs (ITU-T X.690). It writes and never reads: what comes back from the
- * cluster is parsed by Node's own X509Certificate.
+ * The DER encodings that a certificate request needs (ITU-T X.690). There is no decoder, because Node's
+ * X509Certificate parses the issued certificates.
  */
 
-/** One element: tag, length in the shortest form, content. */
+/** Encodes a tag, the length in its shortest form, and the content. */
 export function element(tag: number, ...content: readonly Uint8Array[]): Uint8Array {
   const body = Buffer.concat(content);
   return new Uint8Array(Buffer.concat([Buffer.from([tag]), lengthOf(body.length), body]));
@@ -17,7 +17,7 @@ export function set(...items: readonly Uint8Array[]): Uint8Array {
   return element(0x31, ...items);
 }
 
-/** A small non-negative integer, below 128. */
+/** Encodes an integer from 0 to 127. */
 export function smallInteger(value: number): Uint8Array {
   return element(0x02, Uint8Array.of(value));
 }
@@ -26,12 +26,12 @@ export function utf8String(text: string): Uint8Array {
   return element(0x0c, Buffer.from(text, "utf8"));
 }
 
-/** Whole bytes as a bit string. */
+/** Encodes whole bytes as a bit string. */
 export function bitString(bytes: Uint8Array): Uint8Array {
   return element(0x03, Uint8Array.of(0), bytes);
 }
 
-/** An object identifier in dotted form. */
+/** Encodes an object identifier that is given in dotted form. */
 export function objectIdentifier(dotted: string): Uint8Array {
   const [first = 0, second = 0, ...rest] = dotted.split(".").map(Number);
   return element(0x06, Uint8Array.from([first * 40 + second, ...rest].flatMap(base128)));

@@ -10,34 +10,39 @@ export interface WriteOptions {
 }
 
 /**
- * Replaces a file so that a crash leaves either the old or the new content, on disk: written beside it, flushed,
- * renamed, and the folder flushed too. Where the file is a mount by itself, as container managers mount /etc/hosts and
- * /etc/hostname, nothing can be renamed over it (rename(2): EBUSY): such a file is written in place,
- * and a crash may leave a mixture.
+ * Replaces a file so that a crash leaves either the old or the new content on disk. Writes and flushes a
+ * temporary file, renames it, and flushes the directory.
+ *
+ * If the file is a mount point, as /etc/hosts and /etc/hostname are in containers, rename(2) fails with
+ * EBUSY. Such a file is written in place, and a crash may leave mixed content.
  */
 export async function writeFileAtomic(
   path: string,
   content: string | Uint8Array,
   options: WriteOptions,
 ): Promise<void> {
-  const folder = dirname(path);
-  await mkdir(folder, { recursive: true });
-  const draft = options.writer === undefined ? `${path}.new` : `${path}.${options.writer}.new`;
-  await rm(draft, { force: true });
-  const file = await open(draft, constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY, options.mode);
+  const directory = dirname(path);
+  await mkdir(directory, { recursive: true });
+  const temporaryPath = options.writer === undefined ? `${path}.new` : `${path}.${options.writer}.new`;
+  await rm(temporaryPath, { force: true });
+  const file = await open(
+    temporaryPath,
+    constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY,
+    options.mode,
+  );
   await fill(file, content, options);
   try {
-    await rename(draft, path);
+    await rename(temporaryPath, path);
   } catch (error) {
-    await rm(draft, { force: true });
+    await rm(temporaryPath, { force: true });
     if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
     return fill(await open(path, constants.O_WRONLY), content, options);
   }
-  const directory = await open(folder, constants.O_RDONLY);
+  const handle = await open(directory, constants.O_RDONLY);
   try {
-    await directory.sync();
+    await handle.sync();
   } finally {
-    await directory.close();
+    await handle.close();
   }
 }
 
@@ -45,7 +50,7 @@ async function fill(file: FileHandle, content: string | Uint8Array, { mode }: Wr
   try {
     await file.chmod(mode);
     await file.writeFile(content);
-    // What was longer; only now, so that there is no moment without any content.
+    // Truncate after writing, so that the file is never empty.
     await file.truncate(Buffer.byteLength(content));
     await file.sync();
   } finally {
@@ -53,7 +58,7 @@ async function fill(file: FileHandle, content: string | Uint8Array, { mode }: Wr
   }
 }
 
-/** Writes only when the content differs; says whether it wrote. */
+/** Writes the file only if its content differs. Returns whether it wrote. */
 export async function writeFileIfChanged(
   path: string,
   content: string,
@@ -64,7 +69,7 @@ export async function writeFileIfChanged(
   return true;
 }
 
-/** A file's content, or undefined if there is no such file. */
+/** Returns the file's content, or undefined if it does not exist. */
 export async function readFileIfExists(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path);

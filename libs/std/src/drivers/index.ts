@@ -1,4 +1,4 @@
-/** The parts of std that touch the machine: clocks, randomness, files, waiting, the log. Cores do not import this. */
+/** Code with side effects: clocks, randomness, files, timers and logging. Pure cores do not import it. */
 export { readArguments } from "./arguments.ts";
 export * from "./files.ts";
 export { readPackageVersion } from "./package-version.ts";

@@ -1,8 +1,9 @@
 /**
- * Calls `stop`, once, when systemd or a person at the terminal asks this process to end.
+ * Calls `stop` once, on the first SIGTERM or SIGINT.
  *
- * The listeners stay after that. While a program of execa runs, execa listens as well, after this one, and where it finds itself alone
- * by then it ends the process on the spot: nothing is given back, and nothing said.
+ * The listeners stay registered afterwards. While a child process runs, execa has its own listener, which
+ * runs after this one. If it is the only one left, it kills this process immediately, without cleanup or
+ * logging.
  */
 export function onShutdown(stop: (signal: NodeJS.Signals) => void): void {
   let isStopping = false;

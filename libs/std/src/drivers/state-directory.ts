@@ -3,8 +3,9 @@ import { refuseNewerFormat } from "../format.ts";
 import { readFileIfExists } from "./files.ts";
 
 /**
- * The file `format` holds the version of a state directory's layout and of all files in it. Without it, the version is 1.
- * Call this before anything in the directory is written.
+ * Throws unless this release supports the state directory. The file `format` contains the version of the
+ * directory's layout and of all files in it, and the version is 1 if it is missing. Call this before writing
+ * to the directory.
  */
 export async function checkStateDirectory(directory: string, supported = 1): Promise<void> {
   const path = join(directory, "format");

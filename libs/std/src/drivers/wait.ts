@@ -15,27 +15,27 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
 }
 
 export interface WaitOptions {
-  /** What is awaited, for the error: "wireguard-go's socket". */
+  /** Names the awaited condition in the timeout error, such as "wireguard-go's socket". */
   readonly what: string;
   readonly timeoutMs: number;
-  /** Time between two looks, in milliseconds. Default 50. */
+  /** The polling interval in milliseconds. Default 50. */
   readonly everyMs?: number;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Looks until `look` gives something else than undefined or false, and returns that. A look that throws counts as "not
- * yet"; its error is the cause when the time is up.
+ * Polls `check` until it returns something other than undefined or false, and returns that value. An
+ * exception counts as "not yet". If the last check threw, its error becomes the cause of the timeout error.
  */
 export async function waitFor<T>(
-  look: () => Promise<T | undefined | false> | T | undefined | false,
+  check: () => Promise<T | undefined | false> | T | undefined | false,
   options: WaitOptions,
 ): Promise<T> {
   const deadline = performance.now() + options.timeoutMs;
   let cause: unknown;
   for (;;) {
     try {
-      const seen = await look();
+      const seen = await check();
       if (seen !== undefined && seen !== false) return seen;
       cause = undefined;
     } catch (error) {

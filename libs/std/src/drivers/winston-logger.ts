@@ -2,11 +2,11 @@ import winston from "winston";
 import type { LogFields, Logger } from "../logger.ts";
 
 export interface LoggerOptions {
-  /** The least level that is written: debug, info, warn or error. */
+  /** The lowest level that is logged: debug, info, warn or error. */
   readonly level: string;
 }
 
-/** One JSON object a line on standard error, where systemd's journal picks it up. */
+/** Creates a logger that writes one JSON object per line to standard error, for the systemd journal. */
 export function createLogger(options: LoggerOptions): Logger {
   const root = winston.createLogger({
     level: options.level,
