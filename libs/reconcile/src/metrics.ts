@@ -1,26 +1,26 @@
-/** How one reconcile ended. */
+/** The result of one reconcile. */
 export type ResultKind = "success" | "requeue-after" | "error" | "terminal-error";
 
 /**
- * What a queue and its controller tell about themselves, as it happens. Times are in milliseconds. The hooks must be
- * quick and must not throw.
+ * Metrics hooks of a queue and its controller. Times are in milliseconds. Hooks must be fast and must not
+ * throw.
  */
 export interface ReconcileMetrics {
-  /** A key became ready to be taken: right away, or at the end of its delay. */
+  /** A key became ready, immediately or after its delay. */
   added(): void;
-  /** A key was put back for a later try after a failure. */
+  /** A key was requeued after a failure. */
   retried(): void;
-  /** A key was taken, this long after it had become ready. */
+  /** A worker took a key that had been ready for `waitedMs`. */
   taken(waitedMs: number): void;
-  /** A key's work ended, this long after it was taken. */
+  /** A worker finished a key after `tookMs`. */
   worked(tookMs: number): void;
-  /** Keys that are ready and not taken yet. */
+  /** The number of ready keys changed. */
   depth(count: number): void;
-  /** How a reconcile ended. */
+  /** A reconcile finished. */
   result(kind: ResultKind): void;
 }
 
-/** Counts nothing. */
+/** Discards all metrics. */
 export const NO_METRICS: ReconcileMetrics = {
   added: () => {},
   retried: () => {},

@@ -1,13 +1,13 @@
 import { backoffMs, invariant, type BackoffPolicy, type Instant, type Rng } from "@cluster-os/std";
 
 export interface TokenBucketOptions {
-  /** Acts per second in the long run. */
+  /** The sustained rate. */
   readonly perSecond: number;
-  /** Acts at once after a rest. */
+  /** The bucket's capacity. */
   readonly burst: number;
 }
 
-/** A bucket of tokens that fills at a steady rate; who finds it empty is told how long to wait for a token of its own. */
+/** A token bucket that refills at a constant rate. If it is empty, callers reserve a future token. */
 export class TokenBucket {
   readonly #perMs: number;
   readonly #burst: number;
@@ -15,13 +15,13 @@ export class TokenBucket {
   #filledAt: Instant | undefined;
 
   constructor({ perSecond, burst }: TokenBucketOptions) {
-    invariant(perSecond > 0 && burst >= 1, "a bucket that never has a token would stop its queue for ever");
+    invariant(perSecond > 0 && burst >= 1, "a bucket without tokens would block its queue forever");
     this.#perMs = perSecond / 1000;
     this.#burst = burst;
     this.#tokens = burst;
   }
 
-  /** Takes a token, and returns the milliseconds until it may be used. Tokens are promised in the order of the calls. */
+  /** Reserves a token and returns the milliseconds until it may be used. Tokens are reserved in call order. */
   reserve(now: Instant): number {
     const elapsed = Math.max(0, now - (this.#filledAt ?? now));
     this.#filledAt = Math.max(now, this.#filledAt ?? now);
@@ -32,9 +32,9 @@ export class TokenBucket {
 
 export interface RateLimiterOptions {
   readonly rng: Rng;
-  /** Delay per failure of a key. Default: 5 ms, doubling, at most 1000 s, half of it random. */
+  /** Backoff per key. Default: starts at 5 ms and doubles up to 1000 s, with 50% jitter. */
   readonly perKey?: BackoffPolicy;
-  /** Retries of all keys together. Default: 10 per second, 100 at once. */
+  /** The limit on retries across all keys. Default: 10 per second, with a burst of 100. */
   readonly overall?: TokenBucketOptions;
 }
 
@@ -43,8 +43,8 @@ const PER_KEY: BackoffPolicy = { initialMs: 5, maxMs: 1_000_000, factor: 2 };
 const OVERALL: TokenBucketOptions = { perSecond: 10, burst: 100 };
 
 /**
- * How long a key that failed has to wait: by its own failures in a row, so that one bad key does not cost much, and by the
- * failures of all, so that an outage that fails every key does not either. The longer of the two counts.
+ * Computes the retry delay of a failed key as the longer of two delays. The per-key backoff limits the cost
+ * of one bad key. The shared token bucket limits the cost of an outage that fails every key.
  */
 export class RateLimiter {
   readonly #rng: Rng;
@@ -58,19 +58,19 @@ export class RateLimiter {
     this.#overall = new TokenBucket(overall);
   }
 
-  /** Counts one more failure of the key; returns the delay before its next try, in milliseconds. */
+  /** Records a failure of the key and returns the retry delay in milliseconds. */
   next(key: string, now: Instant): number {
     const failures = this.failures(key) + 1;
     this.#failures.set(key, failures);
     return Math.max(backoffMs(this.#perKey, failures, this.#rng), this.#overall.reserve(now));
   }
 
-  /** Failures of the key in a row. */
+  /** The key's consecutive failures. */
   failures(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
 
-  /** The key succeeded, or is gone: its next failure counts as its first. */
+  /** Resets the failure count after the key succeeded or was deleted. */
   forget(key: string): void {
     this.#failures.delete(key);
   }

@@ -1,34 +1,37 @@
 import type { Instant } from "@cluster-os/std";
 
 /**
- * Something that its writer changes regularly, such as the renewal time of a lease, as one observer saw it change.
- * `changedAt` is the observer's own clock, so that no two clocks are compared.
+ * An observation of a value that its writer changes regularly, such as the renewal time of a lease.
+ * `changedAt` uses the observer's clock, so clocks of different nodes are never compared.
  */
 export interface Sighting {
   readonly value: string | undefined;
   readonly changedAt: Instant;
-  /** Whether this observer saw it change at all, and not only found it with some value in it. */
+  /** Whether this observer has seen a change, and not just the initial value. */
   readonly hasChanged: boolean;
 }
 
-/** Keeps the instant at which the value was last seen to change. */
+/** Updates the observation with the current value. */
 export function sight(previous: Sighting | undefined, value: string | undefined, now: Instant): Sighting {
   if (!previous) return { value, changedAt: now, hasChanged: false };
   return previous.value === value ? previous : { value, changedAt: now, hasChanged: true };
 }
 
-/** Whether the writer has been silent for longer than `durationMs`, by the observer's clock. */
+/** Whether the value has not changed for longer than `durationMs`, by the observer's clock. */
 export function isSilent(sighting: Sighting, durationMs: number, now: Instant): boolean {
   return now - sighting.changedAt > durationMs;
 }
 
 /**
- * What a heartbeat says: in time, too late, never begun, or - to an observer that has not watched for long enough -
- * nothing yet.
+ * The state of a heartbeat. It is "never" if none was written, and "unjudged" until it was observed for long
+ * enough.
  */
 export type Heartbeat = "fresh" | "expired" | "never" | "unjudged";
 
-/** Judges a heartbeat. Whoever just began to watch finds old values: neither fresh nor expired until it has watched. */
+/**
+ * Evaluates a heartbeat. The first value observed has an unknown age, so it is neither fresh nor expired at
+ * first.
+ */
 export function judgeHeartbeat(sighting: Sighting, durationMs: number, now: Instant): Heartbeat {
   if (sighting.value === undefined) return "never";
   if (isSilent(sighting, durationMs, now)) return "expired";

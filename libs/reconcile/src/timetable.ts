@@ -3,14 +3,14 @@ import type { Instant } from "@cluster-os/std";
 interface Entry {
   readonly key: string;
   readonly at: Instant;
-  /** Entries of one instant come out in the order in which they went in. */
+  /** Insertion order, which breaks ties between equal times. */
   readonly order: number;
 }
 
-/** Keys and the instant at which each is due, at most one per key: of two, the earlier stays. A binary heap. */
+/** A binary heap of keys ordered by due time. Each key has at most one time, and the earlier one wins. */
 export class Timetable {
   readonly #heap: Entry[] = [];
-  /** The entry that counts for each key; others in the heap are remains of later instants. */
+  /** The current entry of each key. Other entries in the heap are stale. */
   readonly #current = new Map<string, Entry>();
   #order = 0;
 
@@ -18,9 +18,9 @@ export class Timetable {
     return this.#current.size;
   }
 
-  /** When the first key is due; Infinity if there is none. */
+  /** When the first key is due, or Infinity if there is none. */
   get nextAt(): Instant {
-    this.#dropRemains();
+    this.#dropStale();
     return this.#heap[0]?.at ?? Infinity;
   }
 
@@ -30,10 +30,10 @@ export class Timetable {
     const entry = { key, at, order: (this.#order += 1) };
     this.#current.set(key, entry);
     this.#heap.push(entry);
-    this.#rise(this.#heap.length - 1);
+    this.#siftUp(this.#heap.length - 1);
   }
 
-  /** Takes out a key that is due at `now`, the longest overdue first. */
+  /** Removes and returns the earliest key that is due at `now`. */
   takeDue(now: Instant): string | undefined {
     if (this.nextAt > now) return undefined;
     const { key } = this.#pop();
@@ -41,7 +41,7 @@ export class Timetable {
     return key;
   }
 
-  #dropRemains(): void {
+  #dropStale(): void {
     for (let top = this.#heap[0]; top && this.#current.get(top.key) !== top; top = this.#heap[0]) this.#pop();
   }
 
@@ -50,12 +50,12 @@ export class Timetable {
     const last = this.#heap.pop() as Entry;
     if (this.#heap.length > 0) {
       this.#heap[0] = last;
-      this.#sink(0);
+      this.#siftDown(0);
     }
     return top;
   }
 
-  #rise(start: number): void {
+  #siftUp(start: number): void {
     for (let child = start; child > 0;) {
       const parent = (child - 1) >> 1;
       if (!this.#isBefore(child, parent)) return;
@@ -64,7 +64,7 @@ export class Timetable {
     }
   }
 
-  #sink(start: number): void {
+  #siftDown(start: number): void {
     for (let parent = start; ;) {
       let first = parent;
       for (const child of [2 * parent + 1, 2 * parent + 2]) {

@@ -9,21 +9,21 @@ export interface WorkQueueOptions {
 }
 
 /**
- * The keys to look at, with the rules of client-go's work queue: a key that is added several times is handed out once; a
- * key is never handed out while it is being worked on, but comes once more if it was added meanwhile. So no change is
- * lost, and two workers never meet. First come, first served.
+ * A FIFO queue of keys with the semantics of client-go's work queue. A key that is added several times is
+ * returned once. A key is never returned while it is being processed, but it is returned again afterwards if
+ * it was added in the meantime. So no change is lost, and two workers never process the same key.
  *
- * It holds no clock and no timer: whoever drives it gives the time, and comes back at {@link wakeAt}.
+ * The queue has no clock or timer. The caller passes the time and calls again at {@link wakeAt}.
  */
 export class WorkQueue {
   readonly #limiter: RateLimiter;
   readonly #metrics: ReconcileMetrics;
-  /** Keys to be handed out, now or as soon as their work ends; with the instant at which they were added. */
+  /** Keys that need processing, now or after their current run, with the time at which they were added. */
   readonly #dirty = new Map<string, Instant>();
-  /** Keys being worked on, with the instant at which they were taken. */
+  /** Keys being processed, with the time at which they were taken. */
   readonly #processing = new Map<string, Instant>();
   readonly #delayed = new Timetable();
-  /** Dirty keys that may be taken, in order; those before `#head` are taken already. */
+  /** Dirty keys that may be taken, in order. Those before `#head` were already taken. */
   #ready: string[] = [];
   #head = 0;
 
@@ -32,32 +32,31 @@ export class WorkQueue {
     this.#metrics = metrics;
   }
 
-  /** Keys that may be taken now, not counting those whose delay has ended since the last call. */
+  /** The number of ready keys, excluding those whose delay has expired since the last {@link take}. */
   get depth(): number {
     return this.#ready.length - this.#head;
   }
 
-  /** Keys that were taken and are not done. */
+  /** The number of keys that were taken and are not done. */
   get processing(): number {
     return this.#processing.size;
   }
 
-  /** Keys that wait for a delay to end. */
+  /** The number of delayed keys. */
   get delayed(): number {
     return this.#delayed.size;
   }
 
-  /** When the next delay ends; Infinity if no key waits. */
+  /** When the next delay expires, or Infinity if no key is delayed. */
   get wakeAt(): Instant {
     return this.#delayed.nextAt;
   }
 
-  /** How often the key failed in a row. */
+  /** The key's consecutive failures. */
   failures(key: string): number {
     return this.#limiter.failures(key);
   }
 
-  /** The key is to be looked at. */
   add(key: string, now: Instant): void {
     if (this.#dirty.has(key)) return;
     this.#dirty.set(key, now);
@@ -65,14 +64,14 @@ export class WorkQueue {
     if (!this.#processing.has(key)) this.#push(key);
   }
 
-  /** The key is to be looked at after `delayMs`. Of several delays of one key the first to end counts. */
+  /** Adds the key after `delayMs`. If a key has several delays, the first to expire applies. */
   addAfter(key: string, delayMs: number, now: Instant): void {
     invariant(!Number.isNaN(delayMs), "a delay is a number of milliseconds");
     if (delayMs <= 0) this.add(key, now);
     else this.#delayed.put(key, now + delayMs);
   }
 
-  /** The key's work failed: it comes again after its back-off. Returns the delay in milliseconds. */
+  /** Adds a failed key after its backoff. Returns the delay in milliseconds. */
   addRateLimited(key: string, now: Instant): number {
     const delayMs = this.#limiter.next(key, now);
     this.#metrics.retried();
@@ -80,7 +79,7 @@ export class WorkQueue {
     return delayMs;
   }
 
-  /** Hands out the next key, or undefined if none is ready. Call {@link done} when its work has ended, however it ended. */
+  /** Returns the next key, or undefined if none is ready. Always call {@link done} afterwards, even on failure. */
   take(now: Instant): string | undefined {
     for (let due = this.#delayed.takeDue(now); due !== undefined; due = this.#delayed.takeDue(now)) {
       this.add(due, now);
@@ -93,7 +92,7 @@ export class WorkQueue {
     return key;
   }
 
-  /** The work on a taken key has ended. If the key was added meanwhile, it is ready again. */
+  /** Marks a taken key as processed. If it was added in the meantime, it becomes ready again. */
   done(key: string, now: Instant): void {
     const takenAt = this.#processing.get(key);
     invariant(takenAt !== undefined, "only a key that was taken can be done");
@@ -102,7 +101,7 @@ export class WorkQueue {
     if (this.#dirty.has(key)) this.#push(key);
   }
 
-  /** The key succeeded, or is gone: its back-off begins anew. */
+  /** Resets the backoff after the key succeeded or was deleted. */
   forget(key: string): void {
     this.#limiter.forget(key);
   }
@@ -115,7 +114,7 @@ export class WorkQueue {
   #shift(): string {
     const key = this.#ready[this.#head] as string;
     this.#head += 1;
-    // Dropping the taken ones now and then costs less than moving all the others each time.
+    // Compacting occasionally is cheaper than shifting the array on every call.
     if (this.#head > 64 && this.#head * 2 > this.#ready.length) {
       this.#ready = this.#ready.slice(this.#head);
       this.#head = 0;

@@ -14,14 +14,14 @@ function controllerOf(reconcile: Reconcile, options: Partial<ControllerOptions> 
 
 const within = (what: string) => ({ what, timeoutMs: 5000, everyMs: 1 });
 
-/** Runs until `resume` is called, whatever happens meanwhile. */
+/** A promise that stays pending until `open` is called. */
 function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
   const { promise, resolve } = Promise.withResolvers<void>();
   return { opened: promise, open: resolve };
 }
 
 describe("Controller", () => {
-  it("looks at every key, never at one twice at once, and at no more than its workers", async () => {
+  it("reconciles every key, never concurrently with itself, and within the concurrency limit", async () => {
     const running = new Set<string>();
     const seen = new Map<string, number>();
     let most = 0;
@@ -43,22 +43,22 @@ describe("Controller", () => {
     expect(Math.max(...seen.values())).to.be.at.most(2);
   });
 
-  it("looks once more at a key that is enqueued while it is worked on", async () => {
+  it("reconciles a key once more if it is enqueued while it runs", async () => {
     const first = gate();
-    let looks = 0;
+    let calls = 0;
     await using controller = controllerOf(async () => {
-      looks += 1;
-      if (looks === 1) await first.opened;
+      calls += 1;
+      if (calls === 1) await first.opened;
     });
     controller.enqueue("a");
-    await waitFor(() => looks === 1, within("the first look"));
+    await waitFor(() => calls === 1, within("the first reconcile"));
     controller.enqueue("a");
     controller.enqueue("a");
     first.open();
-    await waitFor(() => looks === 2, within("the second look"));
+    await waitFor(() => calls === 2, within("the second reconcile"));
   });
 
-  it("keys wait for start, and for their delay", async () => {
+  it("does not reconcile keys before start() or before their delay", async () => {
     const seen: string[] = [];
     const controller = new Controller({
       name: "test",
@@ -77,16 +77,16 @@ describe("Controller", () => {
     expect(seen).to.deep.equal(["soon", "late"]);
   });
 
-  it("comes back when the reconcile says so", async () => {
-    let looks = 0;
-    await using controller = controllerOf(() => Promise.resolve((looks += 1) < 3 ? again(1) : DONE));
+  it("requeues a key when the reconcile requests it", async () => {
+    let calls = 0;
+    await using controller = controllerOf(() => Promise.resolve((calls += 1) < 3 ? again(1) : DONE));
     controller.enqueue("a");
-    await waitFor(() => looks === 3, within("the third look"));
+    await waitFor(() => calls === 3, within("the third reconcile"));
     await delay(10);
-    expect(looks).to.equal(3);
+    expect(calls).to.equal(3);
   });
 
-  // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- just that is what is tested
+  // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- the test rejects with values that are not errors
   const rejected = (thrown: unknown): Promise<never> => Promise.reject(thrown);
   const throws: readonly { readonly name: string; readonly reconcile: () => unknown }[] = [
     { name: "rejects", reconcile: () => Promise.reject(new Error("refused")) },
@@ -96,66 +96,69 @@ describe("Controller", () => {
         throw new Error("at once");
       },
     },
-    { name: "rejects with nothing", reconcile: () => rejected(undefined) },
-    { name: "rejects with something that has no text", reconcile: () => rejected(Object.create(null)) },
-    { name: "answers nonsense", reconcile: () => Promise.resolve({ kind: "again", afterMs: Number.NaN }) },
-    { name: "answers with an empty object", reconcile: () => Promise.resolve({}) },
+    { name: "rejects with undefined", reconcile: () => rejected(undefined) },
+    { name: "rejects with an unprintable value", reconcile: () => rejected(Object.create(null)) },
+    {
+      name: "returns an invalid delay",
+      reconcile: () => Promise.resolve({ kind: "again", afterMs: Number.NaN }),
+    },
+    { name: "returns an empty object", reconcile: () => Promise.resolve({}) },
   ];
   for (const { name, reconcile } of throws) {
-    it(`tries again after a reconcile that ${name}`, async () => {
-      let looks = 0;
+    it(`retries a reconcile that ${name}`, async () => {
+      let calls = 0;
       await using controller = controllerOf(() => {
-        looks += 1;
-        return looks < 3 ? (reconcile() as Promise<void>) : Promise.resolve();
+        calls += 1;
+        return calls < 3 ? (reconcile() as Promise<void>) : Promise.resolve();
       });
       controller.enqueue("a");
-      await waitFor(() => looks === 3, within("the third look"));
+      await waitFor(() => calls === 3, within("the third reconcile"));
       await delay(20);
-      expect(looks).to.equal(3);
+      expect(calls).to.equal(3);
     });
   }
 
-  it("a terminal error is not tried again, until the key is enqueued anew", async () => {
+  it("does not retry a terminal error until the key is enqueued again", async () => {
     const results: ResultKind[] = [];
-    let looks = 0;
+    let calls = 0;
     await using controller = controllerOf(
       () => {
-        looks += 1;
-        return looks === 1 ? Promise.reject(new TerminalError("no such thing")) : Promise.resolve();
+        calls += 1;
+        return calls === 1 ? Promise.reject(new TerminalError("no such thing")) : Promise.resolve();
       },
       { metrics: { ...NO_METRICS, result: (kind) => results.push(kind) } },
     );
     controller.enqueue("a");
-    await waitFor(() => looks === 1, within("the first look"));
+    await waitFor(() => calls === 1, within("the first reconcile"));
     await delay(30);
-    expect(looks).to.equal(1);
+    expect(calls).to.equal(1);
     controller.enqueue("a");
-    await waitFor(() => results.length === 2, within("the second look"));
+    await waitFor(() => results.length === 2, within("the second reconcile"));
     expect(results).to.deep.equal(["terminal-error", "success"]);
   });
 
-  it("aborts a reconcile that takes too long, says why, and tries again", async () => {
+  it("aborts a reconcile that times out, logs the reason, and retries", async () => {
     const lines: string[] = [];
     const logger: Logger = {
       ...silentLogger,
       warn: (_, fields) => lines.push(String(fields?.["error"])),
       child: () => logger,
     };
-    let looks = 0;
+    let calls = 0;
     await using controller = controllerOf(
       async (_, signal) => {
-        looks += 1;
-        if (looks === 1) await delay(60_000, signal);
+        calls += 1;
+        if (calls === 1) await delay(60_000, signal);
       },
       { timeoutMs: 20, logger },
     );
     controller.enqueue("a");
-    await waitFor(() => looks === 2, within("the second look"));
+    await waitFor(() => calls === 2, within("the second reconcile"));
     expect(lines).to.deep.equal(["test a took longer than 0.02 s"]);
     expect(controller.isHealthy).to.equal(true);
   });
 
-  it("is unhealthy while a reconcile ignores its abort, and works on with the workers that are left", async () => {
+  it("is unhealthy while a reconcile ignores its abort signal, and continues with the other workers", async () => {
     const stuck = gate();
     const seen: string[] = [];
     await using controller = controllerOf(
@@ -173,7 +176,7 @@ describe("Controller", () => {
     await waitFor(() => controller.isHealthy, within("being healthy"));
   });
 
-  it("works off what is ready before it stops, and drops what is delayed", async () => {
+  it("processes ready keys before it stops, and drops delayed keys", async () => {
     const seen: string[] = [];
     const controller = controllerOf(async (key) => {
       await delay(1);
@@ -190,16 +193,16 @@ describe("Controller", () => {
     expect(seen).to.have.length(3);
   });
 
-  it("aborts what is not done within the grace, and does not wait for ever", async () => {
+  it("aborts reconciles after the grace period, and does not wait forever", async () => {
     let reason: unknown;
     const controller = controllerOf(
       async (key, signal) => {
-        if (key === "deaf") return new Promise(() => {});
+        if (key === "ignores-abort") return new Promise(() => {});
         await delay(60_000, signal).catch((error: unknown) => (reason = error));
       },
       { concurrency: 2 },
     );
-    controller.enqueue("deaf");
+    controller.enqueue("ignores-abort");
     controller.enqueue("listens");
     await delay(1);
     await controller.stop(20);
@@ -220,7 +223,7 @@ describe("Controller", () => {
     expect(() => controller.start()).to.throw("starts once");
   });
 
-  it("tells how long keys waited, how long they took, and how they ended", async () => {
+  it("reports the duration and result of each reconcile", async () => {
     const results: ResultKind[] = [];
     const took: number[] = [];
     const metrics = {
@@ -228,18 +231,18 @@ describe("Controller", () => {
       result: (kind: ResultKind) => results.push(kind),
       worked: (ms: number) => took.push(ms),
     };
-    let looks = 0;
+    let calls = 0;
     await using controller = controllerOf(
       async () => {
-        looks += 1;
+        calls += 1;
         await delay(10);
-        if (looks === 1) throw new Error("once");
-        return looks === 2 ? again(1) : DONE;
+        if (calls === 1) throw new Error("once");
+        return calls === 2 ? again(1) : DONE;
       },
       { metrics },
     );
     controller.enqueue("a");
-    await waitFor(() => took.length === 3, within("three looks"));
+    await waitFor(() => took.length === 3, within("three reconciles"));
     expect(results).to.deep.equal(["error", "requeue-after", "success"]);
     expect(took.every((ms) => ms >= 9)).to.equal(true);
   });

@@ -3,20 +3,20 @@ import fc from "fast-check";
 import { Expectations } from "../src/index.ts";
 
 describe("Expectations", () => {
-  it("a key waits until every sign was seen", () => {
+  it("waits until every expected change is observed", () => {
     const expectations = new Expectations();
     expect(expectations.isFulfilled("set", 0)).to.equal(true);
     expectations.expect("set", ["create a", "create b"], 0);
     expect(expectations.isFulfilled("set", 1)).to.equal(false);
     expectations.observe("set", "create a");
-    // Seen twice, as a watch that begins anew shows things again.
+    // A restarted watch repeats events.
     expectations.observe("set", "create a");
     expect(expectations.isFulfilled("set", 1)).to.equal(false);
     expectations.observe("set", "create b");
     expect(expectations.isFulfilled("set", 1)).to.equal(true);
   });
 
-  it("another key, and a sign nobody expects, change nothing", () => {
+  it("ignores other keys and unexpected changes", () => {
     const expectations = new Expectations();
     expectations.expect("one", ["create a"], 0);
     expectations.observe("two", "create a");
@@ -25,19 +25,19 @@ describe("Expectations", () => {
     expect(expectations.isFulfilled("two", 1)).to.equal(true);
   });
 
-  it("a sign that was missed holds nobody up for ever", () => {
+  it("stops waiting for a missed change when it expires", () => {
     const expectations = new Expectations({ expiryMs: 1000 });
     expectations.expect("set", ["create a"], 5000);
     expect(expectations.expiresAt("set")).to.equal(6000);
     expect(expectations.isFulfilled("set", 5999)).to.equal(false);
     expect(expectations.isFulfilled("set", 6000)).to.equal(true);
-    // What had expired is not taken up again.
+    // Expired expectations are not revived.
     expectations.expect("set", ["create b"], 7000);
     expectations.observe("set", "create b");
     expect(expectations.isFulfilled("set", 7001)).to.equal(true);
   });
 
-  it("nothing expected, and a key that is gone, wait for nothing", () => {
+  it("does not wait for a key that has no expectations or was deleted", () => {
     const expectations = new Expectations();
     expectations.expect("set", [], 0);
     expect(expectations.isFulfilled("set", 0)).to.equal(true);
@@ -46,7 +46,7 @@ describe("Expectations", () => {
     expect(expectations.isFulfilled("set", 0)).to.equal(true);
   });
 
-  it("waits exactly while a sign is missing, in whatever order they come", () => {
+  it("waits exactly while a change is missing, in any order of events", () => {
     const signs = fc.uniqueArray(fc.constantFrom("a", "b", "c", "d", "e"), { minLength: 1 });
     const seen = fc.array(fc.constantFrom("a", "b", "c", "d", "e", "f"));
     fc.assert(

@@ -12,12 +12,17 @@ describe("pace", () => {
     readonly failures: number;
     readonly pause: [number, number];
   }[] = [
-    { name: "a quick round waits for the rest of its time", tookMs: 100, failures: 0, pause: [4900, 4900] },
-    { name: "a slow round does not shift the next", tookMs: 4000, failures: 0, pause: [1000, 1000] },
-    { name: "a round that took too long is followed at once", tookMs: 9000, failures: 0, pause: [0, 0] },
-    { name: "a failed one is tried again soon", tookMs: 100, failures: 1, pause: [250, 500] },
-    { name: "and then later", tookMs: 100, failures: 3, pause: [1000, 2000] },
-    { name: "but never later than the regular pace", tookMs: 4000, failures: 50, pause: [2500, 5000] },
+    {
+      name: "waits for the rest of the interval after a fast round",
+      tookMs: 100,
+      failures: 0,
+      pause: [4900, 4900],
+    },
+    { name: "keeps the schedule after a slow round", tookMs: 4000, failures: 0, pause: [1000, 1000] },
+    { name: "does not pause after a round that overran", tookMs: 9000, failures: 0, pause: [0, 0] },
+    { name: "retries soon after a failure", tookMs: 100, failures: 1, pause: [250, 500] },
+    { name: "backs off after more failures", tookMs: 100, failures: 3, pause: [1000, 2000] },
+    { name: "never backs off for longer than the interval", tookMs: 4000, failures: 50, pause: [2500, 5000] },
   ];
   for (const { name, tookMs, failures, pause } of cases) {
     it(name, () => {
@@ -34,7 +39,7 @@ describe("pace", () => {
     expect(pauseMs({ ...pace, failures: 50 }, seededRng(1))).to.be.within(5000, 10_000);
   });
 
-  it("three renewals are tried within the life of a Lease, whatever the API does", () => {
+  it("attempts three renewals within the Lease duration, even if every call times out", () => {
     const callTimeoutMs = 4000;
     for (let seed = 0; seed < 100; seed += 1) {
       const rng = seededRng(seed);
@@ -52,7 +57,7 @@ describe("pace", () => {
 describe("repeat", () => {
   const options = { name: "test", everyMs: 1, clock: systemClock, rng: systemRng, logger: silentLogger };
 
-  it("goes on after failures, and ends when it is told to", async () => {
+  it("continues after failures and stops when aborted", async () => {
     const stop = new AbortController();
     let rounds = 0;
     const round = async (): Promise<void> => {
@@ -64,7 +69,7 @@ describe("repeat", () => {
     expect(rounds).to.equal(5);
   });
 
-  it("says the same failure once, and that it is over", async () => {
+  it("logs a repeated failure once, and logs the recovery", async () => {
     const stop = new AbortController();
     const lines: string[] = [];
     const logger = {
@@ -82,7 +87,7 @@ describe("repeat", () => {
     expect(lines).to.deep.equal(["reconciliation failed", "reconciliation succeeded again"]);
   });
 
-  it("a long pause ends at once when it is told to", async () => {
+  it("interrupts a long pause when aborted", async () => {
     const stop = new AbortController();
     const running = repeat({ ...options, everyMs: 3_600_000, round: async () => {} }, stop.signal);
     setImmediate(() => stop.abort());

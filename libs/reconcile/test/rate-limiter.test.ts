@@ -3,11 +3,11 @@ import fc from "fast-check";
 import { seededRng } from "@cluster-os/std";
 import { RateLimiter, TokenBucket } from "../src/index.ts";
 
-/** So much burst that only the failures of the key count. */
+/** A bucket so large that only the per-key backoff applies. */
 const UNLIMITED = { perSecond: 1e6, burst: 1e6 };
 
 describe("RateLimiter", () => {
-  it("waits 5 ms after the first failure and at most 1000 s, half of it by chance", () => {
+  it("backs off from 5 ms to at most 1000 s, with 50% jitter", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 60 }), (seed, failures) => {
         const limiter = new RateLimiter({ rng: seededRng(seed), overall: UNLIMITED });
@@ -15,7 +15,7 @@ describe("RateLimiter", () => {
         for (const [index, delay] of delays.entries()) {
           const full = Math.min(1_000_000, 5 * 2 ** index);
           expect(delay).to.be.within(Math.floor(full / 2), full);
-          // Until the longest delay is reached, a later failure never waits less than an earlier one.
+          // Below the maximum, delays never decrease.
           if (index > 0 && full < 1_000_000) expect(delay).to.be.at.least(delays[index - 1] as number);
         }
         expect(limiter.failures("a")).to.equal(failures);
@@ -23,13 +23,13 @@ describe("RateLimiter", () => {
     );
   });
 
-  it("counts each key by itself", () => {
+  it("counts failures per key", () => {
     const limiter = new RateLimiter({ rng: seededRng(1), overall: UNLIMITED });
     for (let failure = 0; failure < 10; failure += 1) limiter.next("bad", 0);
     expect(limiter.next("good", 0)).to.be.at.most(5);
   });
 
-  it("keys that first fail with many others wait as well", () => {
+  it("delays first failures when many keys fail together", () => {
     const limiter = new RateLimiter({ rng: seededRng(1), overall: { perSecond: 10, burst: 5 } });
     const delays = Array.from({ length: 15 }, (_, index) => limiter.next(`key-${index}`, 0));
     expect(delays.slice(0, 5).every((delay) => delay <= 5)).to.equal(true);
@@ -38,7 +38,7 @@ describe("RateLimiter", () => {
 });
 
 describe("TokenBucket", () => {
-  it("lets through the burst and then its rate, whenever it is asked", () => {
+  it("allows the burst and then the sustained rate, for any call pattern", () => {
     const options = fc.record({
       perSecond: fc.integer({ min: 1, max: 1000 }),
       burst: fc.integer({ min: 1, max: 50 }),
@@ -64,7 +64,7 @@ describe("TokenBucket", () => {
     );
   });
 
-  it("a clock that steps back takes nothing away", () => {
+  it("loses no tokens when the clock steps back", () => {
     const bucket = new TokenBucket({ perSecond: 10, burst: 1 });
     expect(bucket.reserve(1000)).to.equal(0);
     expect(bucket.reserve(500)).to.equal(100);

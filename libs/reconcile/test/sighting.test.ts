@@ -2,8 +2,8 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { isSilent, judgeHeartbeat, sight, type Sighting } from "../src/index.ts";
 
-describe("sighting of a heartbeat", () => {
-  it("is not taken for a change when it is first seen", () => {
+describe("heartbeat observation", () => {
+  it("does not count the first value as a change", () => {
     const found = sight(undefined, "t1", 0);
     expect(found.hasChanged).to.equal(false);
     expect(sight(found, "t1", 1000).hasChanged).to.equal(false);
@@ -11,7 +11,7 @@ describe("sighting of a heartbeat", () => {
     expect(sight(sight(undefined, undefined, 0), "t1", 1000).hasChanged).to.equal(true);
   });
 
-  it("is late by the observer's clock, whatever the writer's clock says", () => {
+  it("expires by the observer's clock, regardless of the writer's clock", () => {
     const first = sight(undefined, "1970-01-01T00:00:00.000000Z", 5000);
     const second = sight(first, "1970-01-01T00:00:00.000000Z", 19_000);
     expect(second.changedAt).to.equal(5000);
@@ -22,11 +22,11 @@ describe("sighting of a heartbeat", () => {
 
   const table = [
     { name: "nothing was ever written", values: [undefined], at: 60_000, heartbeat: "never" },
-    { name: "just found", values: ["t1"], at: 14_000, heartbeat: "unjudged" },
-    { name: "found, and silent since", values: ["t1"], at: 15_001, heartbeat: "expired" },
-    { name: "seen to change", values: ["t1", "t2"], at: 2000, heartbeat: "fresh" },
-    { name: "seen to begin", values: [undefined, "t1"], at: 2000, heartbeat: "fresh" },
-    { name: "changed, and silent since", values: ["t1", "t2"], at: 16_002, heartbeat: "expired" },
+    { name: "first observed", values: ["t1"], at: 14_000, heartbeat: "unjudged" },
+    { name: "unchanged since first observed", values: ["t1"], at: 15_001, heartbeat: "expired" },
+    { name: "changed", values: ["t1", "t2"], at: 2000, heartbeat: "fresh" },
+    { name: "first written", values: [undefined, "t1"], at: 2000, heartbeat: "fresh" },
+    { name: "changed once, then timed out", values: ["t1", "t2"], at: 16_002, heartbeat: "expired" },
   ] as const;
   for (const { name, values, at, heartbeat } of table) {
     it(`${name}: ${heartbeat}`, () => {
@@ -36,15 +36,15 @@ describe("sighting of a heartbeat", () => {
     });
   }
 
-  it("a writer that changes it in time is never late, at whatever moments it is looked at", () => {
+  it("never expires while the writer is on time, for any polling pattern", () => {
     const gaps = fc.array(fc.integer({ min: 1, max: 5000 }), { minLength: 1, maxLength: 100 });
     fc.assert(
-      fc.property(gaps, (looks) => {
+      fc.property(gaps, (intervals) => {
         let now = 0;
         let sighting: Sighting | undefined;
-        for (const gap of looks) {
+        for (const gap of intervals) {
           now += gap;
-          // Written every 5 s, on time; a look is at most 5 s after the one before.
+          // The value is written every 5 s and polled at least every 5 s.
           sighting = sight(sighting, `beat ${Math.floor(now / 5000)}`, now);
           expect(judgeHeartbeat(sighting, 15_000, now)).to.not.equal("expired");
         }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { seededRng, type Instant } from "@cluster-os/std";
 import { RateLimiter, WorkQueue } from "../src/index.ts";
 
-/** The rules of the queue in the plainest form there is: lists that are searched from end to end. */
+/** A reference implementation of the queue that uses linear searches. */
 class NaiveQueue {
   readonly ready: string[] = [];
   readonly again = new Set<string>();
@@ -62,8 +62,8 @@ const steps = fc.array(
   { maxLength: 120 },
 );
 
-/** Runs the steps on the queue and on the naive one; throws at the first difference, and at the end if a key is lost. */
-function compare(queue: WorkQueue, history: readonly Step[]): void {
+/** Runs the steps on both queues. Throws at the first difference, or at the end if a key was lost. */
+function compare(queue: WorkQueue, sequence: readonly Step[]): void {
   const naive = new NaiveQueue();
   let now = 0;
   const take = (): string | undefined => {
@@ -76,7 +76,7 @@ function compare(queue: WorkQueue, history: readonly Step[]): void {
     queue.done(taken, now);
     naive.done(taken);
   };
-  for (const step of history) {
+  for (const step of sequence) {
     if (step.do === "add") {
       queue.add(step.key, now);
       naive.add(step.key);
@@ -96,7 +96,7 @@ function compare(queue: WorkQueue, history: readonly Step[]): void {
     expect(queue.processing).to.equal(naive.processing.size);
     expect(queue.wakeAt).to.equal(Math.min(Infinity, ...naive.delayed.map(({ at }) => at)));
   }
-  // In the end every key that was asked for comes out.
+  // Every key that was added is eventually returned.
   for (const taken of [...naive.processing]) done(taken);
   now = Number.MAX_SAFE_INTEGER;
   for (let taken = take(); taken !== undefined; taken = take()) done(taken);
@@ -104,21 +104,21 @@ function compare(queue: WorkQueue, history: readonly Step[]): void {
 }
 
 const property = (make: () => WorkQueue) =>
-  fc.property(steps, (history) => {
-    compare(make(), history);
+  fc.property(steps, (sequence) => {
+    compare(make(), sequence);
   });
 const limiter = (): RateLimiter => new RateLimiter({ rng: seededRng(7) });
 
-describe("WorkQueue beside a naive one", () => {
-  it("hands out the same keys in the same order, loses none, and none twice at once", () => {
+describe("WorkQueue compared with a reference implementation", () => {
+  it("returns the same keys in the same order, loses none, and never returns a key in progress", () => {
     fc.assert(
       property(() => new WorkQueue({ limiter: limiter() })),
       { numRuns: 2000 },
     );
   });
 
-  /** Queues with a mistake each: the property has to find every one, or it proves nothing. */
-  class ForgetsWhatComesDuringWork extends WorkQueue {
+  /** Queues with one bug each. The property must detect all of them. */
+  class DropsKeysAddedDuringWork extends WorkQueue {
     readonly #working = new Set<string>();
     override add(added: string, now: Instant): void {
       if (!this.#working.has(added)) super.add(added, now);
@@ -133,7 +133,7 @@ describe("WorkQueue beside a naive one", () => {
       super.done(finished, now);
     }
   }
-  class HandsOutTwice extends WorkQueue {
+  class ReturnsKeysInProgress extends WorkQueue {
     readonly #working = new Set<string>();
     override take(now: Instant): string | undefined {
       const taken = super.take(now);
@@ -149,7 +149,7 @@ describe("WorkQueue beside a naive one", () => {
       this.#working.delete(finished);
     }
   }
-  class IsImpatient extends WorkQueue {
+  class ShortensDelays extends WorkQueue {
     override addAfter(added: string, delayMs: number, now: Instant): void {
       super.addAfter(added, delayMs > 45 ? delayMs - 1 : delayMs, now);
     }
@@ -159,8 +159,8 @@ describe("WorkQueue beside a naive one", () => {
       return 10;
     }
   }
-  for (const Mutant of [ForgetsWhatComesDuringWork, HandsOutTwice, IsImpatient, LosesRetries]) {
-    it(`finds a queue that ${Mutant.name}`, () => {
+  for (const Mutant of [DropsKeysAddedDuringWork, ReturnsKeysInProgress, ShortensDelays, LosesRetries]) {
+    it(`detects the faulty queue ${Mutant.name}`, () => {
       const details = fc.check(
         property(() => new Mutant({ limiter: limiter() })),
         { numRuns: 2000 },

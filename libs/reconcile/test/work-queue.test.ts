@@ -4,7 +4,7 @@ import { RateLimiter, WorkQueue } from "../src/index.ts";
 
 const newQueue = (): WorkQueue => new WorkQueue({ limiter: new RateLimiter({ rng: seededRng(1) }) });
 
-/** Every key that may be taken now, in order; none is done. */
+/** Takes all ready keys in order, without marking them done. */
 function takeAll(queue: WorkQueue, now: number): string[] {
   const taken: string[] = [];
   for (let key = queue.take(now); key !== undefined; key = queue.take(now)) taken.push(key);
@@ -12,13 +12,13 @@ function takeAll(queue: WorkQueue, now: number): string[] {
 }
 
 describe("WorkQueue", () => {
-  it("hands out a key once, however often it was added", () => {
+  it("returns a key once, however often it was added", () => {
     const queue = newQueue();
     for (const key of ["a", "b", "a", "a", "b"]) queue.add(key, 0);
     expect(takeAll(queue, 0)).to.deep.equal(["a", "b"]);
   });
 
-  it("a key added while it is worked on comes once more, and not before its work ends", () => {
+  it("returns a key that is added during processing once more, after it is done", () => {
     const queue = newQueue();
     queue.add("a", 0);
     expect(queue.take(0)).to.equal("a");
@@ -31,7 +31,7 @@ describe("WorkQueue", () => {
     expect(queue.take(5)).to.equal(undefined);
   });
 
-  it("a delayed key is ready when its delay ends; of two delays the shorter counts", () => {
+  it("returns a delayed key when its shortest delay expires", () => {
     const queue = newQueue();
     queue.addAfter("a", 500, 0);
     queue.addAfter("a", 100, 0);
@@ -42,7 +42,7 @@ describe("WorkQueue", () => {
     expect(queue.wakeAt).to.equal(Infinity);
   });
 
-  it("a key that is added before its delay ends is looked at now and then", () => {
+  it("returns a key that is added during its delay both immediately and after the delay", () => {
     const queue = newQueue();
     queue.addAfter("a", 100, 0);
     queue.add("a", 10);
@@ -52,7 +52,7 @@ describe("WorkQueue", () => {
     expect(queue.take(100)).to.equal("a");
   });
 
-  it("failures of a key wait longer and longer; a success begins anew", () => {
+  it("increases the backoff with each failure and resets it on success", () => {
     const queue = newQueue();
     const delays = [1, 2, 3, 4].map(() => queue.addRateLimited("a", 0));
     expect(delays).to.deep.equal([...delays].sort((left, right) => left - right));
@@ -62,13 +62,13 @@ describe("WorkQueue", () => {
     expect(queue.addRateLimited("a", 0)).to.be.at.most(5);
   });
 
-  it("refuses that a key is done which nobody took", () => {
+  it("rejects done() for a key that was not taken", () => {
     const queue = newQueue();
     queue.add("a", 0);
     expect(() => queue.done("a", 0)).to.throw("only a key that was taken");
   });
 
-  it("tells what it does", () => {
+  it("reports metrics", () => {
     const seen: string[] = [];
     const queue = new WorkQueue({
       limiter: new RateLimiter({ rng: seededRng(1) }),
@@ -89,7 +89,7 @@ describe("WorkQueue", () => {
     expect(seen).to.deep.equal(["added", "depth 1", "depth 0", "taken after 5", "worked 7", "retried"]);
   });
 
-  it("stays quick with many keys", () => {
+  it("stays fast with many keys", () => {
     const queue = newQueue();
     const keys = Array.from({ length: 20_000 }, (_, index) => `key-${index}`);
     for (const key of keys) queue.add(key, 0);

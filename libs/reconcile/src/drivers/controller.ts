@@ -5,14 +5,14 @@ import { RateLimiter, type RateLimiterOptions } from "../rate-limiter.ts";
 import { WorkQueue } from "../work-queue.ts";
 
 export interface ControllerOptions {
-  /** What is kept in order, for the log and the metrics: "clusternode". */
+  /** The controller's name in logs and metrics, such as "clusternode". */
   readonly name: string;
   readonly reconcile: Reconcile;
-  /** How many keys are worked on at once. Default 1. */
+  /** How many keys are reconciled concurrently. Default 1. */
   readonly concurrency?: number;
   /** After this time a reconcile's signal is aborted, and it counts as failed. Default 60 s. */
   readonly timeoutMs?: number;
-  /** A reconcile that goes on for this long after its signal was aborted makes the controller unhealthy. Default 30 s. */
+  /** The controller is unhealthy if a reconcile still runs this long after its signal was aborted. Default 30 s. */
   readonly stuckAfterMs?: number;
   readonly limits?: Omit<RateLimiterOptions, "rng">;
   readonly clock: Clock;
@@ -26,12 +26,12 @@ interface Running {
   readonly abort: AbortController;
 }
 
-/** setTimeout takes no more than this; a longer wait is waited in parts. */
+/** The longest delay that setTimeout accepts. Longer waits are split. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Runs a {@link Reconcile} for every enqueued key: some keys at once, never one key twice at once, failed keys again with
- * back-off. Nothing that a reconcile throws, and no way of not answering, ends the controller.
+ * Runs a {@link Reconcile} for every enqueued key. Different keys may run concurrently, but one key never
+ * does. Failed keys are retried with backoff. A reconcile that throws or hangs does not stop the controller.
  */
 export class Controller implements AsyncDisposable {
   readonly name: string;
@@ -61,18 +61,18 @@ export class Controller implements AsyncDisposable {
     this.#queue = new WorkQueue({ limiter: new RateLimiter({ ...options.limits, rng }), metrics });
   }
 
-  /** False while a reconcile ignores that it was aborted: its key, and one worker, would stay blocked for ever. */
+  /** False while a reconcile ignores its abort signal, which blocks its key and one worker indefinitely. */
   get isHealthy(): boolean {
     const latest = this.#clock.now() - this.#timeoutMs - this.#stuckAfterMs;
     return [...this.#running.values()].every(({ startedAt }) => startedAt >= latest);
   }
 
-  /** Keys that are ready and wait for a worker. */
+  /** The number of keys that are ready and waiting for a worker. */
   get depth(): number {
     return this.#queue.depth;
   }
 
-  /** The key is to be looked at, now or after some milliseconds. May be called before {@link start}; ignored after stop. */
+  /** Queues the key, now or after a delay. May be called before {@link start}. Ignored after {@link stop}. */
   enqueue(key: string, { afterMs = 0 }: { readonly afterMs?: number } = {}): void {
     if (this.#state === "draining" || this.#state === "stopped") return;
     this.#queue.addAfter(key, afterMs, this.#clock.now());
@@ -86,8 +86,9 @@ export class Controller implements AsyncDisposable {
   }
 
   /**
-   * Takes no more keys, and works off those that are ready for up to `graceMs`. Then what still runs is aborted, and given
-   * the same time again at most. Delayed keys and retries are dropped: whoever starts next looks at everything anew.
+   * Stops accepting keys and processes the ready ones for up to `graceMs`. Then aborts the running reconciles
+   * and waits up to `graceMs` again. Delayed keys and retries are dropped, because the next controller to
+   * start reconciles everything.
    */
   async stop(graceMs: number): Promise<void> {
     if (this.#state === "stopped") return;
@@ -104,7 +105,7 @@ export class Controller implements AsyncDisposable {
     this.#stopped();
   }
 
-  /** Stops at once: what runs is aborted. */
+  /** Stops immediately and aborts the running reconciles. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop(0);
   }
@@ -114,25 +115,25 @@ export class Controller implements AsyncDisposable {
     clearTimeout(this.#timer);
   }
 
-  get #isHandingOut(): boolean {
+  get #isDispatching(): boolean {
     return this.#state === "started" || this.#state === "draining";
   }
 
   get #isIdle(): boolean {
-    return this.#running.size === 0 && (!this.#isHandingOut || this.depth === 0);
+    return this.#running.size === 0 && (!this.#isDispatching || this.depth === 0);
   }
 
-  /** Hands ready keys to free workers, and sets the alarm for the next delayed one. */
+  /** Assigns ready keys to free workers and sets the timer for the next delayed key. */
   #schedule(): void {
     clearTimeout(this.#timer);
     const now = this.#clock.now();
-    while (this.#isHandingOut && this.#running.size < this.#concurrency) {
+    while (this.#isDispatching && this.#running.size < this.#concurrency) {
       const key = this.#queue.take(now);
       if (key === undefined) break;
       void this.#work(key, now);
     }
     if (this.#isIdle) this.#onIdle();
-    // With all workers busy the end of any of them is the next thing to happen.
+    // If all workers are busy, no timer is needed: the first one to finish schedules again.
     const isBusy = this.#running.size >= this.#concurrency;
     if (this.#state !== "started" || isBusy || this.#queue.wakeAt === Infinity) return;
     const waitMs = Math.min(LONGEST_TIMER_MS, Math.max(0, Math.ceil(this.#queue.wakeAt - now)));
@@ -141,19 +142,19 @@ export class Controller implements AsyncDisposable {
 
   async #work(key: string, startedAt: Instant): Promise<void> {
     const abort = new AbortController();
-    const alarm = setTimeout(() => {
+    const timer = setTimeout(() => {
       abort.abort(new Error(`${this.name} ${key} took longer than ${this.#timeoutMs / 1000} s`));
     }, this.#timeoutMs);
-    // A reconcile that goes on after an abort must not keep the process alive as well.
-    abort.signal.addEventListener("abort", () => clearTimeout(alarm));
+    // A reconcile that ignores an abort must not keep the process alive through this timer.
+    abort.signal.addEventListener("abort", () => clearTimeout(timer));
     this.#running.set(key, { startedAt, abort });
     try {
       this.#succeeded(key, await this.#outcome(key, abort.signal));
     } catch (error) {
-      // What a reconcile throws after its time is up is mostly a consequence; the cause is the time.
+      // An error thrown after the timeout is usually caused by it, so report the timeout.
       this.#failed(key, abort.signal.aborted ? abort.signal.reason : error);
     } finally {
-      clearTimeout(alarm);
+      clearTimeout(timer);
       this.#running.delete(key);
       this.#queue.done(key, this.#clock.now());
       this.#schedule();
@@ -161,7 +162,7 @@ export class Controller implements AsyncDisposable {
   }
 
   async #outcome(key: string, signal: AbortSignal): Promise<Outcome> {
-    // After a tick of its own, so that a caller of enqueue() never runs a reconcile, nor gets what it throws.
+    // Yield first, so that enqueue() never runs a reconcile synchronously or throws its error.
     await Promise.resolve();
     const outcome = (await this.#reconcile(key, signal)) ?? DONE;
     signal.throwIfAborted();
@@ -192,20 +193,20 @@ export class Controller implements AsyncDisposable {
     }
   }
 
-  /** Whether nothing runs and nothing is ready, now or within `ms`. */
+  /** Waits up to `ms` until no key is running or ready. Returns whether that happened. */
   async #idleWithin(ms: number): Promise<boolean> {
     if (this.#isIdle) return true;
-    let alarm: NodeJS.Timeout | undefined;
+    let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
-      alarm = setTimeout(resolve, ms);
+      timer = setTimeout(resolve, ms);
     });
-    clearTimeout(alarm);
+    clearTimeout(timer);
     return this.#isIdle;
   }
 }
 
-/** {@link describeError} for whatever was thrown: some things cannot even be turned into text. */
+/** Like {@link describeError}, but also handles thrown values that cannot be converted to a string. */
 function describe(error: unknown): string {
   try {
     return describeError(error);

@@ -1,3 +1,3 @@
-/** The part of reconcile that has timers: cores do not import it. */
+/** The code that uses timers. Pure cores do not import it. */
 export * from "./controller.ts";
 export * from "./loop.ts";
