@@ -7,12 +7,12 @@ import { publicKeyOf, type NodeId } from "./node-id.ts";
 import { isSafePublicKey } from "./small-order.ts";
 
 /**
- * A node's word that an X25519 key is its own, which only a holder of that key's private half can give: an XEdDSA signature
- * (Perrin, The XEdDSA and VXEdDSA Signature Schemes, 2016) by the key itself of the node that uses it. Public keys are public,
- * so without this anybody could announce another node's as its own.
+ * Proves that a node holds the private half of an X25519 key. Without this proof, any node could announce
+ * another node's public key as its own. The proof is an XEdDSA signature of the node ID by that key (Perrin,
+ * The XEdDSA and VXEdDSA Signature Schemes, 2016).
  *
- * The nonce is derived from the private key and the message alone, as Ed25519's is (RFC 8032 section 5.1.6), so that the
- * same words are the same bytes.
+ * As in Ed25519 (RFC 8032 section 5.1.6), the nonce is derived only from the private key and the message, so
+ * the proof is deterministic.
  */
 export function proveAgreementKey(key: AgreementKey, purpose: string, nodeId: NodeId): Uint8Array {
   const message = messageOf(purpose, nodeId);
@@ -24,7 +24,7 @@ export function proveAgreementKey(key: AgreementKey, purpose: string, nodeId: No
   return concatBytes(commitment, toLittleEndian(response));
 }
 
-/** Whether `proof` is the word of the holder of `agreementKey` that it is `nodeId`'s, for that purpose. */
+/** Verifies that the holder of `agreementKey` created `proof` for this node and purpose. */
 export function isAgreementKeyProven(
   agreementKey: Uint8Array,
   proof: Uint8Array,
@@ -33,23 +33,26 @@ export function isAgreementKeyProven(
 ): boolean {
   if (agreementKey.length !== 32 || proof.length !== 64) return false;
   const message = messageOf(purpose, nodeId);
-  return judged.of(concatBytes(agreementKey, proof, message), () => {
+  return results.of(concatBytes(agreementKey, proof, message), () => {
     const publicKey = edwardsOf(agreementKey);
     return publicKey !== undefined && isSafePublicKey(publicKey) && verifyBytes(publicKey, message, proof);
   });
 }
 
-// The mesh looks at every member's key each time that it looks at anything.
-const judged = new ByteMemo<boolean>(4_096);
+// The mesh verifies every member's key on each reconcile.
+const results = new ByteMemo<boolean>(4_096);
 
-/** 2^256 - 2 in little-endian order: a hash that begins so is none of Ed25519's own. */
+/** 2^256 - 2 in little-endian order. The prefix separates this hash from those of Ed25519. */
 const NONCE_PREFIX = new Uint8Array(32).fill(0xff).fill(0xfe, 0, 1);
 
 function messageOf(purpose: string, nodeId: NodeId): Uint8Array {
   return concatBytes(utf8(`cluster-os/${purpose}/v1\0`), publicKeyOf(nodeId));
 }
 
-/** The Ed25519 key pair of an X25519 private key, of the two that there are the one whose public key has sign 0. */
+/**
+ * Converts an X25519 private key to an Ed25519 key pair. Of the two possible pairs, returns the one with sign
+ * bit 0.
+ */
 function signingHalf(privateKey: Uint8Array): { readonly scalar: bigint; readonly publicKey: Uint8Array } {
   const clamped = new Uint8Array(privateKey);
   clamped[0]! &= 248;
@@ -61,10 +64,13 @@ function signingHalf(privateKey: Uint8Array): { readonly scalar: bigint; readonl
   return { scalar: isNegative ? ORDER - scalar : scalar, publicKey };
 }
 
-/** The Ed25519 public key with sign 0 on the same point: y = (u - 1) / (u + 1). Undefined where there is none. */
+/**
+ * Returns the equivalent Ed25519 public key with sign bit 0, y = (u - 1) / (u + 1), or undefined if there is
+ * none.
+ */
 function edwardsOf(agreementKey: Uint8Array): Uint8Array | undefined {
   const u = fromLittleEndian(agreementKey);
-  // A second way to write a key would be a second key to whoever compares bytes.
+  // Reject non-canonical encodings: code that compares bytes would treat them as different keys.
   if (u >= PRIME || u === PRIME - 1n) return undefined;
   return toLittleEndian(((u + PRIME - 1n) * inverse(u + 1n)) % PRIME);
 }

@@ -1,6 +1,6 @@
 import { decode, encode, rfc8949EncodeOptions } from "cborg";
 
-/** Bytes that are not the one deterministic encoding this project writes. */
+/** The bytes are not in the deterministic encoding that this project writes. */
 export class CodecError extends Error {
   override readonly name = "CodecError";
 }
@@ -14,14 +14,14 @@ const DECODING = {
 };
 
 /**
- * Deterministic CBOR (RFC 8949 section 4.2.1): the same value is the same bytes on every machine, so a signature over
- * the bytes is a signature over the value. Keys whose value is undefined are left out.
+ * Encodes deterministic CBOR (RFC 8949 section 4.2.1). Equal values have equal bytes on every node, so
+ * signing the bytes signs the value. Keys whose value is undefined are omitted.
  */
 export function encodeCbor(value: unknown): Uint8Array {
   return encode(value, ENCODING);
 }
 
-/** An array of items that are encoded already: the same bytes as `encodeCbor` of the array makes. */
+/** Builds an array from encoded items. The result equals `encodeCbor` of the decoded array. */
 export function encodeCborArray(items: readonly Uint8Array[]): Uint8Array {
   const joined = Buffer.concat([arrayHead(items.length), ...items]);
   return new Uint8Array(joined.buffer, joined.byteOffset, joined.length);
@@ -29,14 +29,14 @@ export function encodeCborArray(items: readonly Uint8Array[]): Uint8Array {
 
 const ARRAY = 4 << 5;
 
-/** Major type 4 with the length in as few bytes as it takes (RFC 8949 sections 3 and 4.2.1). */
+/** Encodes major type 4 with the shortest form of the length (RFC 8949 sections 3 and 4.2.1). */
 function arrayHead(length: number): Uint8Array {
   const head = Uint8Array.from(encodeCbor(length));
   head[0] = (head[0] ?? 0) | ARRAY;
   return head;
 }
 
-/** The value in `bytes`. Refuses indefinite lengths, over-long numbers, repeated keys and trailing bytes. */
+/** Decodes CBOR. Rejects indefinite lengths, non-minimal numbers, duplicate keys and trailing bytes. */
 export function decodeCbor(bytes: Uint8Array): unknown {
   try {
     return decode(bytes, DECODING);

@@ -1,9 +1,9 @@
 import { etc, Point } from "@noble/ed25519";
 
-/** The field of Curve25519 and the order of its group (RFC 7748 section 4.1), and numbers in it as the RFC writes them. */
+/** The field prime and the group order of Curve25519 (RFC 7748 section 4.1). */
 export const { p: PRIME, n: ORDER } = Point.CURVE();
 
-/** Of 0 it is 0. Of public values only: how long it takes tells of them. */
+/** Returns the modular inverse, or 0 for 0. It is not constant-time, so use it only on public values. */
 export function inverse(value: bigint): bigint {
   const reduced = value % PRIME;
   return reduced === 0n ? 0n : etc.invert(reduced, PRIME);

@@ -1,6 +1,6 @@
 /**
- * Who a node is and what it may sign. An Ed25519 key is the node; statements are signed records in deterministic CBOR;
- * secrets travel sealed to one recipient. Nothing here knows what the statements mean.
+ * Node identity and cryptographic primitives. An Ed25519 key identifies a node, records are signed
+ * deterministic CBOR, and secrets are encrypted to one recipient. Nothing here interprets the records.
  */
 export * from "./agreement-proof.ts";
 export * from "./codec.ts";

@@ -7,7 +7,7 @@ export const SPKI_ED25519 = fromHex("302a300506032b6570032100");
 export const PKCS8_X25519 = fromHex("302e020100300506032b656e04220420");
 export const SPKI_X25519 = fromHex("302a300506032b656e032100");
 
-/** A key in node:crypto's form, from its raw bytes. */
+/** Converts raw key bytes to a node:crypto key object. */
 export function privateKeyObjectOf(prefix: Uint8Array, raw: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.from(concatBytes(prefix, raw)), format: "der", type: "pkcs8" });
 }

@@ -10,7 +10,7 @@ import {
 } from "./key-object.ts";
 import { nodeIdOf, type NodeId } from "./node-id.ts";
 
-/** An Ed25519 key pair (RFC 8032). `seed` is the 32-byte secret; it is never logged or sent. */
+/** An Ed25519 key pair (RFC 8032). `seed` is the 32-byte secret, which is never logged or sent. */
 export interface SigningKey {
   readonly seed: Uint8Array;
   readonly publicKey: Uint8Array;
@@ -23,7 +23,7 @@ export interface AgreementKey {
   readonly publicKey: Uint8Array;
 }
 
-/** A node's identity: a signing key under the name that follows from it. */
+/** A node's signing key and the node ID derived from it. */
 export interface Identity extends SigningKey {
   readonly nodeId: NodeId;
 }
@@ -56,7 +56,7 @@ export function generateAgreementKey(rng: Rng): AgreementKey {
   return agreementKeyFromPrivate(rng.bytes(32));
 }
 
-/** The 32-byte shared secret of X25519. Throws for a public key of small order, whose secret is all zero. */
+/** Computes the 32-byte X25519 shared secret. Throws for a public key of small order, whose secret is all zeros. */
 export function agree(own: AgreementKey, otherPublicKey: Uint8Array): Uint8Array {
   return new Uint8Array(
     diffieHellman({
@@ -66,12 +66,12 @@ export function agree(own: AgreementKey, otherPublicKey: Uint8Array): Uint8Array
   );
 }
 
-/** The 64-byte Ed25519 signature of `message`. */
+/** Returns the 64-byte Ed25519 signature of `message`. */
 export function signBytes(key: SigningKey, message: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, message, key.privateKeyObject));
 }
 
-/** Whether `signature` is `publicKey`'s signature of `message`. Malformed keys and signatures are simply wrong. */
+/** Verifies an Ed25519 signature. Returns false for malformed keys and signatures. */
 export function verifyBytes(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64) return false;
   try {
@@ -81,8 +81,8 @@ export function verifyBytes(publicKey: Uint8Array, message: Uint8Array, signatur
   }
 }
 
-// Making a KeyObject costs as much as a verification, and the same few keys sign everything. The bound keeps a flood
-// of made-up keys from filling memory.
+// Creating a KeyObject costs as much as a verification, and the same few keys sign everything. The limit
+// keeps a flood of invented keys from exhausting memory.
 const VERIFIER_CACHE_LIMIT = 10_000;
 const verifiers = new Map<string, KeyObject>();
 
@@ -91,9 +91,9 @@ function cachedVerifier(publicKey: Uint8Array): KeyObject {
   const known = verifiers.get(name);
   if (known) return known;
   if (verifiers.size >= VERIFIER_CACHE_LIMIT) verifiers.clear();
-  const made = publicKeyObjectOf(SPKI_ED25519, publicKey);
-  verifiers.set(name, made);
-  return made;
+  const created = publicKeyObjectOf(SPKI_ED25519, publicKey);
+  verifiers.set(name, created);
+  return created;
 }
 
 function rawPublicKey(privateKeyObject: KeyObject): Uint8Array {

@@ -3,23 +3,20 @@ import { z } from "zod";
 import { CodecError, decodeCbor, encodeCbor } from "./codec.ts";
 import { signBytes, verifyBytes, type SigningKey } from "./keys.ts";
 
-/** A record that is not what it claims to be. `reason` is for a log line; nothing in it is secret. */
+/** A record failed verification. The message contains no secrets and may be logged. */
 export class RecordError extends Error {
   override readonly name = "RecordError";
 }
 
-/**
- * A kind of signed statement. The type's name is part of what is signed, so a signature for one kind never passes for
- * another.
- */
+/** A type of signed record. The signature covers the type's name, so it is not valid for any other type. */
 export interface RecordType<Payload> {
-  /** For example "admission"; the signature covers "cluster-os/admission/v1". */
+  /** For example "admission", whose signature covers "cluster-os/admission/v1". */
   readonly name: string;
   readonly version: number;
   readonly payload: z.ZodType<Payload>;
 }
 
-/** A record after its signature was checked. `bytes` is the encoded envelope: stored and forwarded exactly so. */
+/** A verified record. `bytes` is the encoded envelope, which is stored and forwarded unchanged. */
 export interface OpenRecord<Payload> {
   readonly payload: Payload;
   /** Raw 32-byte Ed25519 public key of the signer. */
@@ -27,8 +24,8 @@ export interface OpenRecord<Payload> {
   readonly bytes: Uint8Array;
 }
 
-// [type name, version, signer, payload bytes, signature]: the clear header comes first, so that a reader refuses what
-// it does not know before it parses what it does not trust.
+// [type name, version, signer, payload bytes, signature]. The header comes first, so that a reader can reject
+// an unknown record before it parses the untrusted payload.
 const Envelope = z.tuple([
   z.string().max(64),
   z.int().min(1).max(255),
@@ -49,8 +46,8 @@ export function signRecord<Payload>(
 }
 
 /**
- * Checks type, version and signature, then parses the payload. `expectedSigner`, when given, is the only key whose
- * signature counts; without it the caller must compare `signer` with what the payload claims.
+ * Checks the type, version and signature, then parses the payload. If `expectedSigner` is set, only its
+ * signature is accepted. Otherwise the caller must compare `signer` with the signer that the payload claims.
  */
 export function openRecord<Payload>(
   type: RecordType<Payload>,

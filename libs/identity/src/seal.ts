@@ -10,7 +10,7 @@ import {
 import { concatBytes, utf8, type Rng } from "@cluster-os/std";
 import { agree, generateAgreementKey, type AgreementKey } from "./keys.ts";
 
-/** Sealed bytes that do not open: another recipient, another purpose, or tampered with. */
+/** Decryption failed: the recipient or purpose is wrong, or the data was modified. */
 export class SealError extends Error {
   override readonly name = "SealError";
 }
@@ -18,31 +18,34 @@ export class SealError extends Error {
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 
-/** A 32-byte sub-key of `secret` for one purpose (HKDF-SHA256, RFC 5869). */
+/** Derives a 32-byte subkey of `secret` for one purpose (HKDF-SHA256, RFC 5869). */
 export function deriveKey(secret: Uint8Array, salt: Uint8Array, purpose: string): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, salt, utf8(purpose), 32));
 }
 
-/** A 32-byte secret key: as it is, or, for one that is used often, as {@link keptKey} gives it. */
+/** A 32-byte secret key, either raw or, for frequent use, prepared by {@link keptKey}. */
 export type SecretKey = Uint8Array | KeyObject;
 
-/** The key in the form in which node:crypto uses it at a third of the price. */
+/** Converts a key to a key object, which makes node:crypto operations three times faster. */
 export function keptKey(key: Uint8Array): SecretKey {
   return createSecretKey(key);
 }
 
-/** What shows to the other holder of a key that its holder said this: HMAC-SHA256 (RFC 2104), 32 bytes. */
+/** Returns the 32-byte HMAC-SHA256 (RFC 2104) of the message. */
 export function authenticate(key: SecretKey, message: Uint8Array): Uint8Array {
   return new Uint8Array(createHmac("sha256", key).update(message).digest());
 }
 
-/** Whether `mac` is what {@link authenticate} makes; in the same time for every wrong one of its length. */
+/** Verifies a MAC from {@link authenticate}. The comparison takes constant time for MACs of the correct length. */
 export function isAuthentic(key: SecretKey, message: Uint8Array, mac: Uint8Array): boolean {
   const expected = authenticate(key, message);
   return mac.length === expected.length && timingSafeEqual(mac, expected);
 }
 
-/** ChaCha20-Poly1305 (RFC 8439): ciphertext and 16-byte tag. The same key and nonce must never seal two messages. */
+/**
+ * Encrypts with ChaCha20-Poly1305 (RFC 8439) and appends the 16-byte tag. Never reuse a nonce with the same
+ * key.
+ */
 export function sealWithKey(
   key: SecretKey,
   nonce: Uint8Array,
@@ -54,7 +57,7 @@ export function sealWithKey(
   return concatBytes(cipher.update(plain), cipher.final(), cipher.getAuthTag());
 }
 
-/** The plain text, or a SealError. */
+/** Decrypts the result of {@link sealWithKey}, or throws a SealError. */
 export function openWithKey(
   key: SecretKey,
   nonce: Uint8Array,
@@ -74,21 +77,21 @@ export function openWithKey(
 }
 
 /**
- * Seals `plain` to the holder of an X25519 key: 32 bytes of an ephemeral public key, then ChaCha20-Poly1305 under
- * HKDF(shared secret). `purpose` names what is inside, so that a box made for one use does not open for another. The
- * sender is not authenticated: what needs that is a signed record inside.
+ * Encrypts `plain` to an X25519 public key. The sealed box consists of a 32-byte ephemeral public key and the
+ * ChaCha20-Poly1305 ciphertext under HKDF(shared secret). It decrypts only with the same `purpose`. The
+ * sender is not authenticated: if that is needed, put a signed record inside.
  */
 export function sealTo(recipient: Uint8Array, plain: Uint8Array, purpose: string, rng: Rng): Uint8Array {
   const ephemeral = generateAgreementKey(rng);
   const key = boxKey(agree(ephemeral, recipient), ephemeral.publicKey, recipient, purpose);
-  // The key is fresh for each box, so a fixed nonce is used once.
+  // Each box has a new key, so the fixed nonce is never reused.
   return concatBytes(
     ephemeral.publicKey,
     sealWithKey(key, new Uint8Array(NONCE_BYTES), plain, utf8(purpose)),
   );
 }
 
-/** Opens what {@link sealTo} made for `own`, or throws a SealError. */
+/** Decrypts a box from {@link sealTo}, or throws a SealError. */
 export function openSealed(own: AgreementKey, sealed: Uint8Array, purpose: string): Uint8Array {
   if (sealed.length < 32 + TAG_BYTES) throw new SealError("too short to be sealed");
   const ephemeral = sealed.subarray(0, 32);

@@ -15,8 +15,8 @@ function pair(seed: number) {
   return { key: generateAgreementKey(rng), nodeId: generateIdentity(rng).nodeId };
 }
 
-describe("the proof that an agreement key is a node's own", () => {
-  it("holds for the key, the purpose and the node that it was made for, whatever the key", () => {
+describe("proof of possession of an agreement key", () => {
+  it("is valid for its key, purpose and node", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const { key, nodeId } = pair(seed);
       const proof = proveAgreementKey(key, PURPOSE, nodeId);
@@ -24,19 +24,19 @@ describe("the proof that an agreement key is a node's own", () => {
     }
   });
 
-  it("holds for nothing else", () => {
+  it("is invalid for another key, purpose or node", () => {
     const { key, nodeId } = pair(1);
     const other = pair(2);
     const proof = proveAgreementKey(key, PURPOSE, nodeId);
     expect(isAgreementKeyProven(other.key.publicKey, proof, PURPOSE, nodeId)).to.equal(false);
     expect(isAgreementKeyProven(key.publicKey, proof, "another-key", nodeId)).to.equal(false);
     expect(isAgreementKeyProven(key.publicKey, proof, PURPOSE, other.nodeId)).to.equal(false);
-    // What another node can do with a public key: prove it with a key of its own.
+    // Another node knows only the public key, so it can sign only with a key of its own.
     const stolen = proveAgreementKey(other.key, PURPOSE, other.nodeId);
     expect(isAgreementKeyProven(key.publicKey, stolen, PURPOSE, other.nodeId)).to.equal(false);
   });
 
-  it("is broken by any changed bit", () => {
+  it("is invalid if any bit changes", () => {
     const { key, nodeId } = pair(3);
     const proof = proveAgreementKey(key, PURPOSE, nodeId);
     fc.assert(
@@ -48,12 +48,12 @@ describe("the proof that an agreement key is a node's own", () => {
     );
   });
 
-  it("is the same bytes each time", () => {
+  it("is deterministic", () => {
     const { key, nodeId } = pair(4);
     expect(proveAgreementKey(key, PURPOSE, nodeId)).to.deep.equal(proveAgreementKey(key, PURPOSE, nodeId));
   });
 
-  it("takes garbage for no proof", () => {
+  it("rejects arbitrary bytes", () => {
     const { nodeId } = pair(5);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 80 }), (key, proof) => {

@@ -64,14 +64,14 @@ describe("Ed25519", () => {
     );
   });
 
-  it("a malformed key or signature is wrong, not an exception", () => {
+  it("returns false for a malformed key or signature", () => {
     const key = signingKeyFromSeed(new Uint8Array(32).fill(1));
     expect(verifyBytes(new Uint8Array(31), new Uint8Array(), new Uint8Array(64))).to.equal(false);
     expect(verifyBytes(key.publicKey, new Uint8Array(), new Uint8Array(3))).to.equal(false);
     expect(verifyBytes(new Uint8Array(32).fill(255), new Uint8Array(), new Uint8Array(64))).to.equal(false);
   });
 
-  it("refuses keys of small order and points off the curve", () => {
+  it("rejects keys of small order and points off the curve", () => {
     const identityPoint = "0100000000000000000000000000000000000000000000000000000000000000";
     const orderEight = "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa";
     expect(isSafePublicKey(fromHex(identityPoint))).to.equal(false);
@@ -84,13 +84,13 @@ describe("Ed25519", () => {
 describe("node ID and name", () => {
   const { nodeId, publicKey } = generateIdentity(seededRng(1));
 
-  it("holds the public key", () => expect(publicKeyOf(nodeId)).to.deep.equal(publicKey));
-  it("is refused in any other form", () => {
+  it("contains the public key", () => expect(publicKeyOf(nodeId)).to.deep.equal(publicKey));
+  it("rejects any other form", () => {
     for (const wrong of ["", "ed25519:", `ed25519:${"A".repeat(64)}`, `rsa:${"a".repeat(64)}`]) {
       expect(NodeId.safeParse(wrong).success).to.equal(false);
     }
   });
-  it("has a short name that is a host name, a Kubernetes name and a SLURM name", () => {
+  it("has a short name that is valid as a host name, in Kubernetes and in SLURM", () => {
     expect(nodeName(nodeId)).to.match(/^n-[a-z2-7]{10}$/);
     expect(nodeName(nodeId)).not.to.equal(nodeName(generateIdentity(seededRng(2)).nodeId));
   });
@@ -100,7 +100,7 @@ describe("sealed box", () => {
   const rng = seededRng(5);
   const [recipient, other] = [generateAgreementKey(rng), generateAgreementKey(rng)];
 
-  it("opens for its recipient and its purpose only", () => {
+  it("decrypts only for its recipient and purpose", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const sealed = sealTo(recipient.publicKey, plain, "test", rng);
@@ -112,7 +112,7 @@ describe("sealed box", () => {
     );
   });
 
-  it("refuses every changed byte, and garbage", () => {
+  it("rejects any changed byte and arbitrary data", () => {
     const sealed = sealTo(recipient.publicKey, new Uint8Array([1, 2, 3]), "test", rng);
     for (let at = 0; at < sealed.length; at += 1) {
       const changed = Uint8Array.from(sealed);

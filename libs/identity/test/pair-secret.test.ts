@@ -10,28 +10,28 @@ const [alice, bob, carol] = [1, 2, 3].map((seed) => generateIdentity(seededRng(s
   Identity,
 ];
 
-/** Little-endian, as keys are. */
+/** Builds a little-endian key from its first bytes. */
 function key(...first: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(32);
   bytes.set(first);
   return bytes;
 }
 
-describe("the secret of two nodes", () => {
-  it("is the same on both sides, whoever they are", () => {
+describe("pairSecret", () => {
+  it("is the same on both sides", () => {
     for (const one of identities)
       for (const other of identities.slice(0, 5))
         expect(pairSecret(one, other.publicKey)).to.deep.equal(pairSecret(other, one.publicKey));
   });
 
-  it("is nobody else's", () => {
+  it("differs for other pairs", () => {
     const own = pairSecret(alice, bob.publicKey);
     expect(own).to.have.length(32);
     expect(pairSecret(carol, bob.publicKey)).not.to.deep.equal(own);
     expect(pairSecret(alice, carol.publicKey)).not.to.deep.equal(own);
   });
 
-  it("does not depend on the sign of x, which the curve's other form does not have", () => {
+  it("does not depend on the sign of x, which the Montgomery form lacks", () => {
     const mirrored = new Uint8Array(bob.publicKey);
     mirrored[31]! ^= 0x80;
     expect(pairSecret(alice, mirrored)).to.deep.equal(pairSecret(alice, bob.publicKey));
@@ -44,12 +44,12 @@ describe("the secret of two nodes", () => {
     ["a number beyond the field", new Uint8Array(32).fill(0xff)],
     ["31 bytes", new Uint8Array(31)],
   ] as const) {
-    it(`there is none with ${name}`, () => {
+    it(`is undefined for ${name}`, () => {
       expect(pairSecret(alice, publicKey)).to.equal(undefined);
     });
   }
 
-  it("there is one with every key that admission lets in, and any bytes throw nothing", () => {
+  it("exists for every admissible key, and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (publicKey) => {
         const secret = pairSecret(alice, publicKey);

@@ -14,26 +14,26 @@ const alice = generateIdentity(seededRng(1));
 const bob = generateIdentity(seededRng(2));
 
 describe("signed record", () => {
-  it("opens to what was signed, by whom", () => {
+  it("returns the payload and the signer", () => {
     const opened = openRecord(Greeting, signRecord(Greeting, { text: "hello" }, alice));
     expect(opened.payload).to.deep.equal({ text: "hello" });
     expect(opened.signer).to.deep.equal(alice.publicKey);
   });
 
-  it("is the same bytes whenever it is made", () => {
+  it("is deterministic", () => {
     expect(signRecord(Greeting, { text: "x" }, alice)).to.deep.equal(
       signRecord(Greeting, { text: "x" }, alice),
     );
   });
 
-  it("does not pass for another type, version or signer", () => {
+  it("is rejected for another type, version or signer", () => {
     const bytes = signRecord(Greeting, { text: "hello" }, alice);
     expect(() => openRecord(Farewell, bytes)).to.throw(RecordError, "type greeting");
     expect(() => openRecord({ ...Greeting, version: 2 }, bytes)).to.throw(RecordError, "version 1");
     expect(() => openRecord(Greeting, bytes, bob.publicKey)).to.throw(RecordError, "an unexpected key");
   });
 
-  it("refuses every change of a byte, and any garbage, with a RecordError", () => {
+  it("throws a RecordError for any changed byte and for arbitrary data", () => {
     const bytes = signRecord(Greeting, { text: "hello" }, alice);
     fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {

@@ -12,12 +12,12 @@ import {
   type Identity,
 } from "../keys.ts";
 
-/** A key file that is there but cannot be used. It is never overwritten: the message says what to do. */
+/** A key file exists but is unusable. It is never overwritten, and the message explains what to do. */
 export class KeyFileError extends Error {
   override readonly name = "KeyFileError";
 }
 
-/** A node's three key pairs: who it is, how it is reached privately, how secrets are handed to it. */
+/** A node's three key pairs: for signing, for the WireGuard mesh, and for receiving secrets. */
 export interface NodeKeys {
   readonly identity: Identity;
   readonly wireguard: AgreementKey;
@@ -29,20 +29,20 @@ const WIREGUARD_FILE = "wireguard.key";
 const SEALING_FILE = "sealing.key";
 
 /**
- * Reads the keys in `folder` (0700, files 0600), making those that are not there: the first boot. A file that is
- * damaged is refused, because a new key in its place would be a new node.
+ * Reads the keys in `directory` (mode 0700, files 0600), and creates missing ones, as on first boot. A
+ * damaged file is an error, because replacing the identity key would create a new node.
  */
 export async function loadOrCreateKeys(
-  folder: string,
+  directory: string,
   rng: Rng,
 ): Promise<NodeKeys & { readonly created: boolean }> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await chmod(folder, 0o700);
-  const known = await readFileIfExists(join(folder, IDENTITY_FILE));
-  const identity = known ? parseIdentity(join(folder, IDENTITY_FILE), known) : generateIdentity(rng);
-  if (!known) await writeFileAtomic(join(folder, IDENTITY_FILE), identityPem(identity), { mode: 0o600 });
-  const wireguard = await loadOrCreateAgreementKey(join(folder, WIREGUARD_FILE), rng);
-  const sealing = await loadOrCreateAgreementKey(join(folder, SEALING_FILE), rng);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await chmod(directory, 0o700);
+  const known = await readFileIfExists(join(directory, IDENTITY_FILE));
+  const identity = known ? parseIdentity(join(directory, IDENTITY_FILE), known) : generateIdentity(rng);
+  if (!known) await writeFileAtomic(join(directory, IDENTITY_FILE), identityPem(identity), { mode: 0o600 });
+  const wireguard = await loadOrCreateAgreementKey(join(directory, WIREGUARD_FILE), rng);
+  const sealing = await loadOrCreateAgreementKey(join(directory, SEALING_FILE), rng);
   return { identity, wireguard, sealing, created: !known };
 }
 
@@ -81,7 +81,7 @@ async function loadOrCreateAgreementKey(path: string, rng: Rng): Promise<Agreeme
     }
     return agreementKeyFromPrivate(new Uint8Array(raw));
   }
-  const made = generateAgreementKey(rng);
-  await writeFileAtomic(path, `${Buffer.from(made.privateKey).toString("base64")}\n`, { mode: 0o600 });
-  return made;
+  const created = generateAgreementKey(rng);
+  await writeFileAtomic(path, `${Buffer.from(created.privateKey).toString("base64")}\n`, { mode: 0o600 });
+  return created;
 }

@@ -7,32 +7,35 @@ import { agreementKeyFromPrivate, generateAgreementKey, type AgreementKey } from
 const CURRENT = "wireguard.key";
 const NEXT = "wireguard-next.key";
 
-/** A key file as it is on disk, and how old it is in milliseconds by this machine's wall clock. */
+/** A stored key and its age in milliseconds, by this node's wall clock. */
 export interface AgedKey {
   readonly key: AgreementKey;
   readonly ageMs: number;
 }
 
-/** The WireGuard key in use and the one that will take its place, in a folder that `loadOrCreateKeys` made. */
+/** The current and the next WireGuard key, in a directory that `loadOrCreateKeys` created. */
 export class WireGuardKeyFiles {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #rng: Rng;
   readonly #wallTime: () => number;
 
-  constructor(folder: string, rng: Rng, wallTime: () => number) {
-    this.#folder = folder;
+  constructor(directory: string, rng: Rng, wallTime: () => number) {
+    this.#directory = directory;
     this.#rng = rng;
     this.#wallTime = wallTime;
   }
 
-  /** How long the present key has been in use, in milliseconds. */
+  /** Returns the age of the current key in milliseconds. */
   async currentAgeMs(): Promise<number> {
-    return this.#wallTime() - (await stat(join(this.#folder, CURRENT))).mtimeMs;
+    return this.#wallTime() - (await stat(join(this.#directory, CURRENT))).mtimeMs;
   }
 
-  /** The key that was made to take over; undefined while there is none. One that is damaged is none: nobody relies on it. */
+  /**
+   * Returns the next key, or undefined if there is none. A damaged one counts as missing, because nothing
+   * uses it yet.
+   */
   async next(): Promise<AgedKey | undefined> {
-    const path = join(this.#folder, NEXT);
+    const path = join(this.#directory, NEXT);
     const raw = Buffer.from((await readFileIfExists(path))?.toString("utf8").trim() ?? "", "base64");
     if (raw.length !== 32) return undefined;
     return {
@@ -41,16 +44,16 @@ export class WireGuardKeyFiles {
     };
   }
 
-  /** Makes the next key; on disk before it is returned, so that what was announced survives a crash. */
+  /** Generates the next key. It is stored before it is returned, so that an announced key survives a crash. */
   async make(): Promise<AgreementKey> {
-    const made = generateAgreementKey(this.#rng);
-    const text = `${Buffer.from(made.privateKey).toString("base64")}\n`;
-    await writeFileAtomic(join(this.#folder, NEXT), text, { mode: 0o600 });
-    return made;
+    const created = generateAgreementKey(this.#rng);
+    const text = `${Buffer.from(created.privateKey).toString("base64")}\n`;
+    await writeFileAtomic(join(this.#directory, NEXT), text, { mode: 0o600 });
+    return created;
   }
 
-  /** The next key is the present one from now on. Its age goes on from when it was made. */
+  /** Makes the next key the current one. Its age still counts from its creation. */
   async adopt(): Promise<void> {
-    await rename(join(this.#folder, NEXT), join(this.#folder, CURRENT));
+    await rename(join(this.#directory, NEXT), join(this.#directory, CURRENT));
   }
 }
