@@ -2,7 +2,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { AuditEvent } from "./audit.ts";
 import { ringKeyNumber } from "./ring-key-record.ts";
 
-/** An event of the audit log in a few words, with the names of nodes instead of their keys. */
+/** Describes an audit event in a few words, with node names instead of keys. */
 export function describeAuditEvent(event: AuditEvent): string {
   switch (event.kind) {
     case "genesis":

@@ -15,13 +15,13 @@ import { Bytes32, ClusterId, JoinKeyId, NodeIndex, UnixMs } from "./fields.ts";
 import type { Genesis } from "./genesis.ts";
 import { openFor, type Authority } from "./authority.ts";
 
-/** The roles in force when it happened, or from then on. */
+/** The roles epoch that was current at the event, or that the event starts. */
 const RolesEpoch = z.int().min(0);
 
-/** A longer cause has to be cut. */
+/** Callers must truncate a longer cause. */
 export const CAUSE_MAX_LENGTH = 400;
 
-/** Something that was decided about who is in the cluster, or by which keys. */
+/** A decision about the cluster's members or keys. */
 export const AuditEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("genesis"), founders: z.array(NodeId), servers: z.array(NodeId) }),
   z.object({ kind: z.literal("admission"), nodeId: NodeId, index: NodeIndex }),
@@ -30,41 +30,41 @@ export const AuditEvent = z.discriminatedUnion("kind", [
     kind: z.literal("roles"),
     epoch: RolesEpoch,
     servers: z.array(NodeId),
-    /** What was decided and why, in words. */
+    /** A readable description of the decision and its reason. */
     cause: z.string().max(CAUSE_MAX_LENGTH).optional(),
   }),
-  /** A server handed the authority key to a machine that becomes one. */
+  /** A server sent the authority key to a node that is being promoted. */
   z.object({ kind: z.literal("authority"), nodeId: NodeId, epoch: RolesEpoch }),
-  /** A server let another one become a worker, or put away the remains of its time as a server. */
+  /** A server allowed another one to become a worker, or to archive its old control-plane data. */
   z.object({
     kind: z.literal("step-down"),
     nodeId: NodeId,
     epoch: RolesEpoch,
     wish: z.enum(["demote", "set-aside"]),
   }),
-  /** A machine that serves no more and does not answer is taken out of etcd and Kubernetes. */
+  /** An unreachable former server was removed from etcd and Kubernetes. */
   z.object({ kind: z.literal("removal"), name: z.string().max(63), epoch: RolesEpoch }),
-  /** A server made its certificates of Kubernetes and etcd anew. */
+  /** A server renewed its Kubernetes and etcd certificates. */
   z.object({ kind: z.literal("renewal"), nodeId: NodeId, at: UnixMs }),
-  /** A machine was brought to another Kubernetes. */
+  /** A node changed to another Kubernetes version. */
   z.object({ kind: z.literal("upgrade"), nodeId: NodeId, version: z.string().max(40) }),
-  /** Another cluster dissolved, and its machines join this one. */
+  /** Another cluster dissolved, and its nodes join this one. */
   z.object({ kind: z.literal("merger"), clusterId: ClusterId, into: ClusterId }),
   z.object({ kind: z.literal("join-key"), sequence: z.int().min(1), id: JoinKeyId }),
   z.object({ kind: z.literal("ring-key"), id: z.int().min(1) }),
 ]);
 export type AuditEvent = z.infer<typeof AuditEvent>;
 
-/** One line of the log. Each holds the hash of the one before it, so that none can be taken out or changed unnoticed. */
+/** One log entry. Each contains the hash of the previous one, so that removals and changes are detectable. */
 export const AuditPayload = z.object({
   clusterId: ClusterId,
-  /** From 1, without gaps. */
+  /** Starts at 1 and has no gaps. */
   sequence: z.int().min(1),
-  /** SHA-256 of the entry before this one, as it is signed; of the genesis record, for the first. */
+  /** The SHA-256 of the previous signed entry, or of the genesis record for the first entry. */
   previous: Bytes32,
-  /** When it was decided, as far as is known. */
+  /** The time of the decision, as far as it is known. */
   at: UnixMs,
-  /** Who wrote the entry, and at whose request, in words. */
+  /** A readable description of the entry's author and requester. */
   by: z.string().max(200),
   event: AuditEvent,
 });
@@ -81,12 +81,12 @@ export function openAuditEntry(bytes: Uint8Array, authority: Authority): OpenRec
   return openFor(AUDIT, bytes, authority);
 }
 
-/** What the next entry names as the one before it. */
+/** Returns the hash that the next entry stores in `previous`. */
 export function auditHash(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(createHash("sha256").update(bytes).digest());
 }
 
-/** What makes two entries tell of the same: of each there is one in the log. */
+/** Returns the deduplication key of an event. The log has one entry per key. */
 export function auditSubject(event: AuditEvent): string {
   switch (event.kind) {
     case "genesis":
@@ -117,10 +117,10 @@ export function auditSubject(event: AuditEvent): string {
   }
 }
 
-/** What an examination of the log found. */
+/** The result of verifying the log. */
 export type AuditVerdict =
   | { readonly isWhole: true; readonly entries: readonly AuditPayload[] }
-  /** `brokenAt`: the sequence of the first entry that is not as it must be, or is missing. */
+  /** `brokenAt` is the sequence number of the first invalid or missing entry. */
   | {
       readonly isWhole: false;
       readonly entries: readonly AuditPayload[];
@@ -129,8 +129,8 @@ export type AuditVerdict =
     };
 
 /**
- * Goes through a log from its beginning. `entries[0]` is to be entry 1; undefined is one that is missing. `head` is the newest
- * entry that gossip knows: a log that ends before it was cut off.
+ * Verifies a log from its start. `entries[0]` must be entry 1, and undefined marks a missing entry. `head` is
+ * the newest entry known through gossip: a log that ends before it was truncated.
  */
 export function verifyAudit(
   genesis: Genesis,
@@ -156,12 +156,12 @@ export function verifyAudit(
     read.push(payload);
     previous = bytes;
   }
-  return beyond(head, authority, entries, read, broken);
+  return verifyHead(head, authority, entries, read, broken);
 }
 
 /**
- * Whether a node was a control-plane server at any time, and so may have copies of the root keys. A log that is not whole
- * clears nobody.
+ * Whether a node was ever a control-plane server, and so may have copies of the root keys. If the log is
+ * broken, this is true for every node.
  */
 export function mayHaveServed(nodeId: NodeId, genesis: Genesis, log: AuditVerdict): boolean {
   if (!log.isWhole || genesis.payload.servers.includes(nodeId)) return true;
@@ -172,7 +172,7 @@ export function mayHaveServed(nodeId: NodeId, genesis: Genesis, log: AuditVerdic
   );
 }
 
-function beyond(
+function verifyHead(
   head: Uint8Array | undefined,
   authority: Authority,
   entries: readonly (Uint8Array | undefined)[],
@@ -200,8 +200,8 @@ function open(bytes: Uint8Array, authority: Authority): AuditPayload | string {
   try {
     return openAuditEntry(bytes, authority).payload;
   } catch (error) {
-    const isRefusal = [RecordError, CodecError, AdmissionError].some((type) => error instanceof type);
-    if (!isRefusal) throw error;
+    const isRejection = [RecordError, CodecError, AdmissionError].some((type) => error instanceof type);
+    if (!isRejection) throw error;
     return `it failed verification: ${(error as Error).message}`;
   }
 }

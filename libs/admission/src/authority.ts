@@ -1,13 +1,16 @@
 import { openRecord, type OpenRecord, type RecordType } from "@cluster-os/identity";
 import { AdmissionError } from "./errors.ts";
 
-/** Whose signature counts, and for which cluster. */
+/** The key that must have signed a record, and the cluster that the record must belong to. */
 export interface Authority {
   readonly clusterId: string;
   readonly authorityKey: Uint8Array;
 }
 
-/** Opens a record of the authority's. Throws a RecordError, or an AdmissionError for another cluster's. */
+/**
+ * Verifies a record signed by the authority key. Throws a RecordError, or an AdmissionError for another
+ * cluster.
+ */
 export function openFor<Payload extends { readonly clusterId: string }>(
   type: RecordType<Payload>,
   bytes: Uint8Array,

@@ -1,4 +1,4 @@
-/** A record that is well signed but says what cannot be. Nothing in it is secret. */
+/** A record has a valid signature but invalid content. The message contains no secrets. */
 export class AdmissionError extends Error {
   override readonly name = "AdmissionError";
 }

@@ -12,10 +12,10 @@ import { AdmissionError } from "./errors.ts";
 import { Bytes32 } from "./fields.ts";
 import { RingKey } from "./ring-key-record.ts";
 
-/** What a founder is handed in the genesis record. */
+/** The secrets that the genesis record contains for one founder. */
 export const FounderSecrets = z.object({
   ringKey: RingKey,
-  /** The authority key's seed: only for founders that serve. */
+  /** The authority key's seed. Only founders that are servers receive it. */
   authoritySeed: Bytes32.optional(),
 });
 export type FounderSecrets = z.infer<typeof FounderSecrets>;
@@ -31,8 +31,8 @@ export function sealFounderSecrets(
 }
 
 /**
- * Opens the secrets that a genesis record holds for `nodeId`. Throws a SealError when the sealing key is another than
- * the founder had, and an AdmissionError when the node is no founder.
+ * Decrypts the secrets for `nodeId` in a genesis record. Throws a SealError if the sealing key differs from
+ * the founder's original one, and an AdmissionError if the node is not a founder.
  */
 export function openFounderSecrets(
   genesis: { readonly payload: { readonly secrets: Readonly<Record<string, Uint8Array>> } },

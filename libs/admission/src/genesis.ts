@@ -16,7 +16,7 @@ import { Bytes, Bytes32, NodeIndex, UnixMs } from "./fields.ts";
 import { sealFounderSecrets } from "./founder-secrets.ts";
 import type { RingKey } from "./ring-key-record.ts";
 
-/** A node that is a member by the genesis record itself, with the keys it had then. */
+/** An initial member, which the genesis record itself admits, with the keys that it had at that time. */
 export const Founder = z.object({
   nodeId: NodeId,
   wireguardKey: Bytes32,
@@ -25,16 +25,16 @@ export const Founder = z.object({
 });
 export type Founder = z.infer<typeof Founder>;
 
-/** What a cluster begins with, for ever. Signed by the authority key, which it names. */
+/** The immutable bootstrap record of a cluster. It contains the authority key and is signed by it. */
 export const GenesisPayload = z.object({
-  /** Informative. */
+  /** Informational only. */
   createdAt: UnixMs,
   founders: z.array(Founder).min(1),
-  /** The founders that serve the control plane, in order; the first begins Kubernetes in epoch 0. */
+  /** The founders that run the control plane, in order. The first initializes Kubernetes in bootstrap epoch 0. */
   servers: z.array(NodeId).min(1),
   authorityKey: Bytes32,
   addressPlan: AddressPlan,
-  /** Per founder a box that only its sealing key opens: the ring key, and for servers the authority key's seed. */
+  /** One sealed box per founder, with the gossip key and, for servers, the authority key's seed. */
   secrets: z.record(NodeId, Bytes),
 });
 export type GenesisPayload = z.infer<typeof GenesisPayload>;
@@ -45,7 +45,7 @@ const GENESIS: RecordType<GenesisPayload> = { name: "genesis", version: 1, paylo
 export interface Genesis {
   readonly clusterId: string;
   readonly payload: GenesisPayload;
-  /** The signed record: stored, forwarded and hashed exactly so. */
+  /** The signed record. These exact bytes are stored, forwarded and hashed. */
   readonly bytes: Uint8Array;
 }
 
@@ -60,7 +60,7 @@ export interface GenesisRequest {
   readonly rng: Rng;
 }
 
-/** Makes and signs a genesis record, with each founder's secrets sealed to it. */
+/** Creates and signs a genesis record, and encrypts each founder's secrets to its sealing key. */
 export function createGenesis(request: GenesisRequest): Genesis {
   const servers = new Set(request.servers);
   const secrets = request.founders.map((founder): [NodeId, Uint8Array] => {
@@ -78,38 +78,38 @@ export function createGenesis(request: GenesisRequest): Genesis {
   return openGenesis(signRecord(GENESIS, payload, request.authority));
 }
 
-/** Verifies a genesis record and what it says. Throws a RecordError or an AdmissionError. */
+/** Verifies a genesis record's signature and content. Throws a RecordError or an AdmissionError. */
 export function openGenesis(bytes: Uint8Array): Genesis {
   const { payload, signer } = openRecord(GENESIS, bytes);
-  refuseUnless(
+  rejectUnless(
     Buffer.compare(signer, payload.authorityKey) === 0,
     "it is not signed by the authority key it names",
   );
-  refuseUnless(isSafePublicKey(payload.authorityKey), "its authority key is invalid or of small order");
+  rejectUnless(isSafePublicKey(payload.authorityKey), "its authority key is invalid or of small order");
   const nodeIds = payload.founders.map(({ nodeId }) => nodeId);
   const indexes = payload.founders.map(({ index }) => index);
-  refuseUnless(new Set(nodeIds).size === nodeIds.length, "it names a founder twice");
-  refuseUnless(new Set(indexes).size === indexes.length, "it gives one index to two founders");
+  rejectUnless(new Set(nodeIds).size === nodeIds.length, "it names a founder twice");
+  rejectUnless(new Set(indexes).size === indexes.length, "it gives one index to two founders");
   for (const nodeId of nodeIds) {
-    refuseUnless(
+    rejectUnless(
       isSafePublicKey(publicKeyOf(nodeId)),
       `the key of founder ${nodeId} is invalid or of small order`,
     );
-    refuseUnless(payload.secrets[nodeId] !== undefined, `it holds no secrets for founder ${nodeId}`);
+    rejectUnless(payload.secrets[nodeId] !== undefined, `it holds no secrets for founder ${nodeId}`);
   }
-  refuseUnless(new Set(payload.servers).size === payload.servers.length, "it names a server twice");
-  refuseUnless(
+  rejectUnless(new Set(payload.servers).size === payload.servers.length, "it names a server twice");
+  rejectUnless(
     payload.servers.every((nodeId) => nodeIds.includes(nodeId)),
     "it names a server that is not a founder",
   );
   return { clusterId: clusterIdOf(bytes), payload, bytes };
 }
 
-/** The first 32 hexadecimal digits of the SHA-256 of a genesis record's bytes: the cluster's name for ever. */
+/** Returns the permanent cluster ID: the first 32 hexadecimal digits of the genesis record's SHA-256. */
 export function clusterIdOf(genesisBytes: Uint8Array): string {
   return createHash("sha256").update(genesisBytes).digest("hex").slice(0, 32);
 }
 
-function refuseUnless(condition: boolean, reason: string): void {
+function rejectUnless(condition: boolean, reason: string): void {
   if (!condition) throw new AdmissionError(`genesis record refused: ${reason}`);
 }

@@ -1,27 +1,28 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { RosterEntry } from "./roster.ts";
 
-/** What a server knows when it gives a node an index. */
+/** The inputs for allocating an index to a node. */
 export interface IndexFacts {
   readonly nodeId: NodeId;
-  /** The highest index of the address plan; the lowest is 1. */
+  /** The highest index of the address plan. The lowest is 1. */
   readonly maxIndex: number;
-  /** Whose each index is by the objects in the API: index -> node ID. */
+  /** Node IDs by index, according to the objects in the API. */
   readonly taken: ReadonlyMap<number, string>;
-  /** Who is admitted by signed records: they outlive an etcd that was made anew from an older state, and count more. */
+  /** The nodes admitted by signed records. These take precedence, because they survive a restore of etcd. */
   readonly admitted: readonly Pick<RosterEntry, "nodeId" | "index">[];
 }
 
 export type IndexPlan =
-  /** The node has this index. */
+  /** The node already has this index. */
   | { readonly kind: "given"; readonly index: number }
-  /** It has it once the API has made the object of that name; where another server was faster, this is planned anew. */
+  /** The node gets this index once the API object is created. If another server creates it first, plan again. */
   | { readonly kind: "take"; readonly index: number }
   | { readonly kind: "none-left" };
 
 /**
- * How a node comes to its index. The API creates a name once, so two servers that admit at the same moment take two indexes, and a
- * minority of etcd takes none. Who has an index keeps it; others get the lowest that nobody has.
+ * Plans a node's index. A node keeps its existing index, and otherwise gets the lowest free one. The API
+ * creates each name only once, so concurrent servers allocate different indexes and an etcd minority
+ * allocates none.
  */
 export function planIndex({ nodeId, maxIndex, taken, admitted }: IndexFacts): IndexPlan {
   const owners = new Map([...taken, ...admitted.map((entry) => [entry.index, entry.nodeId] as const)]);

@@ -1,9 +1,9 @@
 /**
- * Who may be a member, and who says so: genesis, admission, revocation and established records, the roster that follows
- * from them, and the keys that are handed out with them. All pure; nothing here knows how records travel.
+ * Node admission: the genesis, admission, revocation and established records, the roster derived from them,
+ * and the keys distributed with them. All code is pure and independent of the transport.
  */
 export * from "./audit.ts";
-export { describeAuditEvent } from "./audit-words.ts";
+export { describeAuditEvent } from "./audit-description.ts";
 export type { Authority } from "./authority.ts";
 export * from "./errors.ts";
 export { JoinKeyId } from "./fields.ts";
@@ -21,7 +21,7 @@ export * from "./index-plan.ts";
 export * from "./join-key-record.ts";
 export * from "./merger-records.ts";
 export { GENESIS_RING_KEY_ID, KeyRing, type RingContents } from "./key-ring.ts";
-export * from "./ring-handing.ts";
+export * from "./ring-key-transfer.ts";
 export * from "./ring-key-record.ts";
 export * from "./records.ts";
 export * from "./roles-record.ts";

@@ -4,22 +4,23 @@ import { Bytes32, ClusterId, JoinKeyId, UnixMs } from "./fields.ts";
 import { openFor, type Authority } from "./authority.ts";
 
 /**
- * The join key that sticks are made with from now on, so that every member knows its holders. The only statement that is
- * secret: it travels sealed by the ring key, among members, who each have a join key of their own on their sticks.
+ * The current join key for new USB images, distributed so that every member recognizes its holders. This is
+ * the only secret record. It is sent encrypted with the gossip key and only to members, each of which already
+ * has a join key on its USB image.
  */
 export const JoinKeyPayload = z.object({
   clusterId: ClusterId,
-  /** Counts the rotations: of two records the one with the higher sequence is in force. */
+  /** The rotation count. The record with the higher sequence wins. */
   sequence: z.int().min(1),
   key: Bytes32,
-  /** IDs of all keys before it, which admit nobody unattended any more. */
+  /** The IDs of all earlier keys, which no longer admit nodes without approval. */
   retired: z.array(JoinKeyId).max(256),
-  /** As etcd has it, so that all who sign this decision sign the same bytes. */
+  /** Taken from etcd, so that all servers sign identical bytes for this decision. */
   createdAt: UnixMs,
 });
 export type JoinKeyPayload = z.infer<typeof JoinKeyPayload>;
 
-/** What etcd decided, which the record carries. */
+/** The decision in etcd that the record publishes. */
 export type JoinKeyDecision = Omit<JoinKeyPayload, "clusterId" | "retired"> & {
   readonly retired: readonly string[];
 };

@@ -10,27 +10,27 @@ import {
   type RingKeyPayload,
 } from "./ring-key-record.ts";
 
-/** The ID of the key that genesis makes; the only one without a record. */
+/** The ID of the initial key, which is the only one without a record. */
 export const GENESIS_RING_KEY_ID = 1;
 
-/** Keys and records as they are stored and handed on. */
+/** Keys and records in the form in which they are stored and transferred. */
 export interface RingContents {
   readonly keys: readonly RingKey[];
   readonly records: readonly Uint8Array[];
 }
 
 /**
- * The ring keys a node holds and what the authority says of them. It opens messages with any key, and seals with the
- * newest that is active; the key of genesis has no record and always was. Never changes; returns a new ring.
+ * An immutable keyring: a node's gossip keys and the authority's records about them. Any key decrypts, and
+ * the newest active key encrypts. The initial key has no record and is always active.
  */
 export class KeyRing {
   readonly #authority: Authority;
   /** Oldest first. */
   readonly #keys: readonly RingKey[];
-  /** Oldest first, one for each ID. */
+  /** Oldest first, one per ID. */
   readonly #records: readonly OpenRecord<RingKeyPayload>[];
 
-  /** Throws a RecordError or an AdmissionError for what the authority did not say, and for no key that seals. */
+  /** Throws a RecordError or an AdmissionError if a record is not from the authority, or if no key is active. */
   constructor(authority: Authority, contents: RingContents) {
     this.#authority = authority;
     const records = contents.records.map((bytes) => openRingKey(bytes, authority)).sort(compareRecords);
@@ -44,33 +44,32 @@ export class KeyRing {
       throw new AdmissionError("none of the ring keys may seal messages");
   }
 
-  /** As it is stored. */
   get contents(): RingContents {
     return { keys: this.#keys, records: this.#records.map(({ bytes }) => bytes) };
   }
 
-  /** What seals. */
+  /** The key that encrypts. */
   get sealing(): RingKey {
     return this.#keys.findLast((key) => this.#isActive(key)) as RingKey;
   }
 
-  /** All keys, that which seals last. */
+  /** All keys, with the encryption key last. */
   get sealingLast(): readonly RingKey[] {
     const { sealing } = this;
     return [...this.#keys.filter((key) => key !== sealing), sealing];
   }
 
-  /** The ID of the newest key held. */
+  /** The ID of the newest key in the ring. */
   get newestHeld(): number {
     return (this.#keys.at(-1) as RingKey).id;
   }
 
-  /** The newest record known, whether its key is held or not; undefined before the first rotation. */
+  /** The newest known record, even if its key is missing. Undefined before the first rotation. */
   get newestRecord(): OpenRecord<RingKeyPayload> | undefined {
     return this.#records.at(-1);
   }
 
-  /** Whether a key is lacking that the authority has announced. */
+  /** Whether the newest key that the authority has announced is missing. */
   get isBehind(): boolean {
     const record = this.newestRecord;
     return record !== undefined && !this.holds(record.payload.id);
@@ -85,18 +84,18 @@ export class KeyRing {
   }
 
   /**
-   * With keys that were handed, and records. A record that is not the authority's throws; a key of which there is no
-   * record, or another one, is left out. Where none of it is news, it is this very ring.
+   * Returns a ring with these keys and records added, or this same instance if nothing is new. Throws for a
+   * record that is not from the authority. Ignores keys without a matching record.
    */
   with({ keys = [], records = [] }: Partial<RingContents>): KeyRing {
-    if (keys.every(({ id }) => this.holds(id)) && !records.some((bytes) => this.#isNews(bytes))) return this;
+    if (keys.every(({ id }) => this.holds(id)) && !records.some((bytes) => this.#isNew(bytes))) return this;
     return new KeyRing(this.#authority, {
       keys: [...this.#keys, ...keys.filter(({ id }) => id !== GENESIS_RING_KEY_ID)],
       records: [...this.contents.records, ...records],
     });
   }
 
-  /** Without the keys older than the one that seals. */
+  /** Returns a ring without the keys that are older than the encryption key. */
   retired(): KeyRing {
     const { id } = this.sealing;
     return new KeyRing(this.#authority, {
@@ -105,12 +104,12 @@ export class KeyRing {
     });
   }
 
-  /** Whether there are keys that {@link retired} drops. */
+  /** Whether {@link retired} would drop any keys. */
   get hasOldKeys(): boolean {
     return this.#keys[0] !== this.sealing;
   }
 
-  #isNews(bytes: Uint8Array): boolean {
+  #isNew(bytes: Uint8Array): boolean {
     if (this.#records.some((known) => equalBytes(known.bytes, bytes))) return false;
     const record = openRingKey(bytes, this.#authority);
     const known = this.recordOf(record.payload.id);

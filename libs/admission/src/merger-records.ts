@@ -4,38 +4,38 @@ import { AdmissionError } from "./errors.ts";
 import { Bytes, ClusterId } from "./fields.ts";
 import { openGenesis, type Genesis } from "./genesis.ts";
 
-/** 16 hexadecimal digits by which one decision of a cluster is told from its others. */
+/** 16 hexadecimal digits that identify one merge decision of a cluster. */
 export const MergerDecisionId = z.string().regex(/^[0-9a-f]{16}$/);
 
-/** What a cluster's etcd has about its merger with another one. */
+/** The state of a merge with another cluster, as stored in etcd. */
 export const MergerDecision = z.discriminatedUnion("kind", [
-  /** It takes in nothing new, and is to dissolve into the other one once that agrees. */
+  /** The cluster accepts nothing new, and dissolves into the other one once that agrees. */
   z.object({ kind: z.literal("yields"), id: MergerDecisionId, other: ClusterId }),
-  /** It stays, and takes the other one's machines: its word on the decision `answers` of that one. */
+  /** The cluster stays and accepts the other one's nodes. `answers` is the other cluster's decision ID. */
   z.object({ kind: z.literal("stays"), id: MergerDecisionId, other: ClusterId, answers: MergerDecisionId }),
-  /** It has dissolved. Nothing follows. */
+  /** The cluster has dissolved. This state is final. */
   z.object({ kind: z.literal("dissolved"), id: MergerDecisionId, other: ClusterId }),
 ]);
 export type MergerDecision = z.infer<typeof MergerDecision>;
 
-/** How a cluster stands, for another one under the same join key: only who can ask its etcd says so. */
+/** A cluster's status report to another cluster with the same join key. Only a node that reaches etcd issues it. */
 export const StandingPayload = z.object({
   clusterId: ClusterId,
-  /** Whether it holds anything that a user made. */
+  /** Whether the cluster contains anything that a user created. */
   isInUse: z.boolean(),
-  /** How many nodes it has admitted. */
+  /** The number of admitted nodes. */
   nodes: z.int().min(0),
   decision: MergerDecision.optional(),
-  /** A person decides on each machine that wants in. Absent: who holds the join key is let in. */
+  /** An administrator must approve each joining node. If absent, any holder of the join key is admitted. */
   needsApproval: z.literal(true).optional(),
 });
 export type StandingPayload = z.infer<typeof StandingPayload>;
 
-/** This cluster is no more: its members go to the other one. */
+/** This cluster has dissolved, and its members join the other one. */
 export const DissolutionPayload = z.object({ clusterId: ClusterId, into: ClusterId });
 export type DissolutionPayload = z.infer<typeof DissolutionPayload>;
 
-/** With the genesis record, by which everybody can tell that the cluster itself says so. */
+/** The embedded genesis record lets any node verify that the cluster itself issued the record. */
 const withGenesis = { genesis: Bytes };
 const Standing = StandingPayload.extend(withGenesis);
 const Dissolution = DissolutionPayload.extend(withGenesis);
@@ -46,25 +46,25 @@ const DISSOLUTION: RecordType<z.infer<typeof Dissolution>> = {
   payload: Dissolution,
 };
 
-type Said<Payload> = Omit<Payload, "clusterId">;
+type WithoutClusterId<Payload> = Omit<Payload, "clusterId">;
 
 export function signStanding(
   { bytes, clusterId }: Genesis,
-  standing: Said<StandingPayload>,
+  standing: WithoutClusterId<StandingPayload>,
   authority: SigningKey,
 ): Uint8Array {
   return signRecord(STANDING, { ...standing, clusterId, genesis: bytes }, authority);
 }
 
-/** Throws a RecordError, or an AdmissionError where it is not that cluster's own word. */
+/** Throws a RecordError, or an AdmissionError if the named cluster did not issue the record. */
 export function openStanding(bytes: Uint8Array): StandingPayload {
-  return openOwnWord(STANDING, bytes);
+  return openSelfCertified(STANDING, bytes);
 }
 
-/** All servers sign the same bytes. */
+/** The result is deterministic, so all servers sign identical bytes. */
 export function signDissolution(
   { bytes, clusterId }: Genesis,
-  { into }: Said<DissolutionPayload>,
+  { into }: WithoutClusterId<DissolutionPayload>,
   authority: SigningKey,
 ): Uint8Array {
   return signRecord(DISSOLUTION, { clusterId, into, genesis: bytes }, authority);
@@ -72,18 +72,21 @@ export function signDissolution(
 
 /** Throws like {@link openStanding}. */
 export function openDissolution(bytes: Uint8Array): DissolutionPayload {
-  return openOwnWord(DISSOLUTION, bytes);
+  return openSelfCertified(DISSOLUTION, bytes);
 }
 
-/** What a cluster says of itself to those who never heard of it: its name is the hash of the record that names its key. */
-function openOwnWord<Payload extends { readonly clusterId: string; readonly genesis: Uint8Array }>(
+/**
+ * Verifies a record from an unknown cluster. The cluster ID is the hash of the genesis record that names the
+ * signing key.
+ */
+function openSelfCertified<Payload extends { readonly clusterId: string; readonly genesis: Uint8Array }>(
   type: RecordType<Payload>,
   bytes: Uint8Array,
 ): Omit<Payload, "genesis"> {
   const { payload, signer } = openRecord(type, bytes);
-  const { genesis: genesisBytes, ...said } = payload;
+  const { genesis: genesisBytes, ...content } = payload;
   const { clusterId, payload: founding } = openGenesis(genesisBytes);
-  if (clusterId !== said.clusterId || Buffer.compare(signer, founding.authorityKey) !== 0)
-    throw new AdmissionError(`record ${type.name} was not issued by cluster ${said.clusterId}`);
-  return said;
+  if (clusterId !== content.clusterId || Buffer.compare(signer, founding.authorityKey) !== 0)
+    throw new AdmissionError(`record ${type.name} was not issued by cluster ${content.clusterId}`);
+  return content;
 }

@@ -12,7 +12,7 @@ import { openFor, type Authority } from "./authority.ts";
 import { AdmissionError } from "./errors.ts";
 import { ClusterId, JoinKeyId, NodeIndex, UnixMs } from "./fields.ts";
 
-/** This node is a member under this index. */
+/** Admits a node under an index. */
 export const AdmissionPayload = z.object({
   clusterId: ClusterId,
   nodeId: NodeId,
@@ -21,22 +21,25 @@ export const AdmissionPayload = z.object({
 });
 export type AdmissionPayload = z.infer<typeof AdmissionPayload>;
 
-/** This node is a member no longer, and its key never will be again. */
+/** Removes a node permanently. Its key can never be admitted again. */
 export const RevocationPayload = z.object({
   clusterId: ClusterId,
   nodeId: NodeId,
   revokedAt: UnixMs,
-  /** The join keys that the node knew: from now on nobody is admitted unattended by one of them. */
+  /** The join keys that the node knew. They no longer admit nodes without approval. */
   retiredJoinKeys: z.array(JoinKeyId).max(16),
 });
 export type RevocationPayload = z.infer<typeof RevocationPayload>;
 
-/** A majority of the servers joined the Kubernetes that `initialiser` began under `epoch`: that is the cluster's. */
+/**
+ * Fixes the cluster's Kubernetes: a majority of the servers joined the one that `initialiser` created in
+ * `epoch`.
+ */
 export const EstablishedPayload = z.object({
   clusterId: ClusterId,
   epoch: z.int().min(0),
   initialiser: NodeId,
-  /** The serving founders, in the genesis record's order. */
+  /** The founders that are servers, in the genesis record's order. */
   servers: z.array(NodeId).min(1),
 });
 export type EstablishedPayload = z.infer<typeof EstablishedPayload>;
@@ -54,14 +57,14 @@ const ESTABLISHED: RecordType<EstablishedPayload> = {
 };
 
 export function signAdmission(payload: AdmissionPayload, authority: SigningKey): Uint8Array {
-  refuseUnsafeKey(payload.nodeId);
+  rejectUnsafeKey(payload.nodeId);
   return signRecord(ADMISSION, payload, authority);
 }
 
-/** Throws a RecordError or an AdmissionError; so do the others. */
+/** Throws a RecordError or an AdmissionError, like the other `open` functions. */
 export function openAdmission(bytes: Uint8Array, authority: Authority): OpenRecord<AdmissionPayload> {
   const record = openFor(ADMISSION, bytes, authority);
-  refuseUnsafeKey(record.payload.nodeId);
+  rejectUnsafeKey(record.payload.nodeId);
   return record;
 }
 
@@ -82,7 +85,7 @@ export function openEstablished(bytes: Uint8Array, authority: Authority): OpenRe
 }
 
 /** A key of small order would let anyone sign as that node. */
-function refuseUnsafeKey(nodeId: NodeId): void {
+function rejectUnsafeKey(nodeId: NodeId): void {
   if (!isSafePublicKey(publicKeyOf(nodeId))) {
     throw new AdmissionError(`cannot admit ${nodeId}: its key is invalid or of small order`);
   }

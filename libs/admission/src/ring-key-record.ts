@@ -10,24 +10,27 @@ import { z } from "zod";
 import { Bytes32, ClusterId, UnixMs } from "./fields.ts";
 import { openFor, type Authority } from "./authority.ts";
 
-/** 1 to 2^32 - 1: it fills four bytes of each message's header. */
+/** From 1 to 2^32 - 1, because it takes four bytes in each message header. */
 export const RingKeyId = z.int().min(1).max(0xffff_ffff);
 
-/** A key that seals gossip. A higher ID is newer. */
+/** A gossip encryption key. A higher ID is newer. */
 export const RingKey = z.object({ id: RingKeyId, key: Bytes32 });
 export type RingKey = z.infer<typeof RingKey>;
 
 /**
- * The authority's word on a ring key made at a rotation. It travels openly: `check` follows from the key and tells nothing
- * of it, so whoever is handed the key, by whomever, knows whether it is the right one.
+ * The authority's public record of a rotated gossip key. `check` is derived from the key without revealing
+ * it, so a node can verify a key from any sender.
  */
 export const RingKeyPayload = z.object({
   clusterId: ClusterId,
   id: RingKeyId,
   check: Bytes32,
-  /** `staged`: members get it, and open with it. `active`: they seal with it, too. */
+  /** Members receive a `staged` key and decrypt with it. They also encrypt with an `active` key. */
   stage: z.enum(["staged", "active"]),
-  /** How many revocations its maker knew. It was handed to none of those nodes; later ones need a newer key. */
+  /**
+   * How many revocations the key's creator knew. None of those nodes has the key. A later revocation needs a
+   * new key.
+   */
   revocations: z.int().min(0),
   /** The same in both stages. */
   madeAt: UnixMs,
@@ -45,25 +48,25 @@ export function openRingKey(bytes: Uint8Array, authority: Authority): OpenRecord
   return openFor(RING_KEY, bytes, authority);
 }
 
-/** What a record says of a key: a one-way function of it (HKDF-SHA256), bound to cluster and ID. */
+/** Derives a key's check value with HKDF-SHA256, bound to the cluster and the key ID. */
 export function ringKeyCheck({ id, key }: RingKey, clusterId: string): Uint8Array {
   return deriveKey(key, utf8(clusterId), `cluster-os/ring-key-check/v1/${id}`);
 }
 
-/** Of two records the one with the higher version counts: newer keys above older ones, active above staged. */
+/** Orders records: a newer key wins over an older one, and active wins over staged. */
 export function ringKeyVersion({ id, stage }: Pick<RingKeyPayload, "id" | "stage">): number {
   return 2 * id + (stage === "active" ? 1 : 0);
 }
 
-/** IDs of one rotation: two servers that rotate without knowing of each other rarely choose the same one. */
+/** Each rotation picks a random ID from a range, so that concurrent rotations rarely collide. */
 const IDS_PER_ROTATION = 256;
 
-/** Which rotation an ID belongs to, for people: the key of genesis is 1. */
+/** Returns the rotation number of an ID, for display. The initial key is 1. */
 export function ringKeyNumber(id: number): number {
   return Math.floor(id / IDS_PER_ROTATION) + 1;
 }
 
-/** An ID for the key after `newest`. */
+/** Picks an ID for the key after `newest`. */
 export function nextRingKeyId(newest: number, rng: Rng): number {
   const id = ringKeyNumber(newest) * IDS_PER_ROTATION + randomInteger(rng, IDS_PER_ROTATION);
   invariant(id <= 0xffff_ffff, "sixteen million rotations are enough");

@@ -6,29 +6,29 @@ import { Bytes, ClusterId } from "./fields.ts";
 import { RingKey } from "./ring-key-record.ts";
 
 /**
- * Ring keys for one node, with the authority's records of them and of whom they exclude: who holds a key knows all
- * revocations that its maker knew, and so never hands it to those.
+ * Gossip keys for one node, with their records and the revocations. A node that receives a key therefore
+ * knows every revocation that the key's creator knew, and never forwards the key to those nodes.
  */
 export const RingHanding = z.object({
   clusterId: ClusterId,
   keys: z.array(RingKey).min(1),
   records: z.array(Bytes),
   revocations: z.array(Bytes),
-  /** Of who hands them, for a receiver that was away when that one was admitted; absent for a founder. */
+  /** The sender's admission record, for a recipient that missed it. Absent for a founder. */
   admission: Bytes.optional(),
 });
 export type RingHanding = z.infer<typeof RingHanding>;
 
 const PURPOSE = "ring-key";
 
-/** Seals ring keys to one node's sealing key. */
+/** Encrypts gossip keys to one node's sealing key. */
 export function handRingKeys(recipient: Uint8Array, handing: RingHanding, rng: Rng): Uint8Array {
   return sealTo(recipient, encodeCbor(handing), PURPOSE, rng);
 }
 
 /**
- * What is in a box of {@link handRingKeys} for this cluster. Throws a SealError or an AdmissionError. Nothing in it is
- * checked yet against what the authority signed.
+ * Decrypts a box from {@link handRingKeys} for this cluster. Throws a SealError or an AdmissionError. The
+ * content is not yet verified against the authority's records.
  */
 export function receiveRingKeys(own: AgreementKey, box: Uint8Array, clusterId: string): RingHanding {
   const handing = RingHanding.safeParse(decodeCbor(openSealed(own, box, PURPOSE)));

@@ -4,40 +4,40 @@ import { ClusterId, UnixMs } from "./fields.ts";
 import { openFor, type Authority } from "./authority.ts";
 
 /**
- * Who runs the control plane from now on. Decided in etcd, and only then signed: the record carries the decision to
- * machines that cannot ask etcd, above all to the one that was a server and returns.
+ * The current control-plane servers. The decision is made in etcd and signed afterwards. The record delivers
+ * it to nodes that cannot reach etcd, especially to a former server that returns.
  */
 export const RolesPayload = z.object({
   clusterId: ClusterId,
-  /** Counts the decisions: of two records the one with the higher epoch is in force. 0 is what was established. */
+  /** The roles epoch. The record with the higher epoch wins. Epoch 0 is the established record. */
   epoch: z.int().min(1),
   servers: z
     .array(NodeId)
     .min(1)
     .max(9)
     .refine((servers) => new Set(servers).size === servers.length, "a server is listed once"),
-  /** As etcd has it, so that all who sign this decision sign the same bytes. */
+  /** Taken from etcd, so that all servers sign identical bytes for this decision. */
   decidedAt: UnixMs,
 });
 export type RolesPayload = z.infer<typeof RolesPayload>;
 
-/** What etcd decided, which the record carries. */
+/** The decision in etcd that the record publishes. */
 export type RolesDecision = Omit<RolesPayload, "clusterId" | "servers"> & {
   readonly servers: readonly NodeId[];
 };
 
 /**
- * Epochs of one restore generation: after a recovery they go on in the next one, above whatever servers that are thought
- * lost may still decide among themselves.
+ * The number of roles epochs per restore generation. A recovery skips to the next generation, above any epoch
+ * that servers presumed dead may still decide among themselves.
  */
 export const EPOCHS_PER_GENERATION = 1_000_000;
 
-/** The restore generation an epoch of the roles belongs to: how often the control plane was recovered before it. */
+/** Returns the restore generation of a roles epoch: how often the control plane was recovered before it. */
 export function generationOf(epoch: number): number {
   return Math.floor(epoch / EPOCHS_PER_GENERATION);
 }
 
-/** The first epoch of the restore generation after that of `epoch`. */
+/** Returns the first epoch of the next restore generation. */
 export function nextGeneration(epoch: number): number {
   return (generationOf(epoch) + 1) * EPOCHS_PER_GENERATION;
 }

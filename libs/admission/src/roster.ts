@@ -11,12 +11,15 @@ export interface RosterEntry {
 }
 
 /**
- * Who is a member under which index: the founders, and what signed records say. Records may come in any order and any
- * number of times; the outcome depends only on which came. One index has one node and one node one index: of records
- * that contradict each other (which servers that ask etcd never make) founders win, then the earlier, then the lower
- * node ID; the others are refused and listed in {@link conflicts}. A revocation wins over every admission, whichever came
- * first: a revoked node never comes back; its index may be given again. Of two revocations of one node the greater
- * bytes count, as they do in gossip.
+ * The members and their indexes, derived from the founders and from signed records. The result depends only
+ * on the set of records, not on their order or repetition.
+ *
+ * Nodes and indexes map one to one. Servers that allocate through etcd never create conflicting records. If
+ * records do conflict, founders win, then the earlier record, then the lower node ID. The others are listed
+ * in {@link conflicts}.
+ *
+ * A revocation overrides every admission. A revoked node never returns, but its index may be reused. Of two
+ * revocations of one node, the greater byte string wins, as in gossip.
  */
 export class Roster {
   readonly #founders: ReadonlyMap<NodeId, number>;
@@ -33,7 +36,10 @@ export class Roster {
     this.#resolve();
   }
 
-  /** Learns an admission record; says whether it was new. Throws a RecordError or AdmissionError if it is not genuine. */
+  /**
+   * Adds an admission record and returns whether it was new. Throws a RecordError or AdmissionError if it is
+   * invalid.
+   */
   learnAdmission(bytes: Uint8Array): boolean {
     const record = openAdmission(bytes, this.#authority);
     const { nodeId, index } = record.payload;
@@ -41,13 +47,13 @@ export class Roster {
     if (this.#admissions.has(name)) return false;
     this.#admissions.set(name, record);
     const isFree = !this.#indexes.has(nodeId) && !this.#nodes.has(index) && !this.#revocations.has(nodeId);
-    // A record that contradicts no winner cannot change who wins among the others.
-    if (isFree) this.#place(nodeId, index);
+    // A record that conflicts with no current entry cannot change the other entries.
+    if (isFree) this.#assign(nodeId, index);
     else this.#resolve();
     return true;
   }
 
-  /** Learns a revocation record; says whether it was new. Throws like {@link learnAdmission}. */
+  /** Adds a revocation record and returns whether it was new. Throws like {@link learnAdmission}. */
   learnRevocation(bytes: Uint8Array): boolean {
     const record = openRevocation(bytes, this.#authority);
     const { nodeId } = record.payload;
@@ -71,17 +77,17 @@ export class Roster {
     return this.#revocations.has(nodeId);
   }
 
-  /** The revocation record that counts for a node. */
+  /** Returns the effective revocation record of a node. */
   revocationOf(nodeId: NodeId): Uint8Array | undefined {
     return this.#revocations.get(nodeId)?.bytes;
   }
 
-  /** Everybody who was a member, or asked to be one, and never will be again. */
+  /** Lists all revoked nodes, including those that only requested to join. */
   revoked(): readonly RevocationPayload[] {
     return [...this.#revocations.values()].map(({ payload }) => payload);
   }
 
-  /** Whether somebody who was revoked knew this join key, so that it admits nobody unattended. */
+  /** Whether a revoked node knew this join key. If so, it no longer admits nodes without approval. */
   isRetired(joinKeyId: string): boolean {
     return this.revoked().some(({ retiredJoinKeys }) => retiredJoinKeys.includes(joinKeyId));
   }
@@ -99,30 +105,30 @@ export class Roster {
     return this.#nodes.get(index);
   }
 
-  /** Every admitted node, by index. */
+  /** Lists the admitted nodes, ordered by index. */
   entries(): readonly RosterEntry[] {
     return [...this.#nodes]
       .sort(([left], [right]) => left - right)
       .map(([index, nodeId]) => ({ nodeId, index, isFounder: this.isFounder(nodeId) }));
   }
 
-  /** What every genuine admission record says, also of nodes that were revoked since. */
+  /** Lists all valid admission records, including those of nodes that were later revoked. */
   admissions(): readonly AdmissionPayload[] {
     return this.#ordered().map(({ payload }) => payload);
   }
 
-  /** Genuine records that were refused, since they contradict others. */
+  /** Lists validly signed records that were rejected because they conflict with others. */
   conflicts(): readonly AdmissionPayload[] {
     return this.#conflicts;
   }
 
-  /** The admission record that counts for a node; founders have none. */
+  /** Returns the effective admission record of a node. Founders have none. */
   admissionOf(nodeId: NodeId): Uint8Array | undefined {
     const index = this.#indexes.get(nodeId);
     return this.#ordered().find(({ payload }) => payload.nodeId === nodeId && payload.index === index)?.bytes;
   }
 
-  /** The signed records learnt, to be stored: a roster that learns them again is the same roster. */
+  /** Returns the signed records for storage. Adding them to a new roster restores this one. */
   records(): { readonly admissions: readonly Uint8Array[]; readonly revocations: readonly Uint8Array[] } {
     return {
       admissions: this.#ordered().map(({ bytes }) => bytes),
@@ -135,17 +141,17 @@ export class Roster {
     this.#nodes = new Map();
     this.#conflicts = [];
     for (const [nodeId, index] of this.#founders)
-      if (!this.#revocations.has(nodeId)) this.#place(nodeId, index);
+      if (!this.#revocations.has(nodeId)) this.#assign(nodeId, index);
     for (const { payload } of this.#ordered()) {
       if (this.#revocations.has(payload.nodeId)) continue;
       const isSame = this.#indexes.get(payload.nodeId) === payload.index;
       if (isSame) continue;
       if (this.#indexes.has(payload.nodeId) || this.#nodes.has(payload.index)) this.#conflicts.push(payload);
-      else this.#place(payload.nodeId, payload.index);
+      else this.#assign(payload.nodeId, payload.index);
     }
   }
 
-  #place(nodeId: NodeId, index: number): void {
+  #assign(nodeId: NodeId, index: number): void {
     this.#indexes.set(nodeId, index);
     this.#nodes.set(index, nodeId);
   }

@@ -52,18 +52,18 @@ function logOf(all: readonly AuditEvent[], signer = authority): Uint8Array[] {
 describe("the audit log", () => {
   const log = logOf(events);
 
-  it("is whole as it was written", () => {
-    const verdict = verifyAudit(genesis, log, log.at(-1));
-    expect(verdict.isWhole).to.equal(true);
-    expect(verdict.entries.map(({ event }) => event)).to.deep.equal(events);
+  it("verifies an unmodified log", () => {
+    const result = verifyAudit(genesis, log, log.at(-1));
+    expect(result.isWhole).to.equal(true);
+    expect(result.entries.map(({ event }) => event)).to.deep.equal(events);
     expect(verifyAudit(genesis, []).isWhole).to.equal(true);
     expect(openAuditEntry(log[1]!, source).payload.sequence).to.equal(2);
   });
 
-  it("takes every kind of event, tells it in words of its own, and tells one from another", () => {
+  it("stores every kind of event, with a distinct description and deduplication key", () => {
     const all = [...events, ...laterEvents];
-    const verdict = verifyAudit(genesis, logOf(all));
-    expect(verdict.entries.map(({ event }) => event)).to.deep.equal(all);
+    const result = verifyAudit(genesis, logOf(all));
+    expect(result.entries.map(({ event }) => event)).to.deep.equal(all);
     expect(new Set(all.map(auditSubject)).size).to.equal(all.length);
     const words = all.map(describeAuditEvent);
     expect(new Set(words).size).to.equal(all.length);
@@ -73,7 +73,7 @@ describe("the audit log", () => {
     );
   });
 
-  it("knows a serving founder before it has any entry, and clears nobody where one is missing", () => {
+  it("counts a founding server in an empty log, and every node in a log with a gap", () => {
     const empty = verifyAudit(genesis, []);
     expect(mayHaveServed(alice.identity.nodeId, genesis, empty)).to.equal(true);
     expect(mayHaveServed(carol.identity.nodeId, genesis, empty)).to.equal(false);
@@ -86,61 +86,66 @@ describe("the audit log", () => {
   const flipped = new Uint8Array(log[3]!).with(40, 1);
   const table = [
     {
-      name: "an entry that is missing",
+      name: "a missing entry",
       entries: [...log.slice(0, 2), undefined, ...log.slice(3)],
       at: 3,
       reason: "missing",
     },
     {
-      name: "an entry that was taken out",
+      name: "a removed entry",
       entries: log.toSpliced(2, 1),
       at: 3,
       reason: "claims to be entry 4",
     },
     {
-      name: "an entry that was put in twice",
+      name: "a duplicated entry",
       entries: log.toSpliced(2, 0, log[1]!),
       at: 3,
       reason: "claims to be entry 2",
     },
     {
-      name: "two that changed places",
+      name: "swapped entries",
       entries: log.with(1, log[2]!).with(2, log[1]!),
       at: 2,
       reason: "entry 3",
     },
     {
-      name: "an entry that was written anew",
+      name: "a rewritten entry",
       entries: log.with(2, other[2]!),
       at: 4,
       reason: "does not link to the previous entry",
     },
     {
-      name: "an entry by somebody else",
+      name: "an entry from another signer",
       entries: log.with(1, forged[1]!),
       at: 2,
       reason: "failed verification",
     },
-    { name: "a bit that flipped", entries: log.with(3, flipped), at: 4, reason: "failed verification" },
-    { name: "rubbish", entries: log.with(0, Uint8Array.of(1, 2, 3)), at: 1, reason: "failed verification" },
-    { name: "an end that was cut off", entries: log.slice(0, 4), at: 5, reason: "members know of entry 6" },
+    { name: "a flipped bit", entries: log.with(3, flipped), at: 4, reason: "failed verification" },
     {
-      name: "an end that was written anew",
+      name: "malformed bytes",
+      entries: log.with(0, Uint8Array.of(1, 2, 3)),
+      at: 1,
+      reason: "failed verification",
+    },
+    { name: "a truncated log", entries: log.slice(0, 4), at: 5, reason: "members know of entry 6" },
+    {
+      name: "a rewritten tail",
       entries: [...log.slice(0, 2), ...other.slice(2)],
       at: 6,
       reason: "a different entry with this number",
     },
   ];
   for (const { name, entries, at, reason } of table) {
-    it(`names the first entry that is broken: ${name}`, () => {
-      const verdict = verifyAudit(genesis, entries, log.at(-1));
-      if (verdict.isWhole) throw new Error("it was found whole");
-      expect(verdict.brokenAt).to.equal(at);
-      expect(verdict.reason).to.include(reason);
+    it(`reports the first broken entry: ${name}`, () => {
+      const result = verifyAudit(genesis, entries, log.at(-1));
+      if (result.isWhole) throw new Error("verification succeeded");
+      expect(result.brokenAt).to.equal(at);
+      expect(result.reason).to.include(reason);
     });
   }
 
-  it("notices any change of any byte", () => {
+  it("detects a change to any byte", () => {
     const change = fc.record({
       entry: fc.nat(log.length - 1),
       place: fc.nat(1_000),
@@ -150,15 +155,15 @@ describe("the audit log", () => {
       fc.property(change, ({ entry, place, by }) => {
         const bytes = log[entry]!;
         const at = place % bytes.length;
-        const verdict = verifyAudit(genesis, log.with(entry, bytes.with(at, bytes[at]! ^ by)));
-        expect(verdict.isWhole).to.equal(false);
-        expect(!verdict.isWhole && verdict.brokenAt).to.equal(entry + 1);
+        const result = verifyAudit(genesis, log.with(entry, bytes.with(at, bytes[at]! ^ by)));
+        expect(result.isWhole).to.equal(false);
+        expect(!result.isWhole && result.brokenAt).to.equal(entry + 1);
       }),
       { numRuns: 100 },
     );
   });
 
-  it("has one entry of each thing that was decided", () => {
+  it("gives each decision one deduplication key", () => {
     expect(new Set(events.map(auditSubject)).size).to.equal(events.length);
     expect(auditSubject({ kind: "admission", nodeId: carol.identity.nodeId, index: 9 })).to.equal(
       auditSubject(events[1]!),

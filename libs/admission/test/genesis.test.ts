@@ -14,7 +14,7 @@ const GENESIS = { name: "genesis", version: 1, payload: GenesisPayload };
 const smallOrder = NodeId.parse(`ed25519:01${"00".repeat(31)}`);
 
 describe("genesis record", () => {
-  it("opens to what was founded, under the ID that is its hash", () => {
+  it("round-trips, and its hash is the cluster ID", () => {
     const genesis = genesisOf();
     const opened = openGenesis(genesis.bytes);
     expect(opened.payload.founders).to.deep.equal([alice.founder, bob.founder]);
@@ -24,7 +24,7 @@ describe("genesis record", () => {
     expect(genesisOf({ createdAt: 1 }).clusterId).to.not.equal(opened.clusterId);
   });
 
-  it("hands the ring key to every founder and the authority key to servers alone", () => {
+  it("gives the gossip key to every founder and the authority key only to servers", () => {
     const genesis = genesisOf();
     const ringKey = { id: 1, key: new Uint8Array(32).fill(7) };
     expect(openFounderSecrets(genesis, alice.identity.nodeId, alice.sealing)).to.deep.equal({
@@ -34,7 +34,7 @@ describe("genesis record", () => {
     expect(openFounderSecrets(genesis, bob.identity.nodeId, bob.sealing)).to.deep.equal({ ringKey });
   });
 
-  it("opens its secrets for nobody else", () => {
+  it("does not reveal its secrets to other nodes", () => {
     const genesis = genesisOf();
     expect(() => openFounderSecrets(genesis, alice.identity.nodeId, bob.sealing)).to.throw(SealError);
     expect(() => openFounderSecrets(genesis, carol.identity.nodeId, carol.sealing)).to.throw(
@@ -61,7 +61,7 @@ describe("genesis record", () => {
       reason: "server twice",
     },
     {
-      name: "a server that is no founder",
+      name: "a server that is not a founder",
       payload: { ...good, servers: [carol.founder.nodeId] },
       reason: "not a founder",
     },
@@ -78,12 +78,12 @@ describe("genesis record", () => {
     },
   ];
   for (const { name, payload, reason } of refused) {
-    it(`refuses ${name}`, () => {
+    it(`rejects ${name}`, () => {
       expect(() => openGenesis(signRecord(GENESIS, payload, authority))).to.throw(AdmissionError, reason);
     });
   }
 
-  it("refuses what is malformed or altered", () => {
+  it("rejects a malformed or altered record", () => {
     expect(() => openGenesis(signRecord(GENESIS, { ...good, founders: [] }, authority))).to.throw(
       RecordError,
       "malformed",
@@ -93,7 +93,7 @@ describe("genesis record", () => {
     expect(() => openGenesis(altered)).to.throw(RecordError);
   });
 
-  it("is made with whatever sealing keys the founders have", () => {
+  it("works with any sealing key of a founder", () => {
     const sealing = generateAgreementKey(seededRng(5));
     const founder = { ...carol.founder, sealingKey: sealing.publicKey };
     const genesis = genesisOf({ founders: [founder], servers: [founder.nodeId], rng });

@@ -18,11 +18,11 @@ import {
 } from "../src/index.ts";
 import { alice, authority, carol, genesisOf } from "./support.ts";
 
-const folder = join(import.meta.dirname, "golden");
+const directory = join(import.meta.dirname, "golden");
 const genesis = genesisOf();
 const { clusterId } = genesis;
 
-/** These bytes are on disks and on the wire for ever: a change here is a new record version, not a new golden file. */
+/** These bytes are released formats. A change needs a new record version, not a new golden file. */
 const records: Readonly<Record<string, Uint8Array>> = {
   genesis: genesis.bytes,
   admission: signAdmission(
@@ -103,13 +103,13 @@ const records: Readonly<Record<string, Uint8Array>> = {
 
 describe("wire format", () => {
   for (const [name, bytes] of Object.entries(records)) {
-    it(`of ${name} is byte for byte what it was`, () => {
-      const path = join(folder, `${name}.hex`);
+    it(`of ${name} is unchanged`, () => {
+      const path = join(directory, `${name}.hex`);
       const text = `${toHex(bytes)
         .replace(/(.{96})/g, "$1\n")
         .trimEnd()}\n`;
       if (process.env["UPDATE_GOLDEN"]) {
-        mkdirSync(folder, { recursive: true });
+        mkdirSync(directory, { recursive: true });
         writeFileSync(path, text);
       }
       expect(text).to.equal(readFileSync(path, "utf8"));

@@ -8,42 +8,47 @@ const [a, b, c] = [alice.identity.nodeId, bob.identity.nodeId, carol.identity.no
 
 const ROWS: readonly {
   readonly name: string;
-  /** Node IDs by index, as the API has them and as records say. */
+  /** Node IDs by index, according to the API and to the signed records. */
   readonly taken?: Readonly<Record<number, NodeId>>;
   readonly admitted?: Readonly<Record<number, NodeId>>;
   readonly plan: IndexPlan;
 }[] = [
-  { name: "nobody has one", plan: { kind: "take", index: 1 } },
-  { name: "the lowest that is free", taken: { 1: a, 3: b }, plan: { kind: "take", index: 2 } },
-  { name: "it has one", taken: { 1: a, 3: c }, plan: { kind: "given", index: 3 } },
+  { name: "takes index 1 if none is allocated", plan: { kind: "take", index: 1 } },
+  { name: "takes the lowest free index", taken: { 1: a, 3: b }, plan: { kind: "take", index: 2 } },
+  { name: "keeps an existing index", taken: { 1: a, 3: c }, plan: { kind: "given", index: 3 } },
   {
-    name: "etcd forgot whose one is, and a signed record did not",
+    name: "skips an index that only a signed record allocates",
     taken: { 1: a },
     admitted: { 1: a, 2: b },
     plan: { kind: "take", index: 3 },
   },
   {
-    name: "etcd forgot its own",
+    name: "retakes its own index if etcd lost it",
     taken: { 1: a },
     admitted: { 1: a, 3: c },
     plan: { kind: "take", index: 3 },
   },
   {
-    name: "etcd gave it one that a signed record gives to another",
+    name: "gives up an index that a signed record allocates to another node",
     taken: { 2: c },
     admitted: { 2: b },
     plan: { kind: "take", index: 1 },
   },
   {
-    name: "etcd gave its own to another",
+    name: "keeps its signed index even if etcd lists another node",
     taken: { 2: b },
     admitted: { 2: c },
     plan: { kind: "given", index: 2 },
   },
-  { name: "all are taken", taken: { 1: a, 2: b }, admitted: { 3: a, 4: b }, plan: { kind: "none-left" } },
+  {
+    name: "reports that all indexes are taken",
+    taken: { 1: a, 2: b },
+    admitted: { 3: a, 4: b },
+    plan: { kind: "none-left" },
+  },
 ];
 
-describe("the index of a machine that is admitted", () => {
+describe("planIndex", () => {
   const facts = ({
     taken = {},
     admitted = {},
@@ -57,7 +62,7 @@ describe("the index of a machine that is admitted", () => {
   for (const { name, plan, ...known } of ROWS)
     it(name, () => expect(planIndex(facts(known))).to.deep.equal(plan));
 
-  it("is nobody else's, whoever was faster", () => {
+  it("never allocates another node's index", () => {
     const owners = fc.dictionary(fc.constantFrom("1", "2", "3", "4"), fc.constantFrom(a, b, c));
     fc.assert(
       fc.property(owners, owners, (taken, admitted) => {

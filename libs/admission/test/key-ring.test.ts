@@ -30,7 +30,7 @@ const ringOf = (keys: readonly RingKey[], records: readonly Uint8Array[] = []): 
   new KeyRing(trust, { keys, records });
 
 describe("key ring", () => {
-  it("seals with the key of genesis until another is active", () => {
+  it("encrypts with the initial key until another is active", () => {
     const genesis = ringOf([GENESIS]);
     const staged = genesis.with({ keys: [key(300)], records: [record(key(300), "staged")] });
     const active = staged.with({ records: [record(key(300), "active")] });
@@ -45,7 +45,7 @@ describe("key ring", () => {
     ]);
   });
 
-  it("knows that it lacks a key that was announced, and goes on with what it has", () => {
+  it("detects a missing announced key and keeps using the current one", () => {
     const behind = ringOf([GENESIS]).with({ records: [record(key(300), "active")] });
     expect(behind.isBehind).to.equal(true);
     expect(behind.sealing).to.deep.equal(GENESIS);
@@ -53,19 +53,23 @@ describe("key ring", () => {
   });
 
   const refused: readonly { name: string; keys: RingKey[]; records: Uint8Array[] }[] = [
-    { name: "a key without the authority's word", keys: [key(300)], records: [] },
-    { name: "a key under the ID of genesis's", keys: [key(1, 9)], records: [] },
-    { name: "another key than the record is of", keys: [key(300, 9)], records: [record(key(300), "active")] },
+    { name: "a key without a record", keys: [key(300)], records: [] },
+    { name: "a key with the ID of the initial key", keys: [key(1, 9)], records: [] },
+    {
+      name: "a key that does not match its record",
+      keys: [key(300, 9)],
+      records: [record(key(300), "active")],
+    },
   ];
   for (const { name, keys, records } of refused) {
-    it(`leaves out ${name}`, () => {
+    it(`ignores ${name}`, () => {
       const ring = ringOf([GENESIS]).with({ keys, records });
       expect(ring.contents.keys).to.deep.equal([GENESIS]);
       expect(ring.sealing).to.deep.equal(GENESIS);
     });
   }
 
-  it("refuses a record by another than the authority, and of another cluster", () => {
+  it("rejects a record from another signer or another cluster", () => {
     const foreign = record(key(300), "active", generateSigningKey(seededRng(8)));
     expect(() => ringOf([GENESIS]).with({ records: [foreign] })).to.throw("an unexpected key");
     expect(() => openRingKey(record(key(300), "active"), { ...trust, clusterId: "0".repeat(32) })).to.throw(
@@ -75,7 +79,7 @@ describe("key ring", () => {
     expect(() => ringOf([])).to.throw(AdmissionError, "none of the ring keys");
   });
 
-  it("is the same whatever the order in which keys and records came", () => {
+  it("does not depend on the order of keys and records", () => {
     const rotations = [300, 301, 700].map((id) => key(id));
     const pieces = rotations.flatMap((one) => [
       { keys: [one] },
@@ -86,7 +90,7 @@ describe("key ring", () => {
     const expected = ringOf([GENESIS]).with(all);
     fc.assert(
       fc.property(fc.nat(), (seed) => {
-        // A key without its record is left out, so what was handed comes again, as it does from members.
+        // A key that arrives before its record is ignored, so deliver everything twice, as members do.
         const order = shuffled(seededRng(seed), pieces);
         const ring = [...order, ...order].reduce((before, piece) => before.with(piece), ringOf([GENESIS]));
         expect(ring.contents).to.deep.equal(expected.contents);
@@ -96,7 +100,7 @@ describe("key ring", () => {
     );
   });
 
-  it("numbers rotations from 1, whatever ID each chose", () => {
+  it("numbers rotations from 1, regardless of their random IDs", () => {
     const first = nextRingKeyId(1, seededRng(1));
     const second = nextRingKeyId(first, seededRng(2));
     expect([1, first, second].map(ringKeyNumber)).to.deep.equal([1, 2, 3]);
@@ -104,8 +108,8 @@ describe("key ring", () => {
   });
 });
 
-describe("handed ring keys", () => {
-  it("open for one node of one cluster", () => {
+describe("gossip key transfer", () => {
+  it("decrypts only for one node of one cluster", () => {
     const handing = { clusterId, keys: [key(4)], records: [], revocations: [] };
     const box = handRingKeys(carol.sealing.publicKey, handing, seededRng(1));
     expect(receiveRingKeys(carol.sealing, box, clusterId)).to.deep.equal(handing);

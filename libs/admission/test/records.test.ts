@@ -17,7 +17,7 @@ const source = { clusterId, authorityKey: authority.publicKey };
 const admission = { clusterId, nodeId: carol.identity.nodeId, index: 3, admittedAt: 5 };
 
 describe("records signed by the authority", () => {
-  it("open to what was signed", () => {
+  it("round-trip", () => {
     expect(openAdmission(signAdmission(admission, authority), source).payload).to.deep.equal(admission);
     const revocation = { clusterId, nodeId: carol.identity.nodeId, revokedAt: 6, retiredJoinKeys: [] };
     expect(openRevocation(signRevocation(revocation, authority), source).payload).to.deep.equal(revocation);
@@ -32,14 +32,14 @@ describe("records signed by the authority", () => {
     );
   });
 
-  it("count only when the authority of this cluster signed them", () => {
+  it("are valid only if this cluster's authority signed them", () => {
     const forged = signAdmission(admission, alice.identity);
     expect(() => openAdmission(forged, source)).to.throw(RecordError, "an unexpected key");
     const foreign = signAdmission({ ...admission, clusterId: "0".repeat(32) }, authority);
     expect(() => openAdmission(foreign, source)).to.throw(AdmissionError, "belongs to cluster 0000");
   });
 
-  it("do not pass for each other", () => {
+  it("are not accepted as another record type", () => {
     const revocation = signRevocation(
       { clusterId, nodeId: carol.identity.nodeId, revokedAt: 6, retiredJoinKeys: [] },
       authority,

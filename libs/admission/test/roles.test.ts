@@ -13,17 +13,17 @@ const payload = {
 };
 
 describe("roles record", () => {
-  it("opens as it was signed, and all who sign a decision sign the same bytes", () => {
+  it("round-trips, and signing is deterministic", () => {
     const bytes = signRoles(payload, authority);
     expect(openRoles(bytes, trusted).payload).to.deep.equal(payload);
     expect(signRoles({ ...payload }, authority)).to.deep.equal(bytes);
   });
 
-  it("is the authority's alone", () => {
+  it("must be signed by the authority", () => {
     expect(() => openRoles(signRoles(payload, generateSigningKey(rng)), trusted)).to.throw(RecordError);
   });
 
-  it("of another cluster is refused", () => {
+  it("is rejected if it belongs to another cluster", () => {
     const bytes = signRoles({ ...payload, clusterId: "0".repeat(32) }, authority);
     expect(() => openRoles(bytes, trusted)).to.throw(AdmissionError, "belongs to cluster");
   });
@@ -31,9 +31,9 @@ describe("roles record", () => {
   for (const [what, change] of [
     ["no server", { servers: [] }],
     ["one server twice", { servers: [alice.identity.nodeId, alice.identity.nodeId] }],
-    ["epoch 0, which is what was established", { epoch: 0 }],
+    ["epoch 0, which is reserved for the established record", { epoch: 0 }],
   ] as const) {
-    it(`with ${what} is refused`, () => {
+    it(`is rejected with ${what}`, () => {
       const bad = {
         ...payload,
         ...change,

@@ -14,7 +14,7 @@ const OTHER_KEY = "fedcba9876543210";
 const revoke = (node: typeof alice, revokedAt = 9, retiredJoinKeys: string[] = []) =>
   signRevocation({ clusterId, nodeId: node.identity.nodeId, revokedAt, retiredJoinKeys }, authority);
 
-/** Whichever of the two it is. */
+/** Adds an admission or a revocation record. */
 function learn(roster: Roster, bytes: Uint8Array): void {
   try {
     roster.learnAdmission(bytes);
@@ -24,7 +24,7 @@ function learn(roster: Roster, bytes: Uint8Array): void {
 }
 
 describe("roster", () => {
-  it("begins with the founders", () => {
+  it("starts with the founders", () => {
     const roster = new Roster(genesis);
     expect(roster.entries()).to.deep.equal([
       { nodeId: alice.identity.nodeId, index: 1, isFounder: true },
@@ -33,7 +33,7 @@ describe("roster", () => {
     expect(roster.isAdmitted(carol.identity.nodeId)).to.equal(false);
   });
 
-  it("learns a record once", () => {
+  it("adds a record only once", () => {
     const roster = new Roster(genesis);
     const record = admit(carol, 3);
     expect(roster.learnAdmission(record)).to.equal(true);
@@ -44,7 +44,7 @@ describe("roster", () => {
     expect(roster.admissionOf(alice.identity.nodeId)).to.equal(undefined);
   });
 
-  it("refuses a second node for an index, and a second index for a node", () => {
+  it("rejects a second node for an index, and a second index for a node", () => {
     const roster = new Roster(genesis);
     roster.learnAdmission(admit(carol, 3, 5));
     roster.learnAdmission(admit(dave, 3, 6));
@@ -55,7 +55,7 @@ describe("roster", () => {
     expect(roster.conflicts()).to.have.length(3);
   });
 
-  it("drops a revoked node for ever, and its index may be given again", () => {
+  it("removes a revoked node permanently and frees its index", () => {
     const roster = new Roster(genesis);
     roster.learnAdmission(admit(carol, 3));
     expect(roster.learnRevocation(revoke(carol))).to.equal(true);
@@ -72,12 +72,12 @@ describe("roster", () => {
   const orders = [
     { name: "before its admission", steps: [revoke(carol), admit(carol, 3)] },
     { name: "after its admission", steps: [admit(carol, 3), revoke(carol)] },
-    { name: "and admitted anew", steps: [admit(carol, 3), revoke(carol), admit(carol, 4, 50)] },
-    { name: "never admitted", steps: [revoke(carol)] },
-    { name: "twice, with different words", steps: [revoke(carol, 9), revoke(carol, 10), admit(carol, 3)] },
+    { name: "and admitted again", steps: [admit(carol, 3), revoke(carol), admit(carol, 4, 50)] },
+    { name: "without being admitted", steps: [revoke(carol)] },
+    { name: "twice, with different records", steps: [revoke(carol, 9), revoke(carol, 10), admit(carol, 3)] },
   ];
   for (const { name, steps } of orders) {
-    it(`a revocation wins: of a node revoked ${name}`, () => {
+    it(`excludes a node that was revoked ${name}`, () => {
       const roster = new Roster(genesis);
       for (const bytes of steps) learn(roster, bytes);
       expect(roster.isAdmitted(carol.identity.nodeId)).to.equal(false);
@@ -86,7 +86,7 @@ describe("roster", () => {
     });
   }
 
-  it("knows the join keys that revoked nodes knew", () => {
+  it("retires the join keys that revoked nodes knew", () => {
     const roster = new Roster(genesis);
     expect(roster.isRetired(KEY)).to.equal(false);
     roster.learnRevocation(revoke(carol, 9, [KEY]));
@@ -100,7 +100,7 @@ describe("roster", () => {
     ]);
   });
 
-  it("believes nobody but the authority", () => {
+  it("trusts only the authority", () => {
     const forged = signAdmission(
       { clusterId, nodeId: carol.identity.nodeId, index: 3, admittedAt: 5 },
       alice.identity,
@@ -108,7 +108,7 @@ describe("roster", () => {
     expect(() => new Roster(genesis).learnAdmission(forged)).to.throw(RecordError);
   });
 
-  it("is the same whatever order records come in and however often", () => {
+  it("does not depend on the order or repetition of records", () => {
     const nodes = [carol, dave, testNode(5), testNode(6)];
     const statement = fc.oneof(
       fc.record({
