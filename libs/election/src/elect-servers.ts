@@ -2,35 +2,35 @@ import type { NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
 import { voterCount } from "./voter-count.ts";
 
-/** An admitted node; a removed one is not listed. */
+/** An admitted node. Removed nodes are not listed. */
 export interface ElectionMember {
   readonly nodeId: NodeId;
   readonly isAlive: boolean;
 }
 
 export interface ElectionPolicy {
-  /** Servers wanted for a number of members; odd. */
+  /** Returns the target number of servers for a cluster size. It must be odd. */
   readonly voterCount: (size: number) => number;
-  /** Lower is served by first; equal ranks go by node ID. */
+  /** A lower rank is chosen first. The node ID breaks ties. */
   readonly rank: (nodeId: NodeId) => number;
-  /** Where a node stands, if that is known: of equals, those come first whose zone has the fewest servers. */
+  /** Returns a node's zone, if known. Nodes in the zone with the fewest servers are preferred. */
   readonly zone: (nodeId: NodeId) => string | undefined;
 }
 
 export interface ElectionRequest {
   /** In any order. */
   readonly members: readonly ElectionMember[];
-  /** Who serves now, in any order; nodes that are no members are dropped. */
+  /** The current servers, in any order. Nodes that are not members are dropped. */
   readonly current: readonly NodeId[];
   readonly policy?: Partial<ElectionPolicy>;
 }
 
 export interface ElectionResult {
-  /** Who is to serve, by rank and node ID. */
+  /** The chosen servers, ordered by rank and node ID. */
   readonly servers: readonly NodeId[];
-  /** What differs from `current`, each with a reason for the log. */
+  /** The differences from `current`, each with a reason for the log. */
   readonly changes: readonly ServerChange[];
-  /** What the policy wants for this number of members; fewer serve while fewer are alive. */
+  /** The policy's target for this cluster size. There are fewer servers if too few nodes are alive. */
   readonly wanted: number;
 }
 
@@ -41,9 +41,9 @@ export interface ServerChange {
 }
 
 /**
- * Who is to serve. Sticky: a live server stays unless there are too many. A dead one is replaced when a live candidate
- * exists, and stays listed when none does. The number of live servers only grows to odd numbers. The same for every
- * order of the arguments, so that all who ask with the same view get the same answer.
+ * Chooses the servers. A live server stays unless there are too many. A dead server is replaced if a live
+ * candidate exists, and otherwise stays listed. The number of live servers grows only to odd numbers. The
+ * result does not depend on the order of the inputs, so all nodes with the same view agree.
  */
 export function electServers(request: ElectionRequest): ElectionResult {
   const election = prepare(request);
@@ -51,23 +51,23 @@ export function electServers(request: ElectionRequest): ElectionResult {
   const count = Math.max(live.length, Math.min(wanted, largestOdd(live.length + candidates.length)));
   const added = spread(election, count - live.length);
   const kept = live.slice(0, wanted);
-  // The dead keep their seats only if nobody else could take one: while a dead member is listed, none can join.
+  // Dead servers stay only if there is no candidate, because no node can join while a dead member is listed.
   const waiting = candidates.length > 0 ? [] : dead.slice(0, wanted - kept.length);
   const servers = [...kept, ...waiting, ...added].sort(election.order);
   return { servers, wanted, changes: changes(request, election, servers) };
 }
 
-/** So many candidates, each of the zone that has the fewest servers by then. */
+/** Picks `count` candidates, each from the zone that has the fewest servers so far. */
 function spread({ candidates, live, zone }: Election, count: number): readonly NodeId[] {
   const chosen: NodeId[] = [];
-  const crowd = (nodeId: NodeId): number => {
+  const zoneSize = (nodeId: NodeId): number => {
     const own = zone(nodeId);
     return own === undefined ? 0 : [...live, ...chosen].filter((other) => zone(other) === own).length;
   };
   while (chosen.length < count) {
     const left = candidates.filter((nodeId) => !chosen.includes(nodeId));
-    const fewest = Math.min(...left.map(crowd));
-    chosen.push(left.find((nodeId) => crowd(nodeId) === fewest) as NodeId);
+    const fewest = Math.min(...left.map(zoneSize));
+    chosen.push(left.find((nodeId) => zoneSize(nodeId) === fewest) as NodeId);
   }
   return chosen;
 }

@@ -1,6 +1,6 @@
 /**
- * What makes a node a worse control-plane server than an ordinary PC, and by how much. The classes are coarse, so that
- * equal machines get equal penalties.
+ * What makes a node a worse control-plane server than an ordinary PC, and by how much. The classes are
+ * coarse, so that identical hardware gets equal penalties.
  */
 const PENALTIES = {
   wifi: 1,
@@ -12,10 +12,10 @@ const PENALTIES = {
 } as const;
 export type ServerLimit = keyof typeof PENALTIES;
 
-/** The limits that a node reports. No report counts as an ordinary PC, and unknown words are ignored. */
+/** The limits that a node reports. No report counts as an ordinary PC, and unknown values are ignored. */
 export type ServerLimits = readonly string[] | undefined;
 
-/** Nodes with a lower penalty serve first. */
+/** Nodes with a lower penalty are chosen first. */
 export function serverPenalty(limits: ServerLimits): number {
   return Object.entries(PENALTIES)
     .filter(([limit]) => limits?.includes(limit))
@@ -31,7 +31,10 @@ export function isOptedOut(limits: ServerLimits): boolean {
   return limits?.includes("opted-out") ?? false;
 }
 
-/** Whether the node should serve only for lack of a better one. WiFi and a hard disk together do not make it so. */
+/**
+ * Whether the node should be a server only if there is no better one. WiFi plus a hard disk is not enough for
+ * that.
+ */
 export function isUnfit(limits: ServerLimits): boolean {
   return serverPenalty(limits) >= PENALTIES["low-memory"];
 }
@@ -41,7 +44,7 @@ export function isFit(limits: ServerLimits): boolean {
   return limits !== undefined && serverPenalty(limits) <= PENALTIES.wifi;
 }
 
-/** kubeadm's preflight check refuses a control-plane node with less memory. */
+/** kubeadm's preflight check rejects a control-plane node with less memory. */
 const KUBEADM_MINIMUM_BYTES = 1_700 * 2 ** 20;
 /** A 4 GB machine stays above this, even with shared graphics memory. */
 const LOW_MEMORY_BYTES = 2.5 * 2 ** 30;

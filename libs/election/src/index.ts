@@ -1,4 +1,4 @@
-/** Which members serve the control plane: a pure, sticky function of who is a member, who is alive and who serves. */
+/** Pure functions that choose the control-plane servers from the members, their health and the current servers. */
 export * from "./autopilot/index.ts";
 export * from "./elect-servers.ts";
 export * from "./fitness.ts";

@@ -1,4 +1,4 @@
-/** How many members a cluster has at least that has three servers, and five. */
+/** The minimum cluster sizes for three and for five servers. */
 export interface VoterThresholds {
   readonly three: number;
   readonly five: number;
@@ -7,8 +7,9 @@ export interface VoterThresholds {
 export const DEFAULT_VOTER_THRESHOLDS: VoterThresholds = { three: 3, five: 7 };
 
 /**
- * How many control-plane servers a cluster of `size` members wants: 1, 3 or 5, and at most `most`. Always odd, since an even number
- * tolerates no more losses than the odd one below it; two machines have one server, and losing it stops the API.
+ * Returns the target number of control-plane servers for `size` members: 1, 3 or 5, and at most `most`. It is
+ * always odd, because an even number tolerates no more failures than the odd number below it. Two nodes
+ * therefore have one server, and its failure stops the API.
  */
 export function voterCount(
   size: number,

@@ -12,30 +12,30 @@ import {
 const id = (number: number): NodeId => nodeIdOf(new Uint8Array(32).fill(number));
 const numberOf = (nodeId: NodeId): number => Number.parseInt(nodeId.slice(-2), 16);
 
-/** In seconds; the plan is asked at 1000. */
+/** The time of the plan. All times in the cases are in seconds. */
 const NOW = 1_000;
 
 interface Case {
   readonly name: string;
-  /** All machines: their numbers, by default well for long. */
+  /** The numbers of all nodes. By default they have been healthy since time 0. */
   readonly nodes: readonly number[];
-  /** Those that are failed, and since when. */
+  /** Failed nodes, with the time of their failure. */
   readonly failed?: Readonly<Record<number, number>>;
-  /** Those that are well, but not for long: since when. */
-  readonly young?: Readonly<Record<number, number>>;
-  /** Those whose Kubernetes is older than the servers'. */
+  /** Nodes that recently became healthy, with the time. */
+  readonly healthySince?: Readonly<Record<number, number>>;
+  /** Nodes whose Kubernetes is older than the servers'. */
   readonly outdated?: readonly number[];
   readonly retiring?: readonly number[];
-  /** Those of them that a person lets go although nobody takes their place. */
-  readonly anyway?: readonly number[];
+  /** Retiring nodes whose demotion an administrator forced. */
+  readonly forced?: readonly number[];
   readonly zones?: Readonly<Record<number, string>>;
   readonly setbacks?: Readonly<Record<number, number>>;
   readonly servers: readonly number[];
   /** By default the servers. */
   readonly voters?: readonly number[];
   readonly learners?: readonly number[];
-  /** Voters that do not answer, and since when. */
-  readonly silent?: Readonly<Record<number, number>>;
+  /** Unresponsive voters, with the time at which they stopped responding. */
+  readonly unresponsive?: Readonly<Record<number, number>>;
   readonly rolesSince?: number;
   readonly pause?: string;
   readonly maxVoters?: number;
@@ -49,115 +49,120 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    name: "one machine serves alone",
+    name: "a single node is the server",
     nodes: [1],
     servers: [1],
     action: "none",
     reason: "the control plane needs no changes",
   },
   {
-    name: "two machines keep one voter, and it is said",
+    name: "two nodes keep one voter, with an explanation",
     nodes: [1, 2],
     servers: [1],
     action: "none",
     reason: "a cluster of two nodes has one voter, because two voters would not survive a failure either",
   },
   {
-    name: "a third machine makes two voters for a step",
+    name: "a third node first leads to two voters",
     nodes: [1, 2, 3],
     servers: [1],
     action: "promote 2",
   },
-  { name: "and then three", nodes: [1, 2, 3], servers: [1, 2], action: "promote 3" },
+  { name: "two voters then grow to three", nodes: [1, 2, 3], servers: [1, 2], action: "promote 3" },
   {
-    name: "not begun before both can",
+    name: "growth waits until both candidates are ready",
     nodes: [1, 2, 3],
-    young: { 3: 990 },
+    healthySince: { 3: 990 },
     servers: [1],
     action: "none",
     reason: "this cluster wants 3 voters, but one more worker is too few: it would make an even number",
     waitUntil: 1_020,
   },
-  { name: "seven machines want five", nodes: [1, 2, 3, 4, 5, 6, 7], servers: [1, 2, 3], action: "promote 4" },
   {
-    name: "no more than the maximum",
+    name: "seven nodes need five voters",
+    nodes: [1, 2, 3, 4, 5, 6, 7],
+    servers: [1, 2, 3],
+    action: "promote 4",
+  },
+  {
+    name: "the maximum limits the voters",
     nodes: [1, 2, 3, 4, 5, 6, 7],
     servers: [1, 2, 3],
     maxVoters: 3,
     action: "none",
   },
   {
-    name: "too many: the highest index goes",
+    name: "with too many voters, the highest index is demoted",
     nodes: [1, 2, 3, 4],
     servers: [1, 2, 3, 4],
     action: "demote 4",
   },
-  { name: "a cluster of two with three voters shrinks", nodes: [1, 2], servers: [1, 2], action: "demote 2" },
+  { name: "a cluster of two shrinks to one voter", nodes: [1, 2], servers: [1, 2], action: "demote 2" },
   {
-    name: "a lost server waits for its grace",
+    name: "a failed server is kept during the grace period",
     nodes: [1, 2, 3, 4],
     failed: { 3: 900 },
     servers: [1, 2, 3],
-    silent: { 3: 900 },
+    unresponsive: { 3: 900 },
     action: "none",
     reason: `${nodeName(id(3))} is not responding; waiting for it to return`,
     waitUntil: 1_200,
   },
   {
-    name: "after its grace a worker takes its place",
+    name: "a worker replaces a failed server after the grace period",
     nodes: [1, 2, 3, 4],
     failed: { 3: 700 },
     servers: [1, 2, 3],
-    silent: { 3: 700 },
+    unresponsive: { 3: 700 },
     action: "replace 3 by 4",
   },
   {
-    name: "a server whose etcd is gone counts as lost though its machine lives",
+    name: "a server whose etcd is down counts as failed even if the node is alive",
     nodes: [1, 2, 3, 4],
     servers: [1, 2, 3],
-    silent: { 3: 600 },
+    unresponsive: { 3: 600 },
     action: "replace 3 by 4",
   },
   {
-    name: "one that only its members miss is left alone: etcd's word counts",
+    name: "a server that is failed in gossip but healthy in etcd is kept",
     nodes: [1, 2, 3, 4],
     failed: { 3: 100 },
     servers: [1, 2, 3],
     action: "none",
   },
   {
-    name: "without a candidate the lost one stays listed",
+    name: "a failed server stays listed without a candidate",
     nodes: [1, 2, 3],
     failed: { 3: 100 },
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "none",
     reason: `${nodeName(id(3))} has failed, and there is no other machine: it remains an etcd member in case it returns`,
   },
   {
-    name: "a worker whose Kubernetes is older than the servers' takes nobody's place",
+    name: "a worker with an older Kubernetes is not a candidate",
     nodes: [1, 2, 3, 4, 5],
     outdated: [4],
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "replace 3 by 5",
   },
   {
-    name: "with no other worker the lost one stays listed, and it is said what to do",
+    name: "a failed server stays listed if the only worker is outdated, with an explanation",
     nodes: [1, 2, 3, 4],
     outdated: [4],
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "none",
     reason: `${nodeName(id(3))} has failed, and no healthy worker runs the servers' Kubernetes version yet: it remains an etcd member in case it returns`,
   },
   {
-    name: "a candidate that is not stable yet is waited for",
+    name: "a replacement waits until the candidate is stable",
     nodes: [1, 2, 3, 4],
-    young: { 4: 980 },
+    healthySince: { 4: 980 },
     failed: { 3: 100 },
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "none",
     waitUntil: 1_010,
   },
@@ -166,62 +171,62 @@ const cases: readonly Case[] = [
     nodes: [1, 2, 3, 4, 5],
     failed: { 2: 100, 3: 100 },
     servers: [1, 2, 3],
-    silent: { 2: 100, 3: 100 },
+    unresponsive: { 2: 100, 3: 100 },
     action: "none",
     reason: "only 1 of 3 voters are healthy: no changes are possible without quorum",
   },
   {
-    name: "two of five lost, one candidate: the first is dropped",
+    name: "with two of five failed and one candidate, the first is dropped",
     nodes: [1, 2, 3, 4, 5, 6, 7],
     failed: { 4: 100, 5: 100, 7: 100 },
     servers: [1, 2, 3, 4, 5],
-    silent: { 4: 100, 5: 100 },
+    unresponsive: { 4: 100, 5: 100 },
     action: "drop 4",
   },
   {
-    name: "then the second, for four would be even",
+    name: "the second is dropped too, because four voters would be even",
     nodes: [1, 2, 3, 4, 5, 6, 7],
     failed: { 4: 100, 5: 100, 7: 100 },
     servers: [1, 2, 3, 5],
-    silent: { 5: 100 },
+    unresponsive: { 5: 100 },
     action: "drop 5",
   },
   {
-    name: "but with two candidates it is replaced",
+    name: "with two candidates, the second is replaced",
     nodes: [1, 2, 3, 4, 5, 6, 7],
     failed: { 4: 100, 5: 100 },
     servers: [1, 2, 3, 5],
-    silent: { 5: 100 },
+    unresponsive: { 5: 100 },
     action: "replace 5 by 6",
   },
   {
-    name: "a lost one too many is dropped without a candidate",
+    name: "a surplus failed server is dropped without a candidate",
     nodes: [1, 2],
     failed: {},
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "drop 3",
   },
   {
-    name: "nobody is promoted while a voter does not answer",
+    name: "no node is promoted while a voter is unresponsive",
     nodes: [1, 2, 3, 4, 5, 6, 7],
     servers: [1, 2, 3],
-    silent: { 3: 990 },
+    unresponsive: { 3: 990 },
     action: "none",
     waitUntil: 1_290,
   },
   {
-    name: "one change at a time: who joins is waited for",
+    name: "a promotion in progress blocks other changes",
     nodes: [1, 2, 3, 4],
     servers: [1, 2, 4],
     voters: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "none",
     reason: `${nodeName(id(4))} is becoming a server`,
     waitUntil: 1_290,
   },
   {
-    name: "a learner is not there yet",
+    name: "a learner counts as a promotion in progress",
     nodes: [1, 2, 3, 4],
     servers: [1, 2, 4],
     voters: [1, 2],
@@ -230,7 +235,7 @@ const cases: readonly Case[] = [
     waitUntil: 1_290,
   },
   {
-    name: "who fails on the way is withdrawn",
+    name: "a promotion is withdrawn if the node fails",
     nodes: [1, 2, 3, 4, 5],
     failed: { 3: 100, 4: 970 },
     servers: [1, 2, 4],
@@ -238,7 +243,7 @@ const cases: readonly Case[] = [
     action: "withdraw 4",
   },
   {
-    name: "who takes too long is withdrawn",
+    name: "a promotion is withdrawn if it times out",
     nodes: [1, 2, 4],
     servers: [1, 2, 4],
     voters: [1, 2],
@@ -246,22 +251,22 @@ const cases: readonly Case[] = [
     action: "withdraw 4",
   },
   {
-    name: "who was removed from the cluster on the way is withdrawn",
+    name: "a promotion is withdrawn if the node was removed",
     nodes: [1, 2, 3],
     servers: [1, 2, 9],
     voters: [1, 2],
     action: "withdraw 9",
   },
   {
-    name: "the lost one is buried when nobody is to take its place by that",
+    name: "a failed former server is removed from etcd when no promotion is in progress",
     nodes: [1, 2, 3, 4],
     servers: [1, 2, 4],
     voters: [1, 2, 3, 4],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "bury 3",
   },
   {
-    name: "a live one that is to serve no more is waited for",
+    name: "a demotion in progress blocks other changes",
     nodes: [1, 2, 3],
     servers: [1],
     voters: [1, 2],
@@ -269,23 +274,29 @@ const cases: readonly Case[] = [
     reason: `${nodeName(id(2))} is becoming a worker`,
   },
   {
-    name: "but not while a server is lost: until that is replaced, it could not go",
+    name: "a failed server is replaced even during a demotion, which could not finish otherwise",
     nodes: [1, 2, 3, 4, 5],
     servers: [1, 2, 4],
     voters: [1, 2, 3, 4],
-    silent: { 1: 100 },
+    unresponsive: { 1: 100 },
     action: "replace 1 by 5",
   },
   {
-    name: "one that retires: its place is filled first",
+    name: "a retiring server gets a replacement first",
     nodes: [1, 2, 3, 4],
     retiring: [2],
     servers: [1, 2, 3],
     action: "promote 4",
   },
-  { name: "and then it goes", nodes: [1, 2, 3, 4], retiring: [2], servers: [1, 2, 3, 4], action: "demote 2" },
   {
-    name: "of three machines one retires: one voter is enough for two",
+    name: "a retiring server is demoted once it is replaced",
+    nodes: [1, 2, 3, 4],
+    retiring: [2],
+    servers: [1, 2, 3, 4],
+    action: "demote 2",
+  },
+  {
+    name: "if one of three nodes retires, one voter is enough",
     nodes: [1, 2, 3],
     retiring: [1],
     servers: [1, 2, 3],
@@ -301,16 +312,16 @@ const cases: readonly Case[] = [
     held: 1,
   },
   {
-    name: "not even if a person lets it go",
+    name: "the last server cannot retire even if forced",
     nodes: [1],
     retiring: [1],
-    anyway: [1],
+    forced: [1],
     servers: [1],
     action: "none",
     held: 1,
   },
   {
-    name: "one that retires is held while no worker is healthy",
+    name: "a retirement is blocked while no worker is healthy",
     nodes: [1, 2, 3, 4],
     failed: { 4: 900 },
     retiring: [1],
@@ -320,35 +331,35 @@ const cases: readonly Case[] = [
     held: 1,
   },
   {
-    name: "unless a person lets it go: then two are left",
+    name: "a forced retirement leaves two voters",
     nodes: [1, 2, 3, 4],
     failed: { 4: 900 },
     retiring: [1],
-    anyway: [1],
+    forced: [1],
     servers: [1, 2, 3],
     action: "demote 1",
     reason: "its demotion was forced although no worker is healthy",
   },
   {
-    name: "who is let go waits all the same for one that can take its place soon",
+    name: "a forced retirement waits for a candidate that is almost ready",
     nodes: [1, 2, 3, 4],
-    young: { 4: 990 },
+    healthySince: { 4: 990 },
     retiring: [1],
-    anyway: [1],
+    forced: [1],
     servers: [1, 2, 3],
     action: "none",
     waitUntil: 1_020,
   },
   {
-    name: "who is let go is replaced where that is possible",
+    name: "a forced retirement uses a replacement if there is one",
     nodes: [1, 2, 3, 4],
     retiring: [1],
-    anyway: [1],
+    forced: [1],
     servers: [1, 2, 3],
     action: "promote 4",
   },
   {
-    name: "of two that are left, the next one that retires is held",
+    name: "with two voters left, the next retirement is blocked",
     nodes: [1, 2, 3, 4],
     failed: { 3: 900, 4: 900 },
     retiring: [2],
@@ -357,18 +368,18 @@ const cases: readonly Case[] = [
     held: 2,
   },
   {
-    name: "nobody retires while another server does not answer",
+    name: "no server retires while another is unresponsive",
     nodes: [1, 2, 3, 4],
     failed: { 3: 900 },
     retiring: [1],
-    anyway: [1],
+    forced: [1],
     servers: [1, 2, 3],
-    silent: { 3: 900 },
+    unresponsive: { 3: 900 },
     action: "none",
     reason: `${nodeName(id(3))} is not responding; waiting for it to return`,
   },
   {
-    name: "of two machines the server retires: the other one takes its place",
+    name: "with two nodes, the worker replaces a retiring server",
     nodes: [1, 2],
     retiring: [1],
     servers: [1],
@@ -382,12 +393,12 @@ const cases: readonly Case[] = [
     action: "promote 5",
   },
   {
-    name: "who is lost leaves a place in its zone",
+    name: "a failed server does not count towards its zone",
     nodes: [1, 2, 3, 4, 5],
     zones: { 1: "a", 2: "b", 3: "c", 4: "a", 5: "c" },
     servers: [1, 2, 3],
     failed: { 3: 100 },
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "replace 3 by 5",
   },
   {
@@ -398,19 +409,19 @@ const cases: readonly Case[] = [
     action: "promote 4",
   },
   {
-    name: "of too many, one of the fullest zone goes",
+    name: "with too many voters, one in the fullest zone is demoted",
     nodes: [1, 2, 3, 4],
     zones: { 1: "a", 2: "a", 3: "b", 4: "c" },
     servers: [1, 2, 3, 4],
     action: "demote 2",
   },
   {
-    name: "who did not get there before comes last",
+    name: "a node whose promotion failed before comes last",
     nodes: [1, 2, 3, 4, 5],
     setbacks: { 4: 1 },
     failed: { 3: 100 },
     servers: [1, 2, 3],
-    silent: { 3: 100 },
+    unresponsive: { 3: 100 },
     action: "replace 3 by 5",
   },
   {
@@ -421,7 +432,13 @@ const cases: readonly Case[] = [
     action: "none",
     reason: "paused: disks are being moved",
   },
-  { name: "nothing without etcd's word", nodes: [1, 2, 3], servers: [1], noEtcd: true, action: "none" },
+  {
+    name: "nothing changes while etcd does not report its members",
+    nodes: [1, 2, 3],
+    servers: [1],
+    noEtcd: true,
+    action: "none",
+  },
 ];
 
 describe("planAutopilot", () => {
@@ -435,7 +452,7 @@ describe("planAutopilot", () => {
     });
   }
 
-  it("is the same for every order of what is observed", () => {
+  it("does not depend on the order of the observations", () => {
     fc.assert(
       fc.property(anyObserved(), fc.integer(), (observed, seed) => {
         const shuffled: AutopilotObserved = {
@@ -449,7 +466,7 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("changes one place at a time, never without a healthy majority, and leaves one", () => {
+  it("changes one server at a time, requires a healthy majority, and keeps at least one server", () => {
     fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
@@ -466,7 +483,7 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("never takes away a voter that is well while another is not, nor one whose loss would cost the majority", () => {
+  it("never demotes a voter while another is unhealthy, and never loses the majority", () => {
     fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
@@ -484,7 +501,7 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("never gives a role to a machine that has not been well for long", () => {
+  it("promotes only nodes that have been healthy for the stabilization period", () => {
     fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
@@ -498,7 +515,7 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("settles: carried out at once on machines that are all well, it ends with the wanted number", () => {
+  it("converges to the target number when all nodes are healthy", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 }), (size, count) => {
         const nodes = Array.from({ length: size }, (_, at) => at + 1);
@@ -521,12 +538,12 @@ describe("planAutopilot", () => {
 });
 
 function observedOf(one: Case): AutopilotObserved {
-  const silent = one.silent ?? {};
+  const unresponsive = one.unresponsive ?? {};
   const voter = (isLearner: boolean) => (number: number) => ({
     nodeId: id(number),
     isLearner,
-    isHealthy: silent[number] === undefined,
-    since: (silent[number] ?? 0) * 1000,
+    isHealthy: unresponsive[number] === undefined,
+    since: (unresponsive[number] ?? 0) * 1000,
   });
   return {
     nodes: one.nodes.map((number) => {
@@ -538,11 +555,11 @@ function observedOf(one: Case): AutopilotObserved {
         isReady: failedAt === undefined,
         isOutdated: one.outdated?.includes(number) ?? false,
         isRetiring: one.retiring?.includes(number) ?? false,
-        mayReduce: one.anyway?.includes(number) ?? false,
+        mayReduce: one.forced?.includes(number) ?? false,
         setbacks: one.setbacks?.[number] ?? 0,
         ...(one.zones?.[number] !== undefined && { zone: one.zones[number] }),
         ...(failedAt === undefined
-          ? { wellSince: (one.young?.[number] ?? 0) * 1000 }
+          ? { wellSince: (one.healthySince?.[number] ?? 0) * 1000 }
           : { failedSince: failedAt * 1000 }),
       };
     }),
@@ -567,16 +584,16 @@ function describeAction(action: AutopilotAction): string {
   }
 }
 
-/** Any state at all, also such as never come about. */
+/** Generates arbitrary states, including unreachable ones. */
 function anyObserved(): fc.Arbitrary<AutopilotObserved> {
   const since = fc.option(fc.integer({ min: 0, max: NOW }), { nil: undefined });
   const node = fc.record({
     failed: since,
-    young: fc.integer({ min: 0, max: NOW }),
+    healthySince: fc.integer({ min: 0, max: NOW }),
     isOutdated: fc.boolean(),
     isRetiring: fc.boolean(),
     mayReduce: fc.boolean(),
-    silent: since,
+    unresponsive: since,
     isServer: fc.boolean(),
     isVoter: fc.boolean(),
     zone: fc.option(fc.constantFrom("a", "b", "c"), { nil: undefined }),
@@ -597,14 +614,14 @@ function anyObserved(): fc.Arbitrary<AutopilotObserved> {
       action: "",
       nodes: nodes.map((_, at) => at + 1),
       failed: table(({ failed }) => failed),
-      young: table(({ young }) => young),
+      healthySince: table(({ healthySince }) => healthySince),
       zones: table(({ zone }) => zone),
       outdated: pick(({ isOutdated }) => isOutdated),
       retiring: pick(({ isRetiring }) => isRetiring),
-      anyway: pick(({ mayReduce }) => mayReduce),
+      forced: pick(({ mayReduce }) => mayReduce),
       servers: servers.length > 0 ? servers : [1],
       voters: pick(({ isVoter }) => isVoter),
-      silent: table(({ silent }) => silent),
+      unresponsive: table(({ unresponsive }) => unresponsive),
     });
   });
 }

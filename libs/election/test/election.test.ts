@@ -8,7 +8,7 @@ const numberOf = (nodeId: NodeId): number => Number.parseInt(nodeId.slice(-2), 1
 
 interface Case {
   readonly name: string;
-  /** Live members' numbers. */
+  /** The numbers of the live members. */
   readonly live: readonly number[];
   readonly dead?: readonly number[];
   readonly current: readonly number[];
@@ -16,26 +16,26 @@ interface Case {
 }
 
 const cases: readonly Case[] = [
-  { name: "nobody", live: [], current: [], servers: [] },
-  { name: "one machine serves alone", live: [1], current: [], servers: [1] },
-  { name: "of two founders one serves", live: [2, 1], current: [], servers: [1] },
-  { name: "three founders all serve", live: [3, 1, 2], current: [], servers: [1, 2, 3] },
+  { name: "no members, no servers", live: [], current: [], servers: [] },
+  { name: "a single node is the server", live: [1], current: [], servers: [1] },
+  { name: "two founders have one server", live: [2, 1], current: [], servers: [1] },
+  { name: "three founders have three servers", live: [3, 1, 2], current: [], servers: [1, 2, 3] },
   {
-    name: "of six founders three serve",
+    name: "six founders have three servers",
     live: [6, 5, 4, 3, 2, 1],
     current: [],
     servers: [1, 2, 3],
   },
   {
-    name: "of seven founders five serve",
+    name: "seven founders have five servers",
     live: [7, 6, 5, 4, 3, 2, 1],
     current: [],
     servers: [1, 2, 3, 4, 5],
   },
-  { name: "a server stays though a lower ID came", live: [1, 9], current: [9], servers: [9] },
-  { name: "a third machine makes three", live: [1, 8, 9], current: [9], servers: [1, 8, 9] },
+  { name: "a server stays when a lower ID joins", live: [1, 9], current: [9], servers: [9] },
+  { name: "a third node leads to three servers", live: [1, 8, 9], current: [9], servers: [1, 8, 9] },
   {
-    name: "never two for long: a lone candidate of a dead third waits",
+    name: "a single candidate waits while the third node is dead",
     live: [1, 2],
     dead: [3],
     current: [1],
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
   },
   {
-    name: "a dead server is removed when a candidate is there",
+    name: "a dead server is replaced if there is a candidate",
     live: [1, 2, 4],
     dead: [3],
     current: [1, 2, 3],
@@ -62,14 +62,14 @@ const cases: readonly Case[] = [
     servers: [1, 2, 4],
   },
   {
-    name: "no majority, no change",
+    name: "a dead majority is replaced if there are candidates",
     live: [1, 4, 5],
     dead: [2, 3],
     current: [1, 2, 3],
     servers: [1, 4, 5],
   },
   {
-    name: "two dead of five and one candidate: three live ones serve",
+    name: "two dead servers of five are replaced by two candidates",
     live: [1, 2, 3, 6, 7],
     dead: [4, 5],
     current: [1, 2, 3, 4, 5],
@@ -83,13 +83,13 @@ const cases: readonly Case[] = [
     servers: [1, 2, 4],
   },
   {
-    name: "a removed node serves no more",
+    name: "a removed node is no longer a server",
     live: [1, 2, 4],
     current: [1, 2, 3],
     servers: [1, 2, 4],
   },
   {
-    name: "stuck half-way with two it stays so",
+    name: "two servers stay while the third node is dead",
     live: [1, 2],
     dead: [3],
     current: [1, 2],
@@ -98,11 +98,11 @@ const cases: readonly Case[] = [
 ];
 
 describe("election", () => {
-  it("wants 1, 3 or 5 by size", () => {
+  it("targets 1, 3 or 5 servers by cluster size", () => {
     expect([0, 1, 2, 3, 4, 6, 7, 50].map((size) => voterCount(size))).to.deep.equal([1, 1, 1, 3, 3, 3, 5, 5]);
   });
 
-  it("by other thresholds, and never more than the maximum", () => {
+  it("respects custom thresholds and the maximum", () => {
     const sizes = [1, 4, 5, 8, 9];
     expect(sizes.map((size) => voterCount(size, 5, { three: 5, five: 9 }))).to.deep.equal([1, 1, 3, 3, 5]);
     expect(sizes.map((size) => voterCount(size, 3, { three: 5, five: 9 }))).to.deep.equal([1, 1, 3, 3, 3]);
@@ -110,16 +110,16 @@ describe("election", () => {
 
   const zones: readonly { name: string; zones: readonly string[]; servers: readonly number[] }[] = [
     { name: "one of each", zones: ["a", "a", "a", "b", "c"], servers: [1, 4, 5] },
-    { name: "as even as it goes", zones: ["a", "a", "a", "b"], servers: [1, 2, 4] },
-    { name: "the first three where all stand together", zones: ["a", "a", "a", "a"], servers: [1, 2, 3] },
+    { name: "as evenly as possible", zones: ["a", "a", "a", "b"], servers: [1, 2, 4] },
+    { name: "the first three if all are in one zone", zones: ["a", "a", "a", "a"], servers: [1, 2, 3] },
     {
-      name: "who does not say where it stands crowds nobody",
+      name: "a node without a zone counts towards none",
       zones: ["a", "a", "", "", "b"],
       servers: [1, 3, 4],
     },
   ];
   for (const { name, zones: given, servers } of zones)
-    it(`founders of several zones: ${name}`, () => {
+    it(`founders in several zones: ${name}`, () => {
       const numbers = given.map((_, at) => at + 1);
       const members = numbers.map((number) => ({ nodeId: node(number), isAlive: true }));
       const zone = (nodeId: NodeId) => given[numberOf(nodeId) - 1] || undefined;
@@ -152,7 +152,7 @@ describe("election", () => {
     }),
   );
 
-  it("is the same for every order of members and servers", () => {
+  it("does not depend on the order of members and servers", () => {
     fc.assert(
       fc.property(view, fc.nat(), ({ members, current }, turn) => {
         const rotate = <T>(list: readonly T[]): T[] =>
@@ -163,7 +163,7 @@ describe("election", () => {
     );
   });
 
-  it("is sticky: no live server goes while there are not too many", () => {
+  it("keeps live servers unless there are too many", () => {
     fc.assert(
       fc.property(view, ({ members, current }) => {
         const { servers, wanted } = electServers({ members, current });
@@ -176,7 +176,7 @@ describe("election", () => {
     );
   });
 
-  it("settles: its own answer is left as it is", () => {
+  it("is idempotent", () => {
     fc.assert(
       fc.property(view, ({ members, current }) => {
         const once = electServers({ members, current });

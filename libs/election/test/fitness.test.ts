@@ -27,7 +27,7 @@ describe("the limits of a node", () => {
     ["one stalled flush", flushes(4_000, 1, 0), []],
     ["a disk that was busy for minutes", flushes(300, 20, 9), ["slow-disk"]],
     ["a hard disk", flushes(25, 200, 60), ["slow-disk"]],
-    ["a slow stick", flushes(300, 30, 10), ["very-slow-disk"]],
+    ["a slow USB drive", flushes(300, 30, 10), ["very-slow-disk"]],
     ["an opted-out laptop", { isOptedOut: true, hasOnlyWifi: true }, ["opted-out", "wifi"]],
   ];
   for (const [name, facts, limits] of cases)
@@ -79,7 +79,7 @@ describe("autopilot with unequal nodes", () => {
       ["promote 5", "promote 4"],
     ],
     [
-      "takes a node that reports nothing for an ordinary one",
+      "treats a node that reports nothing as an ordinary one",
       [good, having("wifi"), {}, good],
       [1],
       ["promote 3", "promote 4"],
@@ -125,7 +125,7 @@ describe("autopilot with unequal nodes", () => {
     });
   }
 
-  it("says why an opted-out server stays", () => {
+  it("explains why an opted-out server stays", () => {
     const { steps, plan } = settle([never, tiny], [1]);
     expect(steps).to.deep.equal([]);
     expect(plan.reason).to.contain("has controlPlane: never, but every worker has");

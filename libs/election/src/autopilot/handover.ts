@@ -2,7 +2,10 @@ import type { NodeId } from "@cluster-os/identity";
 import { isFit, isUnfit } from "../fitness.ts";
 import type { AutopilotObserved } from "./observed.ts";
 
-/** An unfit server, and a fit candidate that can replace it without giving one zone a majority of the voters. */
+/**
+ * Finds an unfit server and a fit candidate that can replace it without giving one zone a majority of the
+ * voters.
+ */
 export function findHandover(
   { nodes }: AutopilotObserved,
   serving: readonly NodeId[],

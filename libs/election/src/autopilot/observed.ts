@@ -3,56 +3,59 @@ import type { Instant } from "@cluster-os/std";
 import type { ServerLimits } from "../fitness.ts";
 import { DEFAULT_VOTER_THRESHOLDS, type VoterThresholds } from "../voter-count.ts";
 
-/** An admitted machine that has not left, as its fellow members know it. */
+/** An admitted node that has not left, as seen through gossip. */
 export interface AutopilotNode {
   readonly nodeId: NodeId;
-  /** Its index: of equals, the lower serves first. */
+  /** The node's index. Among equal nodes, the lower index is chosen first. */
   readonly rank: number;
-  /** Where it stands, if that was said: machines of one zone are expected to fail together. */
+  /** The node's zone, if configured. Nodes in one zone are expected to fail together. */
   readonly zone?: string;
   readonly isAlive: boolean;
-  /** Whether its Kubernetes works. */
+  /** Whether Kubernetes works on the node. */
   readonly isReady: boolean;
-  /** Since when it has been neither failed nor without Kubernetes; undefined while it is either. */
+  /** Since when the node has been continuously ready and not failed. Undefined if it is not. */
   readonly wellSince?: Instant;
-  /** Since when its fellow members take it for failed; undefined while they do not. */
+  /** Since when gossip has considered the node failed. Undefined if it does not. */
   readonly failedSince?: Instant;
-  /** Whether it is wanted without the control plane: it is drained, or about to leave. */
+  /** Whether the node should give up the control plane, because it is drained or about to leave. */
   readonly isRetiring: boolean;
-  /** Whether it may go although nobody could take its place: a person said so. */
+  /** Whether an administrator allowed its demotion even without a replacement. */
   readonly mayReduce?: boolean;
-  /** Whether its Kubernetes is of an older minor version than the servers': it could not join them. */
+  /** Whether its Kubernetes has an older minor version than the servers', which prevents it from joining them. */
   readonly isOutdated?: boolean;
   /** What makes it a worse server than an ordinary PC. */
   readonly limits?: ServerLimits;
-  /** Whether it founded the cluster with a version that replaces unfit servers. Upgraded clusters have no such node. */
+  /**
+   * Whether it bootstrapped the cluster with a version that replaces unfit servers. Upgraded clusters have no
+   * such node.
+   */
   readonly replacesUnfitServers?: boolean;
-  /** How often it was to become a server and did not get there. */
+  /** How often its promotion failed. */
   readonly setbacks: number;
 }
 
-/** A member of etcd by etcd's own word. */
+/** An etcd member, as reported by etcd. */
 export interface AutopilotVoter {
   readonly nodeId: NodeId;
   readonly isLearner: boolean;
-  /** Whether it answers and knows a leader. */
+  /** Whether it responds and knows a leader. */
   readonly isHealthy: boolean;
-  /** Since when that is so. */
+  /** When `isHealthy` last changed. */
   readonly since: Instant;
 }
 
 export interface AutopilotPolicy {
-  /** The most voters, whatever the cluster's size: 1, 3 or 5. */
+  /** The maximum number of voters: 1, 3 or 5. */
   readonly maxVoters: number;
-  /** From how many machines on there are more voters than one. */
+  /** The cluster sizes at which the number of voters grows. */
   readonly thresholds: VoterThresholds;
-  /** How long a voter must not have answered before it counts as lost for good, in milliseconds. */
+  /** How long a voter must be unresponsive before it counts as permanently failed, in milliseconds. */
   readonly graceMs: number;
-  /** How long a worker must have been well before it may become a server. */
+  /** How long a worker must be healthy before it may become a server. */
   readonly stabilisationMs: number;
-  /** How long a machine that is becoming a server may be failed before another one is chosen. */
+  /** How long a node that is being promoted may be failed before another one is chosen. */
   readonly joinerGraceMs: number;
-  /** How long a machine may take to become a server. */
+  /** How long a promotion may take. */
   readonly joinPatienceMs: number;
 }
 
@@ -67,48 +70,48 @@ export const DEFAULT_AUTOPILOT_POLICY: AutopilotPolicy = {
 
 export interface AutopilotObserved {
   readonly nodes: readonly AutopilotNode[];
-  /** Who is to serve, by the roles that are in force. */
+  /** The servers according to the current roles. */
   readonly servers: readonly NodeId[];
-  /** Since when these roles are known here. */
+  /** When this node first saw the current roles. */
   readonly rolesSince: Instant;
-  /** Undefined or empty while etcd does not tell. */
+  /** Undefined or empty while etcd does not report its members. */
   readonly voters: readonly AutopilotVoter[] | undefined;
-  /** Why nothing is to be changed; undefined unless a person said so. */
+  /** The reason for which an administrator paused autopilot, or undefined. */
   readonly pause?: string;
   readonly policy: AutopilotPolicy;
 }
 
-/** What autopilot does about the control plane. All but `bury` are a new epoch of the roles. */
+/** A change to the control plane. Every change except `bury` starts a new roles epoch. */
 export type AutopilotAction =
   | { readonly kind: "none" }
   /** A worker becomes a server. */
   | { readonly kind: "promote"; readonly nodeId: NodeId }
-  /** In one epoch: a lost server is one no more, and a worker becomes one. */
+  /** A worker replaces a failed server, in one epoch. */
   | { readonly kind: "replace"; readonly lost: NodeId; readonly nodeId: NodeId }
-  /** A lost server is one no more, and nobody takes its place by this. */
+  /** A failed server loses its role without a replacement. */
   | { readonly kind: "drop"; readonly nodeId: NodeId }
   /** A live server becomes a worker. */
   | { readonly kind: "demote"; readonly nodeId: NodeId }
-  /** A worker that was to become a server, and did not get there, stays a worker. */
+  /** A promotion that did not complete is cancelled. */
   | { readonly kind: "withdraw"; readonly nodeId: NodeId }
-  /** etcd forgets a member that serves no more and does not answer; so does Kubernetes. */
+  /** An unresponsive former server is removed from etcd and Kubernetes. */
   | { readonly kind: "bury"; readonly nodeId: NodeId };
 
 export interface AutopilotPlan {
   readonly action: AutopilotAction;
-  /** For people: why this, or why nothing. */
+  /** A readable reason for the action, or for taking none. */
   readonly reason: string;
-  /** When something waits for time to pass: until when. */
+  /** The end of the period that the plan is waiting for, if any. */
   readonly waitUntil?: Instant;
-  /** Whether the right machines serve, all of them well, so that nothing is to be done or waited for. */
+  /** Whether the right nodes are servers and all are healthy, so that nothing is pending. */
   readonly isSettled?: boolean;
-  /** How many voters a cluster of this size wants. */
+  /** The target number of voters for this cluster size. */
   readonly wanted: number;
-  /** Who is to serve no more, and has to, since nobody could take its place: a person may let it go all the same. */
+  /** A retiring server that must stay because it has no replacement. An administrator can force its demotion. */
   readonly held?: NodeId;
 }
 
-/** Who is to serve after an action. */
+/** Returns the servers after an action. */
 export function serversAfter(servers: readonly NodeId[], action: AutopilotAction): readonly NodeId[] {
   switch (action.kind) {
     case "none":

@@ -9,18 +9,22 @@ import type { AutopilotAction, AutopilotObserved, AutopilotPlan, AutopilotVoter 
 type Plan = Omit<AutopilotPlan, "wanted">;
 
 /**
- * The one next change of the control plane, or none and why. It rests on two words only: etcd's own on who its members
- * are and which of them answer, and the members' on who could take a place. Whatever is under way is waited for, so there is one
- * change at a time; nothing is changed without a healthy majority of the voters there are, and no live server is
- * retired while another one does not answer.
+ * Plans the next change to the control plane, or explains why there is none. It relies on etcd for the voters
+ * and their health, and on gossip for the candidates.
+ *
+ * It waits for a change in progress, so there is one change at a time. It changes nothing without a healthy
+ * majority of the current voters, and retires no live server while another one is unresponsive.
  */
 export function planAutopilot(given: AutopilotObserved, now: Instant): AutopilotPlan {
-  const observed = inOrder(given);
+  const observed = sortObserved(given);
   const wanted = wantedVoters(observed);
   return { ...planChange(observed, wanted, now), wanted };
 }
 
-/** How many voters a cluster wants: by its size, without those that are to serve no more, and no more than can serve. */
+/**
+ * Returns the target number of voters. It depends on the cluster size without retiring nodes, and on how many
+ * nodes are eligible.
+ */
 export function wantedVoters({
   nodes,
   policy,
@@ -29,7 +33,7 @@ export function wantedVoters({
   const { maxVoters, thresholds } = policy;
   const staying = nodes.filter(({ isRetiring }) => !isRetiring);
   const wanted = voterCount(staying.length, maxVoters, thresholds);
-  // A server with too little memory keeps its place.
+  // An existing server with too little memory stays eligible.
   const eligible = staying.filter(({ nodeId, limits }) =>
     servers.includes(nodeId) ? !isOptedOut(limits) : canServe(limits),
   );
@@ -38,8 +42,8 @@ export function wantedVoters({
     : Math.max(1, Math.min(wanted, largestOdd(eligible.length)));
 }
 
-/** So that the answer is the same for every order of what is observed. */
-function inOrder(observed: AutopilotObserved): AutopilotObserved {
+/** Sorts the observations, so that the plan does not depend on their order. */
+function sortObserved(observed: AutopilotObserved): AutopilotObserved {
   const byId = (left: { readonly nodeId: NodeId }, right: { readonly nodeId: NodeId }): number =>
     compareText(left.nodeId, right.nodeId);
   return {
@@ -64,14 +68,14 @@ function planChange(observed: AutopilotObserved, wanted: number, now: Instant): 
   const underway = planUnderway(observed, full, now);
   if (underway) return underway;
   const serving = full.filter(({ nodeId }) => servers.includes(nodeId));
-  const unwell = serving.filter(({ isHealthy }) => !isHealthy);
+  const unhealthy = serving.filter(({ isHealthy }) => !isHealthy);
   const found = candidates(observed, now);
-  return unwell.length > 0
-    ? planRepair(observed, { wanted, live: serving.length - unwell.length, unwell, found }, now)
+  return unhealthy.length > 0
+    ? planRepair(observed, { wanted, live: serving.length - unhealthy.length, unhealthy, found }, now)
     : planSize(observed, { wanted, serving, found });
 }
 
-/** What was decided is carried through, or taken back, before anything else is decided. */
+/** Completes or cancels the change in progress before any other is planned. */
 function planUnderway(
   observed: AutopilotObserved,
   full: readonly AutopilotVoter[],
@@ -80,72 +84,79 @@ function planUnderway(
   const { servers, policy, rolesSince } = observed;
   const joining = servers.filter((server) => !full.some(({ nodeId }) => nodeId === server));
   const leaving = (observed.voters ?? []).filter(({ nodeId }) => !servers.includes(nodeId));
-  // Somebody has to serve: the only one that is named is waited for.
+  // The cluster needs a server, so the only one is never withdrawn.
   for (const nodeId of servers.length > 1 ? joining : []) {
     const failedSince = observed.nodes.find((node) => node.nodeId === nodeId)?.failedSince;
     const isListed = observed.nodes.some((node) => node.nodeId === nodeId);
     const lostAt = isListed ? (failedSince ?? Infinity) + policy.joinerGraceMs : now;
     const lateAt = rolesSince + policy.joinPatienceMs;
     if (now >= lostAt)
-      return act({ kind: "withdraw", nodeId }, `${name(nodeId)} failed before it was a server`);
+      return planAction({ kind: "withdraw", nodeId }, `${name(nodeId)} failed before it was a server`);
     if (now >= lateAt)
-      return act({ kind: "withdraw", nodeId }, `${name(nodeId)} did not become a server in time`);
+      return planAction({ kind: "withdraw", nodeId }, `${name(nodeId)} did not become a server in time`);
   }
   const [joiner] = joining;
-  // Whoever joins asks a server first, and that one buries the lost: so nobody is removed before the other one is ready.
+  // The joining node first contacts a server, which then removes failed members. So no member is removed
+  // before its replacement is ready.
   if (joiner !== undefined) {
     return nothing(`${name(joiner)} is becoming a server`, rolesSince + policy.joinPatienceMs);
   }
   const gone = leaving.find(({ isHealthy }) => !isHealthy);
   if (gone)
-    return act(
+    return planAction(
       { kind: "bury", nodeId: gone.nodeId },
       `${name(gone.nodeId)} is no longer a server and does not respond`,
     );
   const [leaver] = leaving;
-  // It may go only while all others are well, so a lost one among them is seen to first.
-  const areWell = full.every(({ isHealthy }) => isHealthy);
-  return leaver && areWell ? nothing(`${name(leaver.nodeId)} is becoming a worker`) : undefined;
+  // A server may leave only while all others are healthy, so a failed one is handled first.
+  const areHealthy = full.every(({ isHealthy }) => isHealthy);
+  return leaver && areHealthy ? nothing(`${name(leaver.nodeId)} is becoming a worker`) : undefined;
 }
 
 interface Repair {
   readonly wanted: number;
-  /** Voters that answer. */
+  /** The number of responsive voters. */
   readonly live: number;
-  readonly unwell: readonly AutopilotVoter[];
+  readonly unhealthy: readonly AutopilotVoter[];
   readonly found: Candidates;
 }
 
 function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant): Plan {
-  const { wanted, live, unwell, found } = repair;
-  const lost = unwell.filter(({ since }) => now - since >= policy.graceMs);
+  const { wanted, live, unhealthy, found } = repair;
+  const lost = unhealthy.filter(({ since }) => now - since >= policy.graceMs);
   const [first] = lost;
   if (!first) {
-    const [next] = unwell.toSorted((left, right) => left.since - right.since) as [AutopilotVoter];
+    const [next] = unhealthy.toSorted((left, right) => left.since - right.since) as [AutopilotVoter];
     return nothing(
       `${name(next.nodeId)} is not responding; waiting for it to return`,
       next.since + policy.graceMs,
     );
   }
-  const who = name(first.nodeId);
+  const serverName = name(first.nodeId);
   if (live >= wanted) {
-    return act({ kind: "drop", nodeId: first.nodeId }, `${who} has failed, and ${live} voters are enough`);
+    return planAction(
+      { kind: "drop", nodeId: first.nodeId },
+      `${serverName} has failed, and ${live} voters are enough`,
+    );
   }
   const [best] = found.ready;
   if (!best)
     return nothing(
-      `${who} has failed, and ${found.none}: it remains an etcd member in case it returns`,
+      `${serverName} has failed, and ${found.none}: it remains an etcd member in case it returns`,
       found.readyAt,
     );
-  // While two are lost, nobody can join: the other would be asked for its health.
-  const isOnlyOne = lost.length === 1 && unwell.length === 1;
+  // No node can join while two voters are down, because the join checks the health of the other one.
+  const isOnlyOne = lost.length === 1 && unhealthy.length === 1;
   if (isOnlyOne && largestOdd(live + found.ready.length) > live) {
-    return act(
+    return planAction(
       { kind: "replace", lost: first.nodeId, nodeId: best },
-      `${name(best)} replaces ${who}, which has failed`,
+      `${name(best)} replaces ${serverName}, which has failed`,
     );
   }
-  return act({ kind: "drop", nodeId: first.nodeId }, `${who} has failed; removing it lowers the quorum`);
+  return planAction(
+    { kind: "drop", nodeId: first.nodeId },
+    `${serverName} has failed; removing it lowers the quorum`,
+  );
 }
 
 interface Size {
@@ -154,23 +165,26 @@ interface Size {
   readonly found: Candidates;
 }
 
-/** All voters are well: are they as many, and those, that the cluster wants? */
+/** Adjusts the number and choice of voters when all of them are healthy. */
 function planSize(observed: AutopilotObserved, { wanted, serving, found }: Size): Plan {
   const live = serving.length;
   const ids = serving.map(({ nodeId }) => nodeId);
   const [best] = found.ready;
   if (live > wanted) {
     const nodeId = leastNeeded(observed, ids);
-    return act({ kind: "demote", nodeId }, `${wanted} ${wanted === 1 ? "voter is" : "voters are"} enough`);
+    return planAction(
+      { kind: "demote", nodeId },
+      `${wanted} ${wanted === 1 ? "voter is" : "voters are"} enough`,
+    );
   }
   const retiring = ids.find((id) => observed.nodes.find(({ nodeId }) => nodeId === id)?.isRetiring ?? true);
-  // A place is filled before it is given up.
+  // Add the replacement before removing a server.
   if (retiring !== undefined && (live === wanted || !best))
     return planRetirement(observed, retiring, live, found);
   if (live < wanted) {
-    // Only to odd numbers: two are lost as easily as one.
+    // Grow only to odd numbers: two voters tolerate no more failures than one.
     return best && Math.min(wanted, largestOdd(live + found.ready.length)) > live
-      ? act({ kind: "promote", nodeId: best }, `this cluster wants ${wanted} voters`)
+      ? planAction({ kind: "promote", nodeId: best }, `this cluster wants ${wanted} voters`)
       : nothing(`this cluster wants ${wanted} voters, but ${found.none}`, found.readyAt);
   }
   return planPlacement(observed, ids, found);
@@ -181,21 +195,24 @@ function planPlacement(observed: AutopilotObserved, ids: readonly NodeId[], foun
   const [best] = found.ready;
   const optedOut = observed.nodes.find(({ nodeId, limits }) => ids.includes(nodeId) && isOptedOut(limits));
   if (optedOut) {
-    const who = name(optedOut.nodeId);
+    const serverName = name(optedOut.nodeId);
     return best
-      ? act({ kind: "promote", nodeId: best }, `it replaces ${who}, which has controlPlane: never`)
-      : nothing(`${who} has controlPlane: never, but ${found.none}`, found.readyAt);
+      ? planAction(
+          { kind: "promote", nodeId: best },
+          `it replaces ${serverName}, which has controlPlane: never`,
+        )
+      : nothing(`${serverName} has controlPlane: never, but ${found.none}`, found.readyAt);
   }
   const handover = findHandover(observed, ids, found.ready);
   if (handover) {
-    return act(
+    return planAction(
       { kind: "promote", nodeId: handover.to },
       `it replaces ${name(handover.from)}, which has little memory or a very slow disk`,
     );
   }
   const spread = crowdedZone(observed, ids, found.ready);
   if (spread) {
-    return act(
+    return planAction(
       { kind: "promote", nodeId: spread.nodeId },
       `a majority of the voters is in zone ${spread.zone}; it is in another`,
     );
@@ -213,20 +230,20 @@ function planRetirement(
   live: number,
   { ready: [best], none, readyAt }: Candidates,
 ): Plan {
-  const who = name(retiring);
+  const serverName = name(retiring);
   if (best) {
-    return act({ kind: "promote", nodeId: best }, `it replaces ${who}, which is being demoted`);
+    return planAction({ kind: "promote", nodeId: best }, `it replaces ${serverName}, which is being demoted`);
   }
   const mayReduce = nodes.find(({ nodeId }) => nodeId === retiring)?.mayReduce ?? false;
-  // Somebody who takes its place soon is waited for all the same.
+  // Even a forced demotion waits for a candidate that is almost ready.
   if (mayReduce && readyAt === undefined && live > 1) {
-    return act({ kind: "demote", nodeId: retiring }, `its demotion was forced although ${none}`);
+    return planAction({ kind: "demote", nodeId: retiring }, `its demotion was forced although ${none}`);
   }
-  const waiting = nothing(`${who} should be demoted, but ${none}`, readyAt);
+  const waiting = nothing(`${serverName} should be demoted, but ${none}`, readyAt);
   return waiting.waitUntil === undefined ? { ...waiting, held: retiring } : waiting;
 }
 
-function act(action: AutopilotAction, reason: string): Plan {
+function planAction(action: AutopilotAction, reason: string): Plan {
   return { action, reason };
 }
 

@@ -2,30 +2,31 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import type { AutopilotNode, AutopilotObserved, AutopilotVoter } from "./observed.ts";
 
-/** How things stand at one moment, without since when. */
+/** The state at one moment, without durations. */
 export interface AutopilotSnapshot {
   readonly nodes: readonly (Omit<AutopilotNode, "wellSince" | "failedSince" | "setbacks"> & {
     readonly isFailed: boolean;
   })[];
   readonly servers: readonly NodeId[];
-  /** The epoch of the roles. */
+  /** The roles epoch. */
   readonly epoch: number;
   readonly voters: readonly Omit<AutopilotVoter, "since">[] | undefined;
   readonly pause?: string;
 }
 
 /**
- * Remembers since when things are as they are. It begins anew with its process, and every server has one whether it
- * leads or not, so that a new leader need not wait all over again. What was not looked at for a while is not taken for unchanged.
+ * Tracks how long each state has lasted. The data is lost on restart. Every server runs one, not only the
+ * leader, so that a new leader does not have to wait again. After a gap in the observations, the durations
+ * start over.
  */
 export class AutopilotWatch {
   readonly #staleAfterMs: number;
-  readonly #wellSince = new Map<NodeId, Instant>();
+  readonly #healthySince = new Map<NodeId, Instant>();
   readonly #failedSince = new Map<NodeId, Instant>();
   readonly #health = new Map<NodeId, { readonly isHealthy: boolean; readonly since: Instant }>();
   readonly #setbacks = new Map<NodeId, number>();
-  #lastLook: Instant | undefined;
-  #lastEtcdLook: Instant | undefined;
+  #observedAt: Instant | undefined;
+  #etcdObservedAt: Instant | undefined;
   #roles:
     { readonly epoch: number; readonly since: Instant; readonly joining: readonly NodeId[] } | undefined;
 
@@ -35,31 +36,31 @@ export class AutopilotWatch {
 
   look(snapshot: AutopilotSnapshot, now: Instant): Omit<AutopilotObserved, "policy"> {
     this.#forgetStale(now);
-    this.#lastLook = now;
-    const nodes = snapshot.nodes.map((node) => this.#lookAtNode(node, now));
-    const voters = this.#lookAtVoters(snapshot.voters, now);
+    this.#observedAt = now;
+    const nodes = snapshot.nodes.map((node) => this.#observeNode(node, now));
+    const voters = this.#observeVoters(snapshot.voters, now);
     return {
       nodes,
       voters,
       servers: snapshot.servers,
-      rolesSince: this.#lookAtRoles(snapshot, now),
+      rolesSince: this.#observeRoles(snapshot, now),
       ...(snapshot.pause !== undefined && { pause: snapshot.pause }),
     };
   }
 
-  /** A machine that slept does not know what it missed: nothing is as long so as its clock says. */
+  /** Resets the durations after a gap, such as a suspend, because changes may have been missed. */
   #forgetStale(now: Instant): void {
-    if (this.#lastLook !== undefined && now - this.#lastLook > this.#staleAfterMs) {
-      this.#wellSince.clear();
+    if (this.#observedAt !== undefined && now - this.#observedAt > this.#staleAfterMs) {
+      this.#healthySince.clear();
       this.#failedSince.clear();
     }
-    if (this.#lastEtcdLook !== undefined && now - this.#lastEtcdLook > this.#staleAfterMs)
+    if (this.#etcdObservedAt !== undefined && now - this.#etcdObservedAt > this.#staleAfterMs)
       this.#health.clear();
   }
 
-  #lookAtNode({ isFailed, ...node }: AutopilotSnapshot["nodes"][number], now: Instant): AutopilotNode {
-    const wellSince = keep(this.#wellSince, node.nodeId, !isFailed && node.isReady, now);
-    const failedSince = keep(this.#failedSince, node.nodeId, isFailed, now);
+  #observeNode({ isFailed, ...node }: AutopilotSnapshot["nodes"][number], now: Instant): AutopilotNode {
+    const wellSince = trackSince(this.#healthySince, node.nodeId, !isFailed && node.isReady, now);
+    const failedSince = trackSince(this.#failedSince, node.nodeId, isFailed, now);
     return {
       ...node,
       setbacks: this.#setbacks.get(node.nodeId) ?? 0,
@@ -68,9 +69,9 @@ export class AutopilotWatch {
     };
   }
 
-  #lookAtVoters(voters: AutopilotSnapshot["voters"], now: Instant): readonly AutopilotVoter[] | undefined {
+  #observeVoters(voters: AutopilotSnapshot["voters"], now: Instant): readonly AutopilotVoter[] | undefined {
     if (voters === undefined || voters.length === 0) return undefined;
-    this.#lastEtcdLook = now;
+    this.#etcdObservedAt = now;
     for (const nodeId of this.#health.keys()) {
       if (!voters.some((voter) => voter.nodeId === nodeId)) this.#health.delete(nodeId);
     }
@@ -82,7 +83,7 @@ export class AutopilotWatch {
     });
   }
 
-  #lookAtRoles({ epoch, servers, voters }: AutopilotSnapshot, now: Instant): Instant {
+  #observeRoles({ epoch, servers, voters }: AutopilotSnapshot, now: Instant): Instant {
     const full = new Set(voters?.flatMap(({ nodeId, isLearner }) => (isLearner ? [] : [nodeId])));
     const before = this.#roles;
     if (before && before.epoch !== epoch) {
@@ -97,7 +98,7 @@ export class AutopilotWatch {
   }
 }
 
-function keep(
+function trackSince(
   since: Map<NodeId, Instant>,
   nodeId: NodeId,
   holds: boolean,
