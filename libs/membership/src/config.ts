@@ -1,43 +1,64 @@
 import type { BackoffPolicy } from "@cluster-os/std";
 
-/** The protocol's times and sizes. The defaults are for a LAN. */
+/** Timing and size parameters of the protocol. The defaults suit a LAN. */
 export interface MembershipConfig {
   /** One member is probed in each interval, in milliseconds. */
   readonly probeIntervalMs: number;
-  /** Without an answer for so long, others are asked to probe, in milliseconds. */
+  /** How long to wait for an ack before requesting indirect probes, in milliseconds. */
   readonly probeTimeoutMs: number;
-  /** How many others are asked. */
+  /** How many members are asked to probe indirectly. */
   readonly indirectProbes: number;
-  /** The shortest suspicion in a cluster of up to ten, in milliseconds; it grows with log10 of the member count. */
+  /**
+   * The minimum suspicion timeout for up to ten members, in milliseconds. It grows with log10 of the member
+   * count.
+   */
   readonly suspicionMs: number;
-  /** A suspicion nobody else shares lasts this many times longer. */
+  /** An unconfirmed suspicion lasts this many times the minimum. */
   readonly suspicionMaxFactor: number;
-  /** How many others must share a suspicion for it to be as short as it can be. */
+  /** How many confirmations reduce a suspicion to the minimum timeout. */
   readonly suspicionConfirmations: number;
-  /** The local health score is 0 (well) to one less than this; intervals and timeouts grow by the score (Lifeguard). */
+  /**
+   * The local health score ranges from 0 (healthy) to one less than this. It scales intervals and timeouts
+   * (Lifeguard).
+   */
   readonly awarenessLimit: number;
-  /** News is told again at this interval, in milliseconds, as long as there is any. */
+  /** The interval at which queued updates are retransmitted, in milliseconds. */
   readonly gossipIntervalMs: number;
-  /** What is told for the first time waits only for so long after the last news, in milliseconds: what comes at once goes at once. */
+  /**
+   * The minimum gap before a round with new updates, in milliseconds. After a quiet period, they are sent
+   * immediately.
+   */
   readonly newsIntervalMs: number;
-  /** How many members are told each time. */
+  /** How many members receive each gossip round. */
   readonly gossipFanout: number;
-  /** Failed members are still told news for so long, in milliseconds: it is how they learn that they are held failed. */
+  /**
+   * How long failed members still receive gossip, in milliseconds. That is how they learn that they are
+   * considered failed.
+   */
   readonly gossipToFailedMs: number;
-  /** Each piece of news is sent this many times log10(member count + 1), rounded up. */
+  /** Each update is sent this many times log10(member count + 1), rounded up. */
   readonly retransmitFactor: number;
-  /** Everything is compared with some member at this interval, in milliseconds; longer in clusters above 32. */
+  /**
+   * The interval of full state comparisons with a random member, in milliseconds. It is longer above 32
+   * members.
+   */
   readonly pushPullIntervalMs: number;
-  /** An extra comparison comes so long, or half as long again, after a member did or one found something, in milliseconds. */
+  /**
+   * An extra comparison runs 1 to 1.5 times this long after a member joins or a comparison finds a
+   * difference, in milliseconds.
+   */
   readonly joinPushPullMs: number;
-  /** Failed members and silent seeds are dialled with delays from the first to the second, in milliseconds. */
+  /** The initial and maximum backoff for redialing failed members and unresponsive seeds, in milliseconds. */
   readonly redialInitialMs: number;
   readonly redialMaxMs: number;
-  /** Messages are packed up to this size, in bytes; larger ones the driver sends over TCP. */
+  /** Messages are packed up to this size in bytes. The driver sends larger ones over TCP. */
   readonly datagramBytes: number;
-  /** What is more than this is sent in several messages, in bytes; below the four megabytes a driver carries. */
+  /** Larger payloads are split into several messages. In bytes, and below the driver's limit of 4 MiB. */
   readonly streamBytes: number;
-  /** When a step comes this much later than `wakeAt`, in milliseconds, this machine slept and no time passed. */
+  /**
+   * A step that runs this many milliseconds after `wakeAt` means that this node stalled. That time is not
+   * counted.
+   */
   readonly stallMs: number;
 }
 
@@ -68,21 +89,21 @@ export function redialPolicy({ redialInitialMs, redialMaxMs }: MembershipConfig)
 }
 
 /**
- * The times in which others have to answer, for machines that are so many times slower than usual hardware: their members are
- * held dead that much later, and alive ones are not. News is told as often.
+ * Multiplies the response timeouts by `timeoutScale`, for slow hardware. Failures are detected that much
+ * later, and slow members are not declared failed. The gossip interval does not change.
  */
-export function patientMembership(patience: number): Partial<MembershipConfig> {
-  if (patience === 1) return {};
+export function patientMembership(timeoutScale: number): Partial<MembershipConfig> {
+  if (timeoutScale === 1) return {};
   const longer = [
     ...(["probeIntervalMs", "probeTimeoutMs", "suspicionMs", "gossipToFailedMs"] as const),
     ...(["redialInitialMs", "stallMs"] as const),
   ];
-  return Object.fromEntries(longer.map((name) => [name, defaultMembershipConfig[name] * patience]));
+  return Object.fromEntries(longer.map((name) => [name, defaultMembershipConfig[name] * timeoutScale]));
 }
 
 /**
- * SWIM as it was before Lifeguard, to measure what that is good for: no local health, suspicions of one length, and no notice
- * taken of this machine's own stalls. That whoever is accused is told first stays.
+ * SWIM without Lifeguard, as a baseline for measurements: no local health score, a fixed suspicion timeout,
+ * and no stall detection. A suspect is still notified first.
  */
 export const plainSwimConfig: Partial<MembershipConfig> = {
   awarenessLimit: 1,

@@ -1,37 +1,40 @@
-/** Why messages and parts of them were not acted on, and how many were. They only grow. */
+/** Monotonic counters of accepted and rejected messages and updates. */
 export interface MembershipCounters {
-  /** Messages acted on. */
+  /** Messages that were processed. */
   accepted: number;
-  /** Not a membership message at all, or of another version. */
+  /** Not a membership message, or of another protocol version. */
   malformed: number;
-  /** Of another cluster. */
+  /** Messages from another cluster. */
   foreign: number;
-  /** Sealed under a ring key that this node does not hold: its sender is behind, or this node is. */
+  /** Encrypted with a gossip key that this node lacks. Either the sender or this node is behind. */
   unknownKey: number;
-  /** Meant for another node, under another key than its ID says, or tampered with. */
+  /**
+   * Failed to decrypt: addressed to another node, encrypted with a different key than its ID names, or
+   * modified.
+   */
   unopened: number;
-  /** Heard before, or from before the sender's last start. */
+  /** Received before, or sent before the sender's last start. */
   replayed: number;
-  /** Opened, but not proven to be its sender's. */
+  /** Decrypted, but the sender's proof is invalid. */
   forged: number;
-  /** Genuine, but its sender is not admitted (its facts were looked at all the same). */
+  /** Authentic, but the sender is not admitted. Its facts were still processed. */
   unadmitted: number;
-  /** Pieces of news that are malformed or not signed by whom they are about. */
+  /** Updates that are malformed or not signed by the node that they describe. */
   badNews: number;
-  /** Facts that were refused by `verifyFact`. */
+  /** Facts that `verifyFact` rejected. */
   badFacts: number;
-  /** Pieces of news that were passed over unread, since too much of what their teller said was refused. */
+  /** Updates that were skipped because their sender is rate-limited for invalid data. */
   unread: number;
-  /** User messages to nodes whose address is not known. */
+  /** User messages to nodes whose address is unknown. */
   undeliverable: number;
   /**
-   * Statements signed with this node's key that this node did not make: the disk was cloned and both copies run, or the
-   * boot counter was lost.
+   * Statements that are signed with this node's key but that it did not create. Either the disk was cloned
+   * and both copies are running, or the boot counter was lost.
    */
   ownKeyElsewhere: number;
-  /** How often this node had to say that it is alive. */
+  /** How often this node refuted an accusation. */
   refutations: number;
-  /** How often this machine did not run for a while. */
+  /** How often this process stalled. */
   stalls: number;
 }
 

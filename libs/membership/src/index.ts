@@ -1,7 +1,7 @@
 /**
- * Who is alive: SWIM (Das, Gupta, Motivala 2002) with Lifeguard's local health (Dadgar, Phillips, Currey 2018), as a core
- * without I/O. It spreads what nodes say of themselves and facts that others have signed; it decides nothing but who is
- * alive.
+ * Failure detection and gossip without I/O: SWIM (Das, Gupta, Motivala 2002) with Lifeguard's local health
+ * (Dadgar, Phillips, Currey 2018). It spreads the nodes' own statements and signed facts, and decides only
+ * which nodes are alive.
  */
 export { hostOf } from "./address.ts";
 export {
@@ -10,7 +10,7 @@ export {
   plainSwimConfig,
   type MembershipConfig,
 } from "./config.ts";
-export type { Misconduct, Misdeed } from "./wire/conduct.ts";
+export type { Misconduct, Misdeed } from "./wire/misconduct.ts";
 export type { MembershipCounters } from "./counters.ts";
 export { NodeDescription, type Address, type Member, type MemberStatus } from "./table/member.ts";
 export { Membership } from "./membership.ts";

@@ -2,18 +2,18 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText, shuffled, type Instant } from "@cluster-os/std";
 import { Awareness } from "./detector/awareness.ts";
 import { Claims } from "./gossip/claims.ts";
-import { Conduct } from "./wire/conduct.ts";
+import { MisconductTracker } from "./wire/misconduct.ts";
 import { defaultMembershipConfig } from "./config.ts";
 import { accusationsAgainst, receiverOf, type Core } from "./core.ts";
 import { zeroCounters, type MembershipCounters } from "./counters.ts";
 import { Detector } from "./detector/detector.ts";
 import { Exchange } from "./sync/exchange.ts";
 import { FactStore, type FactOutcome } from "./gossip/facts.ts";
-import { Gate, type Passed } from "./wire/gate.ts";
-import { Lateness } from "./detector/lateness.ts";
+import { Gate, type Authenticated } from "./wire/gate.ts";
+import { LoadMonitor } from "./detector/load-monitor.ts";
 import type { Address, Member } from "./table/member.ts";
 import { isOfIntroduction, type Body } from "./wire/message.ts";
-import { decodeNews, encodeNews, type News } from "./gossip/news.ts";
+import { decodeUpdate, encodeUpdate, type Update } from "./gossip/update.ts";
 import { Outbox, type KnownReceiver } from "./wire/outbox.ts";
 import type { Datagram, Fact, MembershipEffect, MembershipInput, MembershipOptions } from "./protocol.ts";
 import type { Statement } from "./wire/records.ts";
@@ -28,8 +28,8 @@ interface Source {
 }
 
 /**
- * One node's part in the protocol. Sans-I/O: `step(input, now)` returns the effects in the order in which they are to be
- * carried out. Call it with `wake` when the time is `wakeAt`. Nothing that comes from outside makes it throw.
+ * One node's membership protocol, without I/O. `step(input, now)` returns the effects in the order in which
+ * to execute them. Call it with `wake` at `wakeAt`. Network input never makes it throw.
  */
 export class Membership {
   readonly #core: Core;
@@ -38,14 +38,14 @@ export class Membership {
   readonly #claims: Claims;
   readonly #detector: Detector;
   readonly #exchange: Exchange;
-  /** The last answer of `members`, and what it was made of. */
+  /** The cached result of `members`, with its inputs. */
   #members:
     | { readonly others: readonly Member[]; readonly statement: Statement; readonly all: readonly Member[] }
     | undefined;
   #gossipAt: Instant;
-  #newsAt: Instant;
+  #firstSendAt: Instant;
   #hasStepped = false;
-  /** Nobody has compared with this node yet what both know. */
+  /** True until the first state exchange message arrives. */
   #isNew = true;
 
   constructor(options: MembershipOptions) {
@@ -61,9 +61,9 @@ export class Membership {
       table: new MemberTable(config),
       facts: new FactStore((key, bytes) => options.verifyFact(key, bytes)),
       outbox,
-      conduct: new Conduct((misdeed) => outbox.emit(misdeed)),
+      conduct: new MisconductTracker((misdeed) => outbox.emit(misdeed)),
       awareness: new Awareness(config.awarenessLimit),
-      lateness: new Lateness(),
+      load: new LoadMonitor(),
       counters: zeroCounters(),
       rules,
       isAdmitted: (nodeId) => options.isAdmitted(nodeId),
@@ -75,13 +75,13 @@ export class Membership {
     this.#claims = new Claims(core, this.#exchange);
     this.#detector = new Detector(core, (nodeId, at) => this.#claims.suspect(nodeId, at), now);
     this.#gossipAt = now;
-    this.#newsAt = now;
+    this.#firstSendAt = now;
   }
 
   step(input: MembershipInput, now: Instant): readonly MembershipEffect[] {
-    this.#noticeStall(now);
+    this.#detectStall(now);
     this.#take(input, now);
-    this.#claims.convict(now);
+    this.#claims.expireSuspicions(now);
     this.#detector.wake(now);
     this.#exchange.wake(now);
     this.#gossip(now);
@@ -89,20 +89,20 @@ export class Membership {
   }
 
   /**
-   * Whether a datagram is no message of this cluster, as its first bytes tell: then it is counted, and need not be given to
-   * `step`. A flood of garbage costs next to nothing so.
+   * Checks a datagram's first bytes. If it cannot be a message of this cluster, counts it and returns true,
+   * and the caller can skip `step`. This makes a flood of garbage cheap to drop.
    */
   refuses(bytes: Uint8Array): boolean {
     return this.#gate.screen(bytes);
   }
 
-  /** When to call `step` again at the latest. */
+  /** The latest time at which to call `step` again. */
   get wakeAt(): Instant {
     const { table } = this.#core;
-    return Math.min(table.wakeAt, this.#detector.wakeAt, this.#exchange.wakeAt, this.#tellAt);
+    return Math.min(table.wakeAt, this.#detector.wakeAt, this.#exchange.wakeAt, this.#nextRoundAt);
   }
 
-  /** Every member this node knows of, itself included, by node ID. */
+  /** Returns all known members, including this node, sorted by node ID. */
   members(): readonly Member[] {
     const others = this.#core.table.members();
     const { statement } = this.#core.self;
@@ -161,30 +161,33 @@ export class Membership {
       return this.#core.outbox.emit({ kind: "unknown-ring-key", from, sender, ringKeyId });
     }
     const { sender, message } = passed;
-    if (sender === this.#core.self.identity.nodeId) return this.#hearOwnKey(passed, from);
+    if (sender === this.#core.self.identity.nodeId) return this.#onOwnKey(passed, from);
     if (!this.#core.isAdmitted(sender) && !this.#core.believesNewcomers()) {
       this.#core.counters.unadmitted += 1;
       return;
     }
-    const teller = { nodeId: sender, from };
-    const news = this.#readNews(message.news, teller, now);
-    // Facts first: one of them may be what admits the sender.
-    const facts = news.filter((item) => item.kind === "fact");
-    const learned = facts.filter(({ key, bytes: fact }) => this.#hearFact(key, fact, teller, now));
-    if (!this.#core.isAdmitted(sender)) return this.#refuse(passed, from);
+    const reporter = { nodeId: sender, from };
+    const updates = this.#readUpdates(message.updates, reporter, now);
+    // Process facts first, because one of them may admit the sender.
+    const facts = updates.filter((item) => item.kind === "fact");
+    const learned = facts.filter(({ key, bytes: fact }) => this.#onFact(key, fact, reporter, now));
+    if (!this.#core.isAdmitted(sender)) return this.#reject(passed, from);
     this.#gate.accept(passed);
     this.#exchange.answered(from);
     if (message.body.kind === "sync-data" && learned.length > 0) this.#exchange.compareSoon(now);
-    this.#act(passed, datagram, news, now);
+    this.#act(passed, datagram, updates, now);
   }
 
-  /** A seed was this node itself; or there is another machine with this node's key. */
-  #hearOwnKey(passed: Passed, from: Address): void {
+  /**
+   * Handles a message with this node's key. Either a seed address is this node, or another host has the same
+   * key.
+   */
+  #onOwnKey(passed: Authenticated, from: Address): void {
     this.#exchange.answered(from);
     if (this.#sealing.isAhead(passed)) this.#core.counters.ownKeyElsewhere += 1;
   }
 
-  #refuse({ sender, message }: Passed, from: Address): void {
+  #reject({ sender, message }: Authenticated, from: Address): void {
     this.#core.counters.unadmitted += 1;
     const receiver = { nodeId: sender, address: from };
     if (message.body.kind === "sync-offer") this.#exchange.onForeignOffer(receiver, message.body);
@@ -192,46 +195,48 @@ export class Membership {
   }
 
   #act(
-    { sender, message: { body } }: Passed,
+    { sender, message: { body } }: Authenticated,
     { from, byStream }: Datagram,
-    news: readonly News[],
+    updates: readonly Update[],
     now: Instant,
   ): void {
     const isExchange = body.kind === "sync-data";
     const isFirst = isExchange && this.#isNew;
     if (body.kind.startsWith("sync-")) this.#isNew = false;
-    const teller = { nodeId: sender, from, isExchange, isFirst, isIntroduction: isOfIntroduction(body) };
+    const reporter = { nodeId: sender, from, isExchange, isFirst, isIntroduction: isOfIntroduction(body) };
     const isKnown = this.#core.table.has(sender);
-    if (isKnown) this.#claims.hear(sender, from, now);
-    const corrections = news.flatMap((item) =>
-      item.kind === "fact" ? [] : this.#claims.apply(item, teller, now),
+    if (isKnown) this.#claims.recordContact(sender, from, now);
+    const claimCorrections = updates.flatMap((item) =>
+      item.kind === "fact" ? [] : this.#claims.apply(item, reporter, now),
     );
-    if (!isKnown) this.#claims.hear(sender, from, now);
+    if (!isKnown) this.#claims.recordContact(sender, from, now);
     const isByStream = byStream && body.kind === "ping";
     const receiver = { nodeId: sender, address: from, ...(isByStream && { byStream }) };
-    const answers = [...accusationsAgainst(this.#core, sender), ...corrections];
+    const corrections = [...accusationsAgainst(this.#core, sender), ...claimCorrections];
     if (body.kind === "ack" && !byStream) this.#detector.time(sender, body.sequence, now);
-    const isAnswered = this.#respond(receiver, body, answers, now);
-    // With nothing else: that might be corrected in turn, and among members that lag each message would bring another.
-    if (!isAnswered && answers.length > 0) this.#core.outbox.tell(receiver, { kind: "gossip" }, answers);
-    // An exchange makes known by itself; greeting there could go back and forth without end.
-    const isStranger = !this.#core.table.has(sender) && !body.kind.startsWith("sync-");
-    if (isStranger) this.#exchange.greet(receiver);
+    const isAnswered = this.#respond(receiver, body, corrections, now);
+    // Send no queued updates along. They could be corrected in turn, and lagging members would keep
+    // triggering each other.
+    if (!isAnswered && corrections.length > 0)
+      this.#core.outbox.sendWithoutGossip(receiver, { kind: "gossip" }, corrections);
+    // A state exchange already identifies the sender. A greeting in response to one could loop forever.
+    const isUnknown = !this.#core.table.has(sender) && !body.kind.startsWith("sync-");
+    if (isUnknown) this.#exchange.greet(receiver);
   }
 
-  /** Does what the message is for; says whether `answers` went along with a message to the sender. */
-  #respond(sender: KnownReceiver, body: Body, answers: readonly Uint8Array[], now: Instant): boolean {
+  /** Handles the message body. Returns whether `corrections` were sent along with a response. */
+  #respond(sender: KnownReceiver, body: Body, corrections: readonly Uint8Array[], now: Instant): boolean {
     switch (body.kind) {
       case "ping":
         this.#core.outbox.send(
           sender,
-          { kind: "ack", sequence: body.sequence, glimpse: this.#exchange.glimpse() },
-          answers,
+          { kind: "ack", sequence: body.sequence, hashPrefix: this.#exchange.hashPrefix() },
+          corrections,
         );
         return true;
       case "ack":
         this.#detector.acknowledged(body.sequence);
-        if (body.glimpse) this.#exchange.onGlimpse(sender.nodeId, body.glimpse);
+        if (body.hashPrefix) this.#exchange.onHashPrefix(sender.nodeId, body.hashPrefix);
         return false;
       case "nack":
         this.#detector.nacked(body.sequence);
@@ -242,12 +247,12 @@ export class Membership {
       case "gossip":
         return false;
       case "sync-hash":
-        return this.#exchange.onHash(sender, body.hash, answers);
+        return this.#exchange.onHash(sender, body.hash, corrections);
       case "sync-offer":
-        this.#exchange.onOffer(sender, body, answers, now);
+        this.#exchange.onOffer(sender, body, corrections, now);
         return true;
       case "sync-data":
-        return this.#exchange.onData(sender, body, answers);
+        return this.#exchange.onData(sender, body, corrections);
       case "user":
         this.#core.outbox.emit({ kind: "message", from: sender.nodeId, topic: body.topic, body: body.body });
         return false;
@@ -256,30 +261,30 @@ export class Membership {
     }
   }
 
-  #readNews(encoded: readonly Uint8Array[], teller: Source, now: Instant): readonly News[] {
+  #readUpdates(encoded: readonly Uint8Array[], reporter: Source, now: Instant): readonly Update[] {
     const { conduct, counters } = this.#core;
     return encoded.flatMap((bytes) => {
-      if (!conduct.isHeard(teller.nodeId, now)) {
+      if (!conduct.acceptsUpdatesFrom(reporter.nodeId, now)) {
         counters.unread += 1;
         return [];
       }
-      const news = decodeNews(bytes);
-      if (news) return [news];
+      const update = decodeUpdate(bytes);
+      if (update) return [update];
       counters.badNews += 1;
-      conduct.refused({ ...teller, what: "news" }, now);
+      conduct.refused({ ...reporter, what: "news" }, now);
       return [];
     });
   }
 
-  /** Another told it; says whether it was new. */
-  #hearFact(key: string, bytes: Uint8Array, teller: Source, now: Instant): boolean {
+  /** Processes a fact from another node, and returns whether it was new. */
+  #onFact(key: string, bytes: Uint8Array, reporter: Source, now: Instant): boolean {
     const { conduct, counters, outbox } = this.#core;
-    if (!conduct.isHeard(teller.nodeId, now)) {
+    if (!conduct.acceptsUpdatesFrom(reporter.nodeId, now)) {
       counters.unread += 1;
       return false;
     }
     const outcome = this.#learnFact(key, bytes);
-    if (outcome === "refused") conduct.refused({ ...teller, what: "fact" }, now);
+    if (outcome === "refused") conduct.refused({ ...reporter, what: "fact" }, now);
     if (typeof outcome === "string") return false;
     outbox.emit({ kind: "fact-learned", key, bytes, version: outcome.version });
     return true;
@@ -290,12 +295,12 @@ export class Membership {
     const outcome = facts.learn(key, bytes);
     if (outcome === "refused") counters.badFacts += 1;
     if (typeof outcome === "string") return outcome;
-    outbox.spread(`fact ${key}`, encodeNews({ kind: "fact", key, bytes }));
+    outbox.spread(`fact ${key}`, encodeUpdate({ kind: "fact", key, bytes }));
     this.#forgetRevoked();
     return outcome;
   }
 
-  /** Facts decide who is a member; who is one no longer disappears. */
+  /** Removes the nodes that the facts no longer admit. */
   #forgetRevoked(): void {
     const { table, outbox } = this.#core;
     for (const nodeId of table.forget((known) => this.#core.isAdmitted(known))) {
@@ -316,19 +321,19 @@ export class Membership {
     const { self } = this.#core;
     if (self.hasLeft) return;
     self.leave();
-    this.#claims.tellOfSelf();
+    this.#claims.announceSelf();
     this.#claims.spreadSelf();
   }
 
-  /** Tells news to a few members, and suspects what this node holds against them, until they answer or it is too late. */
+  /** Sends queued updates to a few members, and reminds this node's suspects until they refute or time out. */
   #gossip(now: Instant): void {
     const { table, outbox, config, rng, self } = this.#core;
-    if (now < this.#tellAt) return;
+    if (now < this.#nextRoundAt) return;
     const isRegular = now >= this.#gossipAt;
-    outbox.beginRound(isRegular ? "all" : "untold");
-    // They were told at once; again and again, but not as often as there is news.
+    outbox.beginRound(isRegular ? "all" : "unsent");
+    // Suspects were notified immediately. Remind them only in regular rounds, not for every new update.
     const accused = isRegular ? table.suspectsOf(self.identity.nodeId) : [];
-    for (const { nodeId } of accused) this.#claims.tellAccused(nodeId);
+    for (const { nodeId } of accused) this.#claims.notifyAccused(nodeId);
     const since = now - config.gossipToFailedMs;
     const failedLately = table
       .members()
@@ -336,30 +341,33 @@ export class Membership {
     const receivers = shuffled(rng, [...table.reachable(), ...failedLately]).slice(0, config.gossipFanout);
     for (const { nodeId, address, status } of receivers) {
       if (status === "alive") outbox.gossip({ nodeId, address });
-      else outbox.gossipInVain({ nodeId, address }, accusationsAgainst(this.#core, nodeId));
+      else outbox.gossipUncounted({ nodeId, address }, accusationsAgainst(this.#core, nodeId));
     }
-    const { pauseMs } = this.#core.lateness;
-    this.#newsAt = now + config.newsIntervalMs + pauseMs;
-    // Alone, there is nobody to tell, and no need to look often whether there is.
+    const { pauseMs } = this.#core.load;
+    this.#firstSendAt = now + config.newsIntervalMs + pauseMs;
+    // Without receivers there is no need to check often.
     const again = receivers.length > 0 ? config.gossipIntervalMs : config.probeIntervalMs;
     if (isRegular) this.#gossipAt = now + again + pauseMs;
   }
 
-  /** When there is something to tell, and somebody. */
-  get #tellAt(): Instant {
+  /** When the next gossip round is due. Infinity if there is nothing to send or no other member. */
+  get #nextRoundAt(): Instant {
     const { outbox, table, self } = this.#core;
     if (table.members().length === 0) return Infinity;
-    if (outbox.hasUntoldNews) return Math.min(this.#newsAt, this.#gossipAt);
-    return outbox.hasNews || table.suspectsOf(self.identity.nodeId).length > 0 ? this.#gossipAt : Infinity;
+    if (outbox.hasUnsentUpdates) return Math.min(this.#firstSendAt, this.#gossipAt);
+    return outbox.hasUpdates || table.suspectsOf(self.identity.nodeId).length > 0 ? this.#gossipAt : Infinity;
   }
 
-  /** A machine that slept heard nobody: it must not hold that against them (and is itself not well). */
-  #noticeStall(now: Instant): void {
+  /**
+   * Detects a local stall. Nothing could be received during it, so it postpones the timers and lowers local
+   * health.
+   */
+  #detectStall(now: Instant): void {
     const late = now - this.wakeAt;
     const isFirst = !this.#hasStepped;
     this.#hasStepped = true;
     if (isFirst || late < 0) return;
-    this.#core.lateness.noteStep(late);
+    this.#core.load.recordStep(late);
     if (late < this.#core.config.stallMs) return;
     this.#core.counters.stalls += 1;
     this.#core.awareness.apply(1);

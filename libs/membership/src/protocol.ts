@@ -1,11 +1,14 @@
 import type { Identity, NodeId } from "@cluster-os/identity";
 import type { Instant, Rng } from "@cluster-os/std";
-import type { Misdeed } from "./wire/conduct.ts";
+import type { Misdeed } from "./wire/misconduct.ts";
 import type { MembershipConfig } from "./config.ts";
 import type { Address, Member, MemberStatus, NodeDescription } from "./table/member.ts";
 import type { MembershipRules } from "./rules.ts";
 
-/** A key all members hold; `id` says which one sealed a message, so that keys can be exchanged without a gap. */
+/**
+ * A gossip encryption key that all members share. Messages carry its `id`, so keys can be rotated without a
+ * gap.
+ */
 export interface RingKey {
   /** 0 to 2^32 - 1. */
   readonly id: number;
@@ -13,9 +16,9 @@ export interface RingKey {
   readonly key: Uint8Array;
 }
 
-/** A signed statement of the cluster that every member is to hold, such as an admission: kept and passed on as it is. */
+/** A signed cluster record that every member stores, such as an admission. It is stored and forwarded unchanged. */
 export interface Fact {
-  /** Of two facts of one key the one with the higher version counts. */
+  /** For the same key, the higher version wins. */
   readonly version: number;
   readonly bytes: Uint8Array;
 }
@@ -24,36 +27,39 @@ export interface MembershipOptions {
   readonly identity: Identity;
   readonly rng: Rng;
   readonly config?: Partial<MembershipConfig>;
-  /** Messages of another cluster do not open, even under the same ring key. */
+  /** Messages of another cluster do not decrypt, even with the same gossip key. */
   readonly clusterId: string;
-  /** Newest last: it seals; any opens. At least one. */
+  /** At least one key. The last one encrypts, and any of them decrypts. */
   readonly ringKeys: readonly RingKey[];
   /**
-   * How often this node has started, counted on disk before this start's first message: 1 to 2^32 - 1. Nonces and
-   * incarnations begin with it, so a counter that goes back would reuse them.
+   * How often this node has started, from 1 to 2^32 - 1. It must be stored on disk before the first message.
+   * Nonces and incarnations are derived from it, so a counter that goes back would reuse them.
    */
   readonly bootCounter: number;
   readonly description: NodeDescription;
-  /** Whether a node is a member by the records this node holds. Asked for each message and each claim. */
+  /** Whether this node's records admit a node. Called for every message and every claim. */
   isAdmitted(nodeId: NodeId): boolean;
-  /** Whether facts count that somebody tells who is not admitted: one of them may be what admits it. By default they do. */
+  /**
+   * Whether to accept facts from a sender that is not admitted, because one of them may admit it. Default:
+   * true.
+   */
   believesNewcomers?(): boolean;
   /**
-   * The version of a genuine fact; undefined for one that is not genuine (it never throws for bad input). It is called
-   * before the claims of the same message are judged, so an implementation that takes admissions to heart here lets in
-   * the node that brought its own.
+   * Returns the version of a valid fact, or undefined for an invalid one. It must not throw on bad input. It
+   * is called before the claims of the same message are processed, so an implementation that applies
+   * admissions here lets a node join with its own admission record.
    */
   verifyFact(key: string, bytes: Uint8Array): { readonly version: number } | undefined;
-  /** Only tests replace these: to show that breaking one is noticed. */
+  /** Only tests override these, to verify that a broken rule is detected. */
   readonly rules?: Partial<MembershipRules>;
   readonly now: Instant;
 }
 
-/** Exchange everything with members at these addresses. Each is dialled until it answers, however long that takes. */
+/** Exchanges state with the members at these addresses. Each is dialed until it responds, without a time limit. */
 export interface JoinInput {
   readonly kind: "join";
   readonly seeds: readonly Address[];
-  /** Members that were reached there once; none of them is looked for there while it is alive elsewhere. */
+  /** Last known addresses of members. An address is not dialed while its member is alive elsewhere. */
   readonly peers?: readonly (readonly [NodeId, Address])[];
 }
 
@@ -61,7 +67,7 @@ export interface Datagram {
   readonly kind: "datagram";
   readonly from: Address;
   readonly bytes: Uint8Array;
-  /** It came over TCP. */
+  /** The message arrived over TCP. */
   readonly byStream?: true | undefined;
 }
 
@@ -69,28 +75,35 @@ export type MembershipInput =
   /** The time is `wakeAt` or later. */
   | { readonly kind: "wake" }
   /**
-   * Something came to the gossip port whose first byte is {@link MEMBERSHIP_KIND}. `from` is where an answer goes. What asks by a stream
-   * whether this node is there is answered by one.
+   * A message on the gossip port whose first byte is {@link MEMBERSHIP_KIND}. Responses go to `from`. A ping
+   * that arrives over TCP is acknowledged over TCP.
    */
   | Datagram
   | JoinInput
-  /** Somebody who may be a member was heard there: tried until it answers, or until others have and five tries failed. */
+  /**
+   * A possible member was discovered there. It is dialed until it responds, or five times if other members
+   * are reachable.
+   */
   | { readonly kind: "meet"; readonly nodeId: NodeId; readonly address: Address }
-  /** This node's description changed; the others are told. */
+  /** Changes and announces this node's description. */
   | { readonly kind: "describe"; readonly description: NodeDescription }
   | { readonly kind: "publish-fact"; readonly key: string; readonly bytes: Uint8Array }
-  /** One message to one member, sealed, sent once and not acknowledged. */
+  /** Sends one encrypted message to one member, without retries or acknowledgement. */
   | { readonly kind: "send-message"; readonly to: NodeId; readonly topic: string; readonly body: Uint8Array }
   | { readonly kind: "ring-keys"; readonly ringKeys: readonly RingKey[] }
-  /** Tell the others that this node goes for good (or until its next start). Keep stepping for a second after it. */
+  /**
+   * Announces that this node leaves, permanently or until its next start. Keep calling `step` for a second
+   * afterwards.
+   */
   | { readonly kind: "leave" };
 
 export type MembershipEffect =
-  /** `byStream`: over TCP, however small it is, since datagrams to there may be lost. */
+  /** `byStream` forces TCP even for a small message, because datagrams to that address may be lost. */
   | { readonly kind: "send"; readonly to: Address; readonly bytes: Uint8Array; readonly byStream?: true }
   /**
-   * A member is new (`previous` undefined), changed its status, or (`previous` is its status) its address or
-   * description. There is none for this node itself, nor for a node that disappears because it is admitted no longer.
+   * A member is new (`previous` is undefined), or its status, address or description changed. `previous` is
+   * its status before the change. Not emitted for this node, or for a node that disappears because it is no
+   * longer admitted.
    */
   | { readonly kind: "member-changed"; readonly member: Member; readonly previous?: MemberStatus }
   | {
@@ -99,13 +112,13 @@ export type MembershipEffect =
       readonly bytes: Uint8Array;
       readonly version: number;
     }
-  /** A message came that says to be sealed under a ring key that is not held here. Nobody vouches for any of it. */
+  /** A message names a gossip key that this node lacks. None of these fields is authenticated. */
   | {
       readonly kind: "unknown-ring-key";
       readonly from: Address;
       readonly sender: NodeId;
       readonly ringKeyId: number;
     }
-  /** Something came that no sound member sends; once for each member and each kind of it. */
+  /** A member sent something that a correct member never sends. Emitted once per member and kind. */
   | Misdeed
   | { readonly kind: "message"; readonly from: NodeId; readonly topic: string; readonly body: Uint8Array };

@@ -4,48 +4,48 @@ import type { Address } from "./table/member.ts";
 import { Membership } from "./membership.ts";
 import type { MembershipEffect, MembershipInput } from "./protocol.ts";
 
-/** Enough to meet each other, to tell what each heard, and to probe. */
-const PLAYERS = 5;
-/** Measured: after ten times as many the next message is hardly quicker. */
+/** Enough members to exercise joining, gossip and probing. */
+const MEMBERS = 5;
+/** In measurements, ten times as many messages hardly made the next one faster. */
 const MESSAGES = 160;
 
-interface Letter {
+interface Packet {
   readonly from: Address;
   readonly to: Address;
   readonly bytes: Uint8Array;
 }
 
 /**
- * Lets members that exist nowhere else join each other, and throws them away: in virtual time, with identities and a ring key of its own.
- * A program that has just begun takes several times as long for a message as a little later, when its code has run a
- * hundred times; and the moment in which a machine joins is when it hears from all others at once. Yields after each message, so
- * that whoever calls it can do other things in between.
+ * Warms up the JIT compiler by forming a throwaway cluster in virtual time, with its own identities and
+ * gossip key. A new process handles a message several times slower than one that has run the code a hundred
+ * times, and a joining node receives messages from all others at once. Yields after each message, so that the
+ * caller can do other work.
  */
 export function* rehearse(rng: Rng): Generator<void, void> {
-  const letters: Letter[] = [];
-  const players = new Map<Address, Membership>();
+  const packets: Packet[] = [];
+  const members = new Map<Address, Membership>();
   const ringKey = { id: 1, key: rng.bytes(32) };
   let now: Instant = 0;
-  for (let player = 1; player <= PLAYERS; player += 1)
-    players.set(addressOf(player), openPlayer(rng, ringKey, now));
+  for (let number = 1; number <= MEMBERS; number += 1)
+    members.set(addressOf(number), createMember(rng, ringKey, now));
   const step = (address: Address, input: MembershipInput): void => {
-    letters.push(...lettersOf(address, players.get(address)?.step(input, now) ?? []));
+    packets.push(...packetsOf(address, members.get(address)?.step(input, now) ?? []));
   };
-  for (const address of players.keys()) step(address, { kind: "join", seeds: [addressOf(1)] });
+  for (const address of members.keys()) step(address, { kind: "join", seeds: [addressOf(1)] });
   for (let delivered = 0; delivered < MESSAGES;) {
-    const letter = letters.shift();
-    if (letter) {
-      step(letter.to, { kind: "datagram", from: letter.from, bytes: letter.bytes });
+    const packet = packets.shift();
+    if (packet) {
+      step(packet.to, { kind: "datagram", from: packet.from, bytes: packet.bytes });
       delivered += 1;
       yield;
       continue;
     }
-    now = Math.min(...[...players.values()].map(({ wakeAt }) => wakeAt));
-    for (const [address, { wakeAt }] of players) if (wakeAt <= now) step(address, { kind: "wake" });
+    now = Math.min(...[...members.values()].map(({ wakeAt }) => wakeAt));
+    for (const [address, { wakeAt }] of members) if (wakeAt <= now) step(address, { kind: "wake" });
   }
 }
 
-function openPlayer(
+function createMember(
   rng: Rng,
   ringKey: { readonly id: number; readonly key: Uint8Array },
   now: Instant,
@@ -77,13 +77,13 @@ function openPlayer(
   return membership;
 }
 
-function lettersOf(from: Address, effects: readonly MembershipEffect[]): readonly Letter[] {
+function packetsOf(from: Address, effects: readonly MembershipEffect[]): readonly Packet[] {
   return effects.flatMap((effect) =>
     effect.kind === "send" ? [{ from, to: effect.to, bytes: effect.bytes }] : [],
   );
 }
 
-/** Of documentation's network (RFC 5737): nothing is ever sent there. */
-function addressOf(player: number): Address {
-  return `192.0.2.${player}:8686`;
+/** Returns an address in a documentation network (RFC 5737). Nothing is ever sent there. */
+function addressOf(number: number): Address {
+  return `192.0.2.${number}:8686`;
 }

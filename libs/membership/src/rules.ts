@@ -1,19 +1,22 @@
 import type { AccusationKind } from "./table/merge.ts";
 
 /**
- * The few decisions that agreement rests on, in one place. Production uses {@link SOUND_RULES}; the simulator replaces one at
- * a time to show that breaking it is noticed.
+ * The decisions that convergence depends on. Production uses {@link SOUND_RULES}. The simulator breaks one at
+ * a time to verify that it detects the fault.
  */
 export interface MembershipRules {
-  /** Under which incarnation a node speaks of itself after one that others hold or accuse: a higher one. */
+  /** Returns the incarnation that supersedes one that others store or accuse. It must be higher. */
   readonly nextIncarnation: (incarnation: number) => number;
-  /** Whether an accusation that is new is passed on. */
+  /** Whether to forward a new accusation. */
   readonly isPassedOn: (kind: AccusationKind) => boolean;
-  /** Whether everything is compared with a member, by whether gossip seems to have missed this node. */
+  /** Whether to start a full state comparison, given whether gossip seems to have missed this node. */
   readonly mayCatchUp: (isLagging: boolean) => boolean;
-  /** Whether an address that never answers is forgotten once others have: one that was only heard, not one that was given or remembered. */
+  /**
+   * Whether to drop an unresponsive address once others respond. Only discovered addresses are dropped, not
+   * configured or stored ones.
+   */
   readonly mayGiveUp: (seed: { readonly isHearsay: boolean }) => boolean;
-  /** Whether a message may be acted on, by what the sender's replay window says. */
+  /** Whether to process a message, given the result of the replay check. */
   readonly mayAct: (isFresh: boolean) => boolean;
 }
 

@@ -1,9 +1,12 @@
 import type { MembershipConfig } from "./config.ts";
 
-/** Above so many members everything is compared less often, so that the traffic of a member does not grow with them. */
+/**
+ * Above this many members, full comparisons become less frequent, so that the traffic per member stays
+ * constant.
+ */
 const PUSH_PULL_SCALE_FROM = 32;
 
-/** The interval between two comparisons with some member, in milliseconds. */
+/** Returns the interval between full comparisons, in milliseconds. */
 export function pushPullIntervalMs(
   config: Pick<MembershipConfig, "pushPullIntervalMs">,
   memberCount: number,

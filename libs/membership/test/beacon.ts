@@ -1,4 +1,7 @@
-/** Runs in a network namespace of lan.test.ts: announces itself again and again, and writes from where it hears others. */
+/**
+ * Runs in a network namespace of lan.test.ts. Multicasts repeatedly, and prints the addresses that it
+ * receives from.
+ */
 import { silentLogger } from "@cluster-os/std";
 import { parseAddress } from "../src/drivers/endpoint.ts";
 import { openNetwork } from "../src/drivers/index.ts";
@@ -13,7 +16,7 @@ const network = await openNetwork({
   isWanted: (name) => name === "eth0",
   onDatagram: (from) => {
     const host = parseAddress(from)?.host.replace(/%.*/, "");
-    // What it sends to all comes back, too.
+    // Multicasts also loop back to the sender.
     const isOwn = network
       .interfaces()
       .some(({ addresses }) => addresses.some(({ address }) => address === host));

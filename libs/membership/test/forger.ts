@@ -1,10 +1,10 @@
 import type { MemberStatus } from "../src/index.ts";
 import { decodeMessage, encodeMessage, type Body } from "../src/wire/message.ts";
-import { decodeNews, encodeNews, type News } from "../src/gossip/news.ts";
+import { decodeUpdate, encodeUpdate, type Update } from "../src/gossip/update.ts";
 import { Sealing } from "../src/wire/sealing.ts";
 import { CLUSTER_ID, identityNumber, RING_KEY, type MiniNetwork } from "./mini-network.ts";
 
-/** Speaks the protocol as node `number` would, but says what the test wants. */
+/** Returns a function that builds arbitrary, correctly encrypted messages from node `number`. */
 export function forger(number: number, bootCounter = 9) {
   const options = {
     identity: identityNumber(number),
@@ -13,21 +13,26 @@ export function forger(number: number, bootCounter = 9) {
     bootCounter,
   };
   const sealing = new Sealing(options);
-  return (to: number | undefined, body: Body, news: readonly News[] = []): Uint8Array =>
+  return (to: number | undefined, body: Body, updates: readonly Update[] = []): Uint8Array =>
     sealing.seal(
-      encodeMessage({ body, news: news.map(encodeNews) }),
+      encodeMessage({ body, updates: updates.map(encodeUpdate) }),
       to === undefined ? undefined : identityNumber(to).nodeId,
     );
 }
 
-/** Reads what is sent to node `number`: undefined for what is not for it. */
+/** Returns a function that decodes messages to node `number`. It returns undefined for other receivers. */
 export function readerOf(number: number) {
   const options = { identity: identityNumber(number), clusterId: CLUSTER_ID, ringKeys: [RING_KEY] };
   const sealing = new Sealing({ ...options, bootCounter: 1 });
-  return (bytes: Uint8Array): { readonly body: Body; readonly news: readonly News[] } | undefined => {
+  return (bytes: Uint8Array): { readonly body: Body; readonly updates: readonly Update[] } | undefined => {
     const opened = sealing.open(bytes);
     const message = "why" in opened ? undefined : decodeMessage(opened.plain);
-    return message && { body: message.body, news: message.news.flatMap((news) => decodeNews(news) ?? []) };
+    return (
+      message && {
+        body: message.body,
+        updates: message.updates.flatMap((update) => decodeUpdate(update) ?? []),
+      }
+    );
   };
 }
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fromHex, toHex } from "@cluster-os/std";
 import { INTRODUCTION } from "../src/gossip/introductions.ts";
 import { decodeMessage, encodeMessage, type Message } from "../src/wire/message.ts";
-import { encodeNews } from "../src/gossip/news.ts";
+import { encodeUpdate } from "../src/gossip/update.ts";
 import { signAlive, signLeft } from "../src/wire/records.ts";
 import { Sealing } from "../src/wire/sealing.ts";
 import { firstIncarnation } from "../src/table/self.ts";
@@ -14,23 +14,23 @@ const [one, two] = [identityNumber(1), identityNumber(2)];
 const incarnation = firstIncarnation(3);
 const { bytes: record } = signAlive(one, incarnation, descriptionNumber(1));
 
-/** Messages whose bytes nodes of all versions have to agree on. */
+/** Messages whose bytes must be the same in all versions. */
 const messages: { name: string; message: Message; to: typeof two | undefined }[] = [
-  { name: "ping", message: { body: { kind: "ping", sequence: 7 }, news: [] }, to: two },
+  { name: "ping", message: { body: { kind: "ping", sequence: 7 }, updates: [] }, to: two },
   {
     name: "ack",
-    message: { body: { kind: "ack", sequence: 7, glimpse: new Uint8Array([1, 2, 3, 4]) }, news: [] },
+    message: { body: { kind: "ack", sequence: 7, hashPrefix: new Uint8Array([1, 2, 3, 4]) }, updates: [] },
     to: two,
   },
   {
     name: "gossip",
     message: {
       body: { kind: "gossip" },
-      news: [
-        encodeNews({ kind: "alive", record, address: "[fe80::1]:8686" }),
-        encodeNews({ kind: "left", record: signLeft(one, incarnation).bytes }),
-        encodeNews({ kind: "suspect", nodeId: two.nodeId, incarnation, accuser: one.nodeId }),
-        encodeNews({ kind: "fact", key: "admission", bytes: new Uint8Array([1, 2, 3]) }),
+      updates: [
+        encodeUpdate({ kind: "alive", record, address: "[fe80::1]:8686" }),
+        encodeUpdate({ kind: "left", record: signLeft(one, incarnation).bytes }),
+        encodeUpdate({ kind: "suspect", nodeId: two.nodeId, incarnation, accuser: one.nodeId }),
+        encodeUpdate({ kind: "fact", key: "admission", bytes: new Uint8Array([1, 2, 3]) }),
       ],
     },
     to: two,
@@ -43,23 +43,26 @@ const messages: { name: string; message: Message; to: typeof two | undefined }[]
         members: [{ nodeId: one.nodeId, incarnation, status: "alive" }],
         facts: [{ key: "admission", version: 1, hash: new Uint8Array(8) }],
       },
-      news: [],
+      updates: [],
     },
     to: undefined,
   },
   {
     name: "newcomer",
-    message: { body: { kind: "sync-offer", members: [], facts: [], isNewcomer: true }, news: [] },
+    message: { body: { kind: "sync-offer", members: [], facts: [], isNewcomer: true }, updates: [] },
     to: undefined,
   },
   {
     name: "introduction",
-    message: { body: INTRODUCTION, news: [encodeNews({ kind: "alive", record, address: "[fe80::1]:8686" })] },
+    message: {
+      body: INTRODUCTION,
+      updates: [encodeUpdate({ kind: "alive", record, address: "[fe80::1]:8686" })],
+    },
     to: two,
   },
 ];
 
-describe("bytes that do not change", () => {
+describe("released wire format", () => {
   for (const { name, message, to } of messages) {
     it(`of ${name}`, () => {
       const sealing = new Sealing({

@@ -4,7 +4,7 @@ import { deriveKey, nodeIdOf, sealWithKey, type NodeId } from "@cluster-os/ident
 import { concatBytes, utf8 } from "@cluster-os/std";
 import type { MembershipEffect } from "../src/index.ts";
 import { decodeMessage, encodeMessage } from "../src/wire/message.ts";
-import { decodeNews, type News } from "../src/gossip/news.ts";
+import { decodeUpdate, type Update } from "../src/gossip/update.ts";
 import { signAlive } from "../src/wire/records.ts";
 import { Sealing } from "../src/wire/sealing.ts";
 import { firstIncarnation } from "../src/table/self.ts";
@@ -26,7 +26,7 @@ const HEADER_BYTES = 55;
 const idOf = (number: number): NodeId => identityNumber(number).nodeId;
 const sends = (effects: readonly MembershipEffect[]) => effects.filter((effect) => effect.kind === "send");
 
-describe("a node among strangers", () => {
+describe("a node that receives untrusted input", () => {
   it("survives garbage, and counts it", () => {
     const network = formedCluster(2, { seed: 1 });
     const real = forger(2)(1, { kind: "ping", sequence: 1 });
@@ -48,7 +48,7 @@ describe("a node among strangers", () => {
     expect(network.node(1).membership.members()).to.deep.equal(before);
   });
 
-  it("survives garbage sealed by a member", () => {
+  it("survives garbage encrypted by a member", () => {
     const network = formedCluster(2, { seed: 2 });
     const options = {
       identity: identityNumber(2),
@@ -58,8 +58,8 @@ describe("a node among strangers", () => {
     };
     const sealing = new Sealing(options);
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 100 }), fc.uint8Array({ maxLength: 50 }), (garbage, news) => {
-        for (const plain of [garbage, encodeMessage({ body: { kind: "gossip" }, news: [news] })]) {
+      fc.property(fc.uint8Array({ maxLength: 100 }), fc.uint8Array({ maxLength: 50 }), (garbage, update) => {
+        for (const plain of [garbage, encodeMessage({ body: { kind: "gossip" }, updates: [update] })]) {
           network.feed(1, { kind: "datagram", from: addressOf(2), bytes: sealing.seal(plain, idOf(1)) });
         }
       }),
@@ -69,15 +69,15 @@ describe("a node among strangers", () => {
     expect(badNews).to.be.greaterThan(50);
   });
 
-  it("answers nobody whose key signs everything, and does not end over it", () => {
+  it("ignores a sender whose key has small order, without crashing", () => {
     const network = formedCluster(2, { seed: 3 });
-    // The neutral point: R = 0 and S = 0 are its signature of whatever is said, as far as the equation goes.
+    // The neutral point: R = 0 and S = 0 satisfy the verification equation for any message.
     const publicKey = new Uint8Array(32).with(0, 1);
     const nodeId = nodeIdOf(publicKey);
     const identity = { ...identityNumber(2), publicKey, nodeId };
     const sealing = new Sealing({ identity, clusterId: CLUSTER_ID, ringKeys: [RING_KEY], bootCounter: 9 });
     const facts = [{ key: "unknown", version: 1, hash: new Uint8Array(8) }];
-    const plain = encodeMessage({ body: { kind: "sync-offer", members: [], facts }, news: [] });
+    const plain = encodeMessage({ body: { kind: "sync-offer", members: [], facts }, updates: [] });
     const header = sealing.seal(plain, undefined).subarray(0, HEADER_BYTES);
     const signature = concatBytes(publicKey, new Uint8Array(32));
     const key = deriveKey(RING_KEY.key, utf8(CLUSTER_ID), `cluster-os/membership/v1/${nodeId}`);
@@ -110,7 +110,7 @@ describe("a node among strangers", () => {
     { name: "another cluster", counter: "foreign" as const, options: { clusterId: "ff".repeat(16) } },
   ];
   for (const { name, counter, options } of foreign) {
-    it(`does not hear a node of ${name}, and is not heard`, () => {
+    it(`does not communicate with a node of ${name}`, () => {
       const network = formedCluster(2, { seed: 3 });
       network.add(STRANGER, options);
       network.feed(STRANGER, { kind: "join", seeds: [addressOf(1)] });
@@ -122,7 +122,7 @@ describe("a node among strangers", () => {
     });
   }
 
-  it("refuses a message that it heard before, and one from before its sender's last start", () => {
+  it("rejects a replayed message, and one from before its sender's last start", () => {
     const network = formedCluster(2, { seed: 4 });
     const old = forger(2, 8)(1, { kind: "user", topic: "old", body: new Uint8Array() });
     const bytes = forger(2, 9)(1, { kind: "user", topic: "new", body: new Uint8Array() });
@@ -135,7 +135,7 @@ describe("a node among strangers", () => {
     expect(network.node(1).membership.counters().replayed).to.equal(2);
   });
 
-  it("does not open what was meant for another, so a copy teaches it no wrong address", () => {
+  it("cannot decrypt a message for another node, so a copy teaches it no wrong address", () => {
     const network = formedCluster(3, { seed: 5 });
     const bytes = forger(2)(3, { kind: "ping", sequence: 1 });
     network.feed(1, { kind: "datagram", from: "10.6.6.6:8686", bytes });
@@ -146,13 +146,17 @@ describe("a node among strangers", () => {
     expect(known?.address).to.equal(addressOf(2));
   });
 
-  it("does not take a member's word for another member's", () => {
+  it("rejects a statement that its subject did not sign", () => {
     const network = formedCluster(3, { seed: 6 });
     const incarnation = firstIncarnation(1) + 5;
     const { bytes } = signAlive(identityNumber(2), incarnation, descriptionNumber(9));
     const changed = Uint8Array.from(bytes, (byte, at) => (at === bytes.length - 1 ? byte ^ 1 : byte));
-    const news: News[] = [{ kind: "alive", record: changed, address: "10.6.6.6:8686" }];
-    network.feed(1, { kind: "datagram", from: addressOf(3), bytes: forger(3)(1, { kind: "gossip" }, news) });
+    const updates: Update[] = [{ kind: "alive", record: changed, address: "10.6.6.6:8686" }];
+    network.feed(1, {
+      kind: "datagram",
+      from: addressOf(3),
+      bytes: forger(3)(1, { kind: "gossip" }, updates),
+    });
     expect(network.node(1).membership.counters().badNews).to.equal(1);
     const known = network
       .node(1)
@@ -161,7 +165,7 @@ describe("a node among strangers", () => {
     expect(known).to.include({ incarnation: firstIncarnation(1), address: addressOf(2) });
   });
 
-  it("cannot be put so far ahead that it never catches up", () => {
+  it("ignores an accusation of a future incarnation", () => {
     const network = formedCluster(3, { seed: 7 });
     const accusation = { nodeId: idOf(2), incarnation: Number.MAX_SAFE_INTEGER, accuser: idOf(3) };
     const bytes = (to: number) =>
@@ -172,27 +176,31 @@ describe("a node among strangers", () => {
     expect(network.node(2).membership.counters().refutations).to.equal(0);
   });
 
-  it("answers a false accusation", () => {
+  it("refutes a false accusation", () => {
     const network = formedCluster(4, { seed: 8 });
-    const news: News[] = [
+    const updates: Update[] = [
       { kind: "failed", nodeId: idOf(2), incarnation: firstIncarnation(1), accuser: idOf(3) },
     ];
-    network.feed(1, { kind: "datagram", from: addressOf(3), bytes: forger(3)(1, { kind: "gossip" }, news) });
-    expect(statusOn(network, 1, 2), "another's verdict is a suspicion").to.equal("suspect");
+    network.feed(1, {
+      kind: "datagram",
+      from: addressOf(3),
+      bytes: forger(3)(1, { kind: "gossip" }, updates),
+    });
+    expect(statusOn(network, 1, 2), "another node's failure report is a suspicion").to.equal("suspect");
     network.kill(3);
     const others = network.nodes.filter(({ number }) => number !== 3);
     network.runUntil("it is alive again", 5_000, () => network.allSee([2], "alive", others));
     expect(network.node(2).membership.counters().refutations).to.be.greaterThan(0);
   });
 
-  it("answers an accusation that is outdated with all that it holds: who is dead is not alive again for the accuser", () => {
+  it("corrects an outdated accusation with the full state, so that a dead node does not appear alive", () => {
     const network = formedCluster(3, { seed: 8 });
     network.kill(3);
     network.runUntil("it is failed", 30_000, () => statusOn(network, 2, 3) === "failed");
-    // Until that is no news any more, which would go along with any message.
+    // Wait until the update has left the queue, or it would accompany any message.
     network.run(30_000);
-    const news: News[] = [{ kind: "suspect", nodeId: idOf(3), incarnation: 0, accuser: idOf(1) }];
-    const told = forger(1, 20)(2, { kind: "gossip" }, news);
+    const updates: Update[] = [{ kind: "suspect", nodeId: idOf(3), incarnation: 0, accuser: idOf(1) }];
+    const told = forger(1, 20)(2, { kind: "gossip" }, updates);
     const sealing = new Sealing({
       identity: identityNumber(1),
       clusterId: CLUSTER_ID,
@@ -203,13 +211,13 @@ describe("a node among strangers", () => {
       ({ bytes }) => {
         const opened = sealing.open(bytes);
         const message = "plain" in opened ? decodeMessage(opened.plain) : undefined;
-        return message?.news.map((item) => decodeNews(item)?.kind) ?? [];
+        return message?.updates.map((item) => decodeUpdate(item)?.kind) ?? [];
       },
     );
     expect(kinds.slice(0, 2)).to.deep.equal(["alive", "failed"]);
   });
 
-  it("knows when its key is used elsewhere", () => {
+  it("detects that its key is used elsewhere", () => {
     const network = formedCluster(2, { seed: 9 });
     const { bytes: record } = signAlive(identityNumber(1), firstIncarnation(7), descriptionNumber(5));
     const told = forger(2)(1, { kind: "gossip" }, [{ kind: "alive", record, address: "" }]);
@@ -220,13 +228,13 @@ describe("a node among strangers", () => {
       .node(2)
       .membership.members()
       .find(({ nodeId }) => nodeId === idOf(1));
-    expect(own?.incarnation, "what it says now counts").to.equal(firstIncarnation(7) + 1);
+    expect(own?.incarnation, "its new statement wins").to.equal(firstIncarnation(7) + 1);
     const copy = forger(1, 20)(1, { kind: "ping", sequence: 1 });
     expect(sends(network.feed(1, { kind: "datagram", from: addressOf(9), bytes: copy }))).to.deep.equal([]);
     expect(network.node(1).membership.counters().ownKeyElsewhere).to.equal(2);
   });
 
-  it("takes its own beacon for no other machine", () => {
+  it("does not mistake its own message for another host's", () => {
     const network = new MiniNetwork({ seed: 10 });
     network.add(1);
     network.feed(1, { kind: "join", seeds: [addressOf(1)] });
@@ -242,7 +250,7 @@ describe("a node that is not admitted", () => {
     return { list, isAdmitted: (nodeId: NodeId) => list.has(nodeId) };
   };
 
-  it("is neither answered nor told of", () => {
+  it("gets no response and is not announced", () => {
     const { isAdmitted } = admitted(1, 2);
     const network = formedCluster(2, { seed: 11 }, { isAdmitted });
     network.add(STRANGER);
@@ -257,7 +265,7 @@ describe("a node that is not admitted", () => {
     expect(network.node(1).membership.counters().unadmitted).to.be.greaterThan(1);
   });
 
-  /** Each node admits by the facts it holds: the key is "admission" and a node's ID. */
+  /** Admits nodes by the stored facts, whose keys are "admission" and a node ID. */
   function byFacts(founders: readonly number[]) {
     const list = new Set(founders.map(idOf));
     return {
@@ -273,17 +281,17 @@ describe("a node that is not admitted", () => {
 
   const admission = { key: `admission ${idOf(STRANGER)}`, bytes: new Uint8Array([1]) };
 
-  it("is let in by the fact that it brings along", () => {
+  it("is admitted by a fact that it sends", () => {
     const network = new MiniNetwork({ seed: 12 });
     for (const number of [1, 2]) network.add(number, byFacts([1, 2]));
     network.feed(2, { kind: "join", seeds: [addressOf(1)] });
     network.add(STRANGER, byFacts([1, 2]));
     network.feed(STRANGER, { kind: "publish-fact", ...admission });
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
-    network.runUntil("all know all", 2_000, () => network.allSee([1, 2, STRANGER], "alive"));
+    network.runUntil("all nodes see each other", 2_000, () => network.allSee([1, 2, STRANGER], "alive"));
   });
 
-  it("is not let in by a fact that it brings along where newcomers are not believed", () => {
+  it("is not admitted by its own fact if facts from non-members are not accepted", () => {
     const network = new MiniNetwork({ seed: 12 });
     const strict = { ...byFacts([1, 2]), believesNewcomers: () => false };
     for (const number of [1, 2]) network.add(number, strict);
@@ -293,12 +301,12 @@ describe("a node that is not admitted", () => {
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
     network.run(10_000);
     for (const number of [1, 2]) expect(statusOn(network, number, STRANGER)).to.equal(undefined);
-    // Who is a member may say so.
+    // The same fact is accepted from a member.
     network.feed(1, { kind: "publish-fact", ...admission });
-    network.runUntil("all know all", 20_000, () => network.allSee([1, 2, STRANGER], "alive"));
+    network.runUntil("all nodes see each other", 20_000, () => network.allSee([1, 2, STRANGER], "alive"));
   });
 
-  it("is known to all soon after, though they heard of it before they heard of its admission", () => {
+  it("becomes known to all even if its statement arrives before its admission", () => {
     const network = new MiniNetwork({ seed: 13, loss: 0.1 });
     for (const number of range(1, 6)) network.add(number, byFacts(range(1, 6)));
     for (const number of range(2, 6)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
@@ -306,18 +314,20 @@ describe("a node that is not admitted", () => {
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
     network.run(300);
     network.feed(1, { kind: "publish-fact", ...admission });
-    network.runUntil("all know all", 10_000, () => network.allSee([...range(1, 6), STRANGER], "alive"));
+    network.runUntil("all nodes see each other", 10_000, () =>
+      network.allSee([...range(1, 6), STRANGER], "alive"),
+    );
   });
 
-  it("disappears everywhere when it is admitted no longer", () => {
+  it("disappears on all nodes when it is revoked", () => {
     const network = new MiniNetwork({ seed: 14 });
     for (const number of range(1, 4)) network.add(number, byFacts(range(1, 4)));
     for (const number of range(2, 4)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
-    network.runUntil("all know all", 5_000, () => network.allSee(range(1, 4), "alive"));
+    network.runUntil("all nodes see each other", 5_000, () => network.allSee(range(1, 4), "alive"));
     const revocation = { key: `admission ${idOf(4)}`, bytes: new Uint8Array([2]) };
     network.feed(1, { kind: "publish-fact", ...revocation });
     const others = network.nodes.slice(0, 3);
-    network.runUntil("nobody knows it", 5_000, () =>
+    network.runUntil("all nodes removed it", 5_000, () =>
       others.every(({ number }) => statusOn(network, number, 4) === undefined),
     );
     network.run(20_000);

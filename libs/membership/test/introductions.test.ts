@@ -9,10 +9,10 @@ function join(network: MiniNetwork, number: number, ...seeds: readonly number[])
 
 function untilAllKnow(network: MiniNetwork, limitMs: number): void {
   const numbers = network.alive.map(({ number }) => number);
-  network.runUntil("all know all", limitMs, () => network.allSee(numbers, "alive"));
+  network.runUntil("all nodes see each other", limitMs, () => network.allSee(numbers, "alive"));
 }
 
-/** One in which all that was new has been told. */
+/** Returns a cluster whose update queues are empty. */
 function restingCluster(count: number, options: Parameters<typeof formedCluster>[1]): MiniNetwork {
   const network = formedCluster(count, options);
   network.run(5_000);
@@ -23,33 +23,33 @@ describe("newcomers", function () {
   this.timeout(120_000);
 
   for (const seed of range(9, 12)) {
-    it(`fifty that ask one member know each other after a few messages each (seed ${seed})`, () => {
+    it(`fifty that join through one seed converge after a few messages each (seed ${seed})`, () => {
       const network = new MiniNetwork({ seed });
       network.add(1);
       for (const number of range(2, 50)) join(network, number, 1);
       untilAllKnow(network, 100);
       network.run(1_000);
-      // Its offer, the answer, the introduction of later ones; a ping and its answer; a comparison.
+      // An offer, its response, the introduction of later nodes, a ping, an ack and a comparison.
       expect(network.sentCount / 50).to.be.lessThan(8);
     });
   }
 
-  it("are known to all at once, though datagrams are lost", () => {
+  it("become known immediately even if datagrams are lost", () => {
     const network = restingCluster(12, { seed: 1 });
-    for (const number of range(2, 12)) network.deafen(number);
+    for (const number of range(2, 12)) network.dropDatagramsTo(number);
     join(network, 13, 1);
     untilAllKnow(network, 100);
   });
 
-  it("are known to all a little later where no stream gets through", () => {
-    // So few that what a newcomer is answered fits a datagram.
+  it("become known a little later if TCP is blocked", () => {
+    // The cluster is small enough that the response to a newcomer fits in a datagram.
     const network = restingCluster(3, { seed: 2 });
     network.blockStreams();
     join(network, 4, 1);
     untilAllKnow(network, 3_000);
   });
 
-  it("ask one seed for it, however many they call", () => {
+  it("request an introduction from only one of their seeds", () => {
     const network = restingCluster(10, { seed: 3 });
     for (const { effects } of network.nodes) effects.length = 0;
     join(network, 11, ...range(1, 10));
@@ -60,14 +60,14 @@ describe("newcomers", function () {
     expect(introducers.map(({ number }) => number)).to.deep.equal([1]);
   });
 
-  it("are known to all when the one that they asked is gone, and another answers", () => {
+  it("become known if the first seed is down and another responds", () => {
     const network = restingCluster(10, { seed: 4 });
     network.kill(1);
     join(network, 11, 1, 2);
     untilAllKnow(network, 2_000);
   });
 
-  it("are known to all when the one that answered dies before it has told anybody", () => {
+  it("become known if the seed dies before it introduces them", () => {
     const network = restingCluster(10, { seed: 5 });
     join(network, 11, 1);
     network.run(10);
@@ -75,13 +75,13 @@ describe("newcomers", function () {
     untilAllKnow(network, 3_000);
   });
 
-  it("that ask different members at the same moment find each other", () => {
+  it("find each other when they join through different seeds at once", () => {
     const network = restingCluster(10, { seed: 6 });
     for (const number of range(1, 10)) join(network, 10 + number, number);
     untilAllKnow(network, 3_000);
   });
 
-  it("are not kept waiting by others that keep coming", () => {
+  it("are not delayed by a steady stream of later newcomers", () => {
     const network = restingCluster(3, { seed: 7 });
     for (const number of range(4, 43)) {
       join(network, number, 1);
@@ -90,13 +90,13 @@ describe("newcomers", function () {
     expect(network.allSee([4], "alive", [network.node(2), network.node(3)])).to.equal(true);
   });
 
-  it("are passed on by gossip where there are more members than one tells", () => {
+  it("are forwarded by gossip if the cluster exceeds the direct fanout", () => {
     const network = restingCluster(DIRECT_FANOUT + 10, { seed: 8 });
     join(network, 100, 1);
     untilAllKnow(network, 500);
   });
 
-  it("are not introduced once they are revoked", () => {
+  it("are not introduced after they are revoked", () => {
     const revoked = new Set<string>();
     const network = formedCluster(3, { seed: 9 });
     network.add(1, { bootCounter: 2, isAdmitted: (nodeId) => !revoked.has(nodeId) });

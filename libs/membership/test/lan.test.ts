@@ -7,7 +7,7 @@ import { execa } from "execa";
 
 const BEACON = join(import.meta.dirname, "beacon.ts");
 
-/** What is left of a LAN: the addresses that its machines have, and what their packet filter drops. */
+/** Restricted LANs: the address families that the nodes have, and what their packet filter drops. */
 const LANS = [
   { left: "IPv6's group", ipv4: false, ipv6: true, dropped: "ip daddr 0.0.0.0/0", from: /^fe80:/ },
   { left: "IPv4's group", ipv4: true, ipv6: false, dropped: "ip daddr 192.0.2.255", from: /^192\.0\.2\./ },
@@ -33,9 +33,9 @@ describe("beacons on a LAN", function () {
     }
   });
 
-  /** Starts a program, and returns its process with the first line it writes. */
+  /** Starts a process, and returns its PID and its first line of output. */
   async function start(file: string, ...args: readonly string[]) {
-    // A program that reads its input ends with this process, however that does.
+    // A child that reads its standard input exits with this process, however this one ends.
     const child = spawn(file, args, { stdio: ["pipe", "pipe", "inherit"] });
     children.push(child);
     const [line] = (await once(createInterface({ input: child.stdout }), "line")) as [string];
@@ -43,8 +43,8 @@ describe("beacons on a LAN", function () {
   }
 
   for (const { left, ipv4, ipv6, dropped, from } of LANS)
-    it(`are heard where nothing is left but ${left}`, async () => {
-      // A network namespace each, for as long as this process holds it.
+    it(`arrive if only ${left} works`, async () => {
+      // Each network namespace exists for as long as its process runs.
       const machines = [1, 2].map(() => start("unshare", "--net", "sh", "-c", "echo ready; exec cat"));
       const [one, other] = (await Promise.all(machines)).map(({ pid }) => pid);
       if (one === undefined || other === undefined) throw new Error("no namespaces");
@@ -85,9 +85,9 @@ describe("beacons on a LAN", function () {
         const filter = `table inet test { chain input { type filter hook input priority 0; ${dropped} drop; }; }`;
         await execa("nsenter", within(pid, "nft", filter));
       }
-      const heard = [one, other].map((pid) =>
+      const received = [one, other].map((pid) =>
         start("nsenter", ...within(pid, process.execPath, "--conditions=@cluster-os/source", BEACON)),
       );
-      for (const { line } of await Promise.all(heard)) expect(line).to.match(from);
+      for (const { line } of await Promise.all(received)) expect(line).to.match(from);
     });
 });

@@ -3,10 +3,10 @@ import fc from "fast-check";
 import {
   mergeAccusation,
   mergeStatement,
-  saysMore,
+  supersedes,
   statusOf,
   type AccusationKind,
-  type Standing,
+  type MemberState,
 } from "../src/table/merge.ts";
 import type { MemberStatus } from "../src/table/member.ts";
 import { signAlive, signLeft, type Statement } from "../src/wire/records.ts";
@@ -22,154 +22,170 @@ function left(incarnation: number): Statement {
   return signLeft(NODE, incarnation);
 }
 
-function standing(statement: Statement, accusation?: AccusationKind): Standing {
+function memberState(statement: Statement, accusation?: AccusationKind): MemberState {
   return { statement, accusation };
 }
 
-describe("merging what a node says of itself", () => {
+describe("merging statements", () => {
   const table: {
     name: string;
-    held: Standing | undefined;
-    heard: Statement;
+    current: MemberState | undefined;
+    received: Statement;
     expected: MemberStatus | "nothing";
   }[] = [
-    { name: "takes what it did not know", held: undefined, heard: alive(1), expected: "alive" },
+    { name: "accepts an unknown node", current: undefined, received: alive(1), expected: "alive" },
     {
-      name: "takes a node that had left before it was known",
-      held: undefined,
-      heard: left(1),
+      name: "accepts an unknown node that has left",
+      current: undefined,
+      received: left(1),
       expected: "left",
     },
-    { name: "ignores what it holds", held: standing(alive(1)), heard: alive(1), expected: "nothing" },
-    { name: "ignores what is older", held: standing(alive(2)), heard: alive(1), expected: "nothing" },
-    { name: "takes what is newer", held: standing(alive(1)), heard: alive(2), expected: "alive" },
+    { name: "ignores a duplicate", current: memberState(alive(1)), received: alive(1), expected: "nothing" },
     {
-      name: "drops an accusation with the answer",
-      held: standing(alive(1), "suspect"),
-      heard: alive(2),
-      expected: "alive",
-    },
-    {
-      name: "brings the failed back with the answer",
-      held: standing(alive(1), "failed"),
-      heard: alive(2),
-      expected: "alive",
-    },
-    {
-      name: "does not take the same again for an answer",
-      held: standing(alive(1), "failed"),
-      heard: alive(1),
-      expected: "nothing",
-    },
-    { name: "takes leaving over being", held: standing(alive(1)), heard: left(1), expected: "left" },
-    {
-      name: "takes leaving over having failed",
-      held: standing(alive(1), "failed"),
-      heard: left(1),
-      expected: "left",
-    },
-    {
-      name: "ignores having left an earlier life",
-      held: standing(alive(2)),
-      heard: left(1),
+      name: "ignores an older statement",
+      current: memberState(alive(2)),
+      received: alive(1),
       expected: "nothing",
     },
     {
-      name: "brings back who had left, in a new life",
-      held: standing(left(1)),
-      heard: alive(2),
+      name: "accepts a newer statement",
+      current: memberState(alive(1)),
+      received: alive(2),
       expected: "alive",
     },
     {
-      name: "does not bring back who has left",
-      held: standing(left(1)),
-      heard: alive(1),
+      name: "clears a suspicion on a refutation",
+      current: memberState(alive(1), "suspect"),
+      received: alive(2),
+      expected: "alive",
+    },
+    {
+      name: "revives a failed node on a refutation",
+      current: memberState(alive(1), "failed"),
+      received: alive(2),
+      expected: "alive",
+    },
+    {
+      name: "does not treat a duplicate as a refutation",
+      current: memberState(alive(1), "failed"),
+      received: alive(1),
+      expected: "nothing",
+    },
+    { name: "prefers left to alive", current: memberState(alive(1)), received: left(1), expected: "left" },
+    {
+      name: "prefers left to failed",
+      current: memberState(alive(1), "failed"),
+      received: left(1),
+      expected: "left",
+    },
+    {
+      name: "ignores a leave from an earlier incarnation",
+      current: memberState(alive(2)),
+      received: left(1),
+      expected: "nothing",
+    },
+    {
+      name: "revives a node that left, in a new incarnation",
+      current: memberState(left(1)),
+      received: alive(2),
+      expected: "alive",
+    },
+    {
+      name: "does not revive a node that left, in the same incarnation",
+      current: memberState(left(1)),
+      received: alive(1),
       expected: "nothing",
     },
   ];
-  for (const { name, held, heard, expected } of table) {
+  for (const { name, current, received, expected } of table) {
     it(name, () => {
-      const merged = mergeStatement(held, heard);
+      const merged = mergeStatement(current, received);
       expect(merged ? statusOf(merged) : "nothing").to.equal(expected);
     });
   }
 
   it("keeps the accusation when two statements of one incarnation differ", () => {
     const [low, high] = [alive(1, 1), alive(1, 2)].sort((a, b) => Buffer.compare(a.bytes, b.bytes));
-    const merged = mergeStatement(standing(low!, "suspect"), high!);
-    expect(merged).to.deep.equal(standing(high!, "suspect"));
+    const merged = mergeStatement(memberState(low!, "suspect"), high!);
+    expect(merged).to.deep.equal(memberState(high!, "suspect"));
   });
 });
 
-describe("merging what others say of a node", () => {
+describe("merging accusations", () => {
   const table: {
     name: string;
-    held: Standing | undefined;
+    current: MemberState | undefined;
     kind: AccusationKind;
     incarnation: number;
     expected: MemberStatus | "nothing";
   }[] = [
-    { name: "ignores an unknown node", held: undefined, kind: "failed", incarnation: 1, expected: "nothing" },
     {
-      name: "suspects the living",
-      held: standing(alive(1)),
+      name: "ignores an unknown node",
+      current: undefined,
+      kind: "failed",
+      incarnation: 1,
+      expected: "nothing",
+    },
+    {
+      name: "suspects a live node",
+      current: memberState(alive(1)),
       kind: "suspect",
       incarnation: 1,
       expected: "suspect",
     },
     {
-      name: "fails the living",
-      held: standing(alive(1)),
+      name: "fails a live node",
+      current: memberState(alive(1)),
       kind: "failed",
       incarnation: 1,
       expected: "failed",
     },
     {
-      name: "fails the suspect",
-      held: standing(alive(1), "suspect"),
+      name: "fails a suspect",
+      current: memberState(alive(1), "suspect"),
       kind: "failed",
       incarnation: 1,
       expected: "failed",
     },
     {
-      name: "does not suspect the failed",
-      held: standing(alive(1), "failed"),
+      name: "does not suspect a failed node",
+      current: memberState(alive(1), "failed"),
       kind: "suspect",
       incarnation: 1,
       expected: "nothing",
     },
     {
       name: "does not suspect twice",
-      held: standing(alive(1), "suspect"),
+      current: memberState(alive(1), "suspect"),
       kind: "suspect",
       incarnation: 1,
       expected: "nothing",
     },
     {
-      name: "ignores what was answered",
-      held: standing(alive(2)),
+      name: "ignores a refuted incarnation",
+      current: memberState(alive(2)),
       kind: "failed",
       incarnation: 1,
       expected: "nothing",
     },
     {
-      name: "ignores an incarnation that nobody showed",
-      held: standing(alive(1)),
+      name: "ignores a future incarnation",
+      current: memberState(alive(1)),
       kind: "failed",
       incarnation: 2,
       expected: "nothing",
     },
     {
-      name: "leaves those who left alone",
-      held: standing(left(1)),
+      name: "ignores a node that left",
+      current: memberState(left(1)),
       kind: "failed",
       incarnation: 1,
       expected: "nothing",
     },
   ];
-  for (const { name, held, kind, incarnation, expected } of table) {
+  for (const { name, current, kind, incarnation, expected } of table) {
     it(name, () => {
-      const merged = mergeAccusation(held, { kind, incarnation });
+      const merged = mergeAccusation(current, { kind, incarnation });
       expect(merged ? statusOf(merged) : "nothing").to.equal(expected);
     });
   }
@@ -186,46 +202,50 @@ describe("merging in any order", () => {
   );
 
   function mergeAll(
-    start: Standing | undefined,
-    heard: readonly (Statement | { kind: AccusationKind; incarnation: number })[],
-  ): Standing | undefined {
-    return heard.reduce<Standing | undefined>(
-      (held, one) => ("bytes" in one ? mergeStatement(held, one) : mergeAccusation(held, one)) ?? held,
+    start: MemberState | undefined,
+    received: readonly (Statement | { kind: AccusationKind; incarnation: number })[],
+  ): MemberState | undefined {
+    return received.reduce<MemberState | undefined>(
+      (current, one) =>
+        ("bytes" in one ? mergeStatement(current, one) : mergeAccusation(current, one)) ?? current,
       start,
     );
   }
 
-  it("gives the same for statements", () => {
+  it("gives the same result for statements", () => {
     fc.assert(
-      fc.property(fc.shuffledSubarray(statements, { minLength: 1 }), fc.nat(), (heard, turn) => {
-        const other = [...heard.slice(turn % heard.length), ...heard.slice(0, turn % heard.length)].reverse();
-        expect(mergeAll(undefined, heard)).to.deep.equal(mergeAll(undefined, other));
+      fc.property(fc.shuffledSubarray(statements, { minLength: 1 }), fc.nat(), (received, turn) => {
+        const other = [
+          ...received.slice(turn % received.length),
+          ...received.slice(0, turn % received.length),
+        ].reverse();
+        expect(mergeAll(undefined, received)).to.deep.equal(mergeAll(undefined, other));
       }),
     );
   });
 
-  it("gives the same once all was heard twice, accusations too", () => {
+  it("gives the same result with accusations once everything was received twice", () => {
     const all = [...statements.filter(({ kind }) => kind === "alive"), ...accusations];
     fc.assert(
-      fc.property(fc.shuffledSubarray(all, { minLength: 1 }), (heard) => {
-        const other = [...heard].reverse();
-        const first = mergeAll(undefined, [...heard, ...heard]);
+      fc.property(fc.shuffledSubarray(all, { minLength: 1 }), (received) => {
+        const other = [...received].reverse();
+        const first = mergeAll(undefined, [...received, ...received]);
         expect(first).to.deep.equal(mergeAll(undefined, [...other, ...other]));
-        expect(mergeAll(first, heard), "hearing it again changes nothing").to.deep.equal(first);
+        expect(mergeAll(first, received), "merging again changes nothing").to.deep.equal(first);
       }),
     );
   });
 
-  it("never goes back", () => {
+  it("is monotonic", () => {
     fc.assert(
-      fc.property(fc.shuffledSubarray([...statements, ...accusations]), (heard) => {
-        let held: Standing | undefined;
-        for (const one of heard) {
-          const merged = mergeAll(held, [one]);
-          const before = held && { incarnation: held.statement.incarnation, status: statusOf(held) };
+      fc.property(fc.shuffledSubarray([...statements, ...accusations]), (received) => {
+        let current: MemberState | undefined;
+        for (const one of received) {
+          const merged = mergeAll(current, [one]);
+          const before = current && { incarnation: current.statement.incarnation, status: statusOf(current) };
           const after = merged && { incarnation: merged.statement.incarnation, status: statusOf(merged) };
-          if (before && after) expect(saysMore(before, after)).to.equal(false);
-          held = merged;
+          if (before && after) expect(supersedes(before, after)).to.equal(false);
+          current = merged;
         }
       }),
     );

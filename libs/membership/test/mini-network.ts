@@ -54,7 +54,7 @@ export interface StatusChange {
   readonly previous: MemberStatus | undefined;
 }
 
-/** A node of the test network, with all that it told its user. */
+/** A node of the test network, with all effects that it emitted. */
 export interface TestNode {
   readonly number: number;
   readonly nodeId: NodeId;
@@ -66,7 +66,7 @@ export interface TestNode {
 
 export interface NetworkOptions {
   readonly seed: number;
-  /** The share of messages that are lost, 0 to 1. */
+  /** The fraction of datagrams that are lost, from 0 to 1. */
   readonly loss?: number;
   readonly latencyMs?: number;
 }
@@ -79,7 +79,7 @@ interface Delivery {
   readonly byStream: true | undefined;
 }
 
-/** Nodes on a network with loss and delay, in virtual time. Fact versions are the first byte of the fact. */
+/** A network with loss and delay, in virtual time. A fact's version is its first byte. */
 export class MiniNetwork {
   now: Instant = 1_000;
   sentBytes = 0;
@@ -88,7 +88,7 @@ export class MiniNetwork {
   readonly #options: NetworkOptions;
   readonly #rng: Rng;
   readonly #dead = new Set<number>();
-  readonly #deaf = new Set<number>();
+  readonly #droppingDatagrams = new Set<number>();
   #carriesStreams = true;
   #deliveries: Delivery[] = [];
   #canPass: (from: number, to: number) => boolean = () => true;
@@ -136,12 +136,12 @@ export class MiniNetwork {
     this.#dead.add(number);
   }
 
-  /** Datagrams to this node are lost from now on, and streams are not. */
-  deafen(number: number): void {
-    this.#deaf.add(number);
+  /** Drops datagrams to this node from now on. TCP still works. */
+  dropDatagramsTo(number: number): void {
+    this.#droppingDatagrams.add(number);
   }
 
-  /** From now on, as behind a packet filter that lets UDP through and nothing else. */
+  /** Drops all TCP from now on, like a packet filter that allows only UDP. */
   blockStreams(): void {
     this.#carriesStreams = false;
   }
@@ -150,25 +150,25 @@ export class MiniNetwork {
     return this.nodes.filter(({ number }) => !this.#dead.has(number));
   }
 
-  /** Only messages between two of one side pass. */
+  /** Delivers messages only within each side. */
   partition(...sides: readonly (readonly number[])[]): void {
     this.#canPass = (from, to) => sides.some((side) => side.includes(from) && side.includes(to));
   }
 
-  /** Ends partitions and deafness. */
+  /** Ends partitions and stops dropping datagrams to individual nodes. */
   heal(): void {
-    this.#deaf.clear();
+    this.#droppingDatagrams.clear();
     this.#canPass = () => true;
   }
 
   feed(number: number, input: MembershipInput): readonly MembershipEffect[] {
     const node = this.node(number);
     const effects = node.membership.step(input, this.now);
-    for (const effect of effects) this.#carryOut(node, effect);
+    for (const effect of effects) this.#execute(node, effect);
     return effects;
   }
 
-  /** Runs until `isDone`, or throws when `limitMs` of virtual time are over; returns how long it took. */
+  /** Runs until `isDone` and returns the elapsed virtual time. Throws after `limitMs`. */
   runUntil(what: string, limitMs: number, isDone: () => boolean): number {
     const start = this.now;
     while (!isDone()) {
@@ -183,7 +183,7 @@ export class MiniNetwork {
     while (this.now < end) this.#advance(end);
   }
 
-  /** Whether each living node holds each of `numbers` to be of that status. */
+  /** Whether every observer sees each of `numbers` with this status. */
   allSee(numbers: readonly number[], status: MemberStatus, observers = this.alive): boolean {
     return observers.every((observer) => {
       const seen = new Map(observer.membership.members().map((member) => [member.nodeId, member.status]));
@@ -208,7 +208,7 @@ export class MiniNetwork {
     this.feed(number, { kind: "datagram", from, bytes, byStream });
   }
 
-  #carryOut(node: TestNode, effect: MembershipEffect): void {
+  #execute(node: TestNode, effect: MembershipEffect): void {
     node.effects.push(effect);
     if (effect.kind === "send") return this.#send(node, effect);
     if (effect.kind !== "member-changed") return;
@@ -220,10 +220,10 @@ export class MiniNetwork {
     this.sentBytes += bytes.length + 48;
     this.sentCount += 1;
     if (!this.#canPass(node.number, numberOf(to))) return;
-    // What is larger than a datagram goes over TCP, which repairs loss.
+    // Larger messages use TCP, which retransmits lost packets.
     const isDatagram = !byStream && bytes.length <= 1_200;
     if (!isDatagram && !this.#carriesStreams) return;
-    if (isDatagram && this.#deaf.has(numberOf(to))) return;
+    if (isDatagram && this.#droppingDatagrams.has(numberOf(to))) return;
     if (isDatagram && this.#rng.fraction() < (this.#options.loss ?? 0)) return;
     const latencyMs = (this.#options.latencyMs ?? 1) * (0.5 + this.#rng.fraction());
     const delivery = { at: this.now + latencyMs, from: node.address, to, bytes, byStream };
@@ -245,11 +245,11 @@ export function range(first: number, last: number): readonly number[] {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
-/** A cluster of `count` nodes (numbers from 1) that all know each other. */
+/** Returns a converged cluster of `count` nodes, numbered from 1. */
 export function formedCluster(count: number, options: NetworkOptions, node: NodeOptions = {}): MiniNetwork {
   const network = new MiniNetwork(options);
   for (const number of range(1, count)) network.add(number, node);
   for (const number of range(2, count)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
-  network.runUntil("all know all", 30_000, () => network.allSee(range(1, count), "alive"));
+  network.runUntil("all nodes see each other", 30_000, () => network.allSee(range(1, count), "alive"));
   return network;
 }

@@ -7,9 +7,9 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { formatAddress, parseAddress } from "../src/drivers/endpoint.ts";
 import { openNetwork, type Callers, type Network, type NetworkOptions } from "../src/drivers/index.ts";
 import { broadcastAddress } from "../src/drivers/interfaces.ts";
-import { placeOf, Reception } from "../src/drivers/reception.ts";
+import { sourceOf, ConnectionLimiter } from "../src/drivers/connection-limiter.ts";
 
-/** A port that is free for UDP at this moment. */
+/** Returns a UDP port that is currently free. */
 async function freePort(): Promise<number> {
   const socket = createSocket("udp6");
   await new Promise<void>((resolve) => socket.bind(0, "::", resolve));
@@ -18,7 +18,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** Opens a network on a free port. Somebody else on this host may take one first, or have it for TCP: then on another. */
+/** Opens a network on a free port. Retries if another process takes the port first or uses it for TCP. */
 async function openAnywhere(
   options: Omit<NetworkOptions, "port">,
 ): Promise<{ readonly network: Network; readonly port: number }> {
@@ -33,30 +33,30 @@ async function openAnywhere(
 }
 
 const MEMBER = "127.0.0.200";
-/** Messages begin with anything but zeros, and one host is a member's. */
+/** Rejects messages that start with a zero, and treats one host as a member. */
 const callers: Callers = { refuses: ([first]) => first === 0, isMemberAt: (host) => host === MEMBER };
 
 async function openPair() {
-  const heard: { from: string; bytes: Uint8Array }[] = [];
+  const received: { from: string; bytes: Uint8Array }[] = [];
   const common = { logger: silentLogger, callers, isWanted: (name: string) => name === "lo" };
   const { network: a, port: portA } = await openAnywhere({ ...common, onDatagram: () => {} });
   const { network: b, port: portB } = await openAnywhere({
     ...common,
-    onDatagram: (from, bytes) => heard.push({ from, bytes }),
+    onDatagram: (from, bytes) => received.push({ from, bytes }),
   });
-  const next = () => waitFor(() => heard.shift(), { what: "a message", timeoutMs: 5000, everyMs: 5 });
-  return { a, b, portA, portB, next, heard };
+  const next = () => waitFor(() => received.shift(), { what: "a message", timeoutMs: 5000, everyMs: 5 });
+  return { a, b, portA, portB, next, received };
 }
 
 describe("network", () => {
-  it("holds nothing when the port is taken", async () => {
+  it("releases its sockets if the port is taken", async () => {
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, "::", resolve));
     const { port } = taken.address() as AddressInfo;
     const options = { logger: silentLogger, callers, isWanted: () => false, onDatagram: () => {} };
     const error: unknown = await openNetwork({ ...options, port }).catch((caught: unknown) => caught);
     expect(error).to.have.property("code", "EADDRINUSE");
-    // Nobody else's to share: it is free only if the first attempt let go of it.
+    // An exclusive bind succeeds only if the failed attempt closed its socket.
     const alone = createSocket({ type: "udp6" });
     await new Promise<void>((resolve, reject) => {
       alone.once("error", reject).bind({ port, address: "::", exclusive: true }, resolve);
@@ -67,7 +67,7 @@ describe("network", () => {
 
   for (const host of ["127.0.0.1", "[::1]"]) {
     for (const size of [1, 1200, 1201, 200_000]) {
-      it(`carries ${size} bytes to ${host}, and says where answers go`, async () => {
+      it(`delivers ${size} bytes to ${host} with the reply address`, async () => {
         const { a, b, portA, portB, next } = await openPair();
         await using _a = a;
         await using _b = b;
@@ -80,7 +80,7 @@ describe("network", () => {
     }
   }
 
-  it("carries by a stream what is small, where that is wished for, and says so", async () => {
+  it("sends a small message over TCP on request, and reports the transport", async () => {
     const ways: unknown[] = [];
     const common = { logger: silentLogger, callers, isWanted: (name: string) => name === "lo" };
     const { network, port } = await openAnywhere({
@@ -95,7 +95,7 @@ describe("network", () => {
     }
   });
 
-  it("drops a stream that claims to be too long, and goes on", async () => {
+  it("drops a stream that announces an oversized message, and keeps running", async () => {
     const { a, b, portB, next } = await openPair();
     await using _a = a;
     await using _b = b;
@@ -106,7 +106,7 @@ describe("network", () => {
     expect((await next()).bytes[0]).to.equal(7);
   });
 
-  it("names a member that claims to say too much, once, and no stranger that does", async () => {
+  it("logs an oversized message once for a member, and never for a non-member", async () => {
     const lines: string[] = [];
     const logger = { ...silentLogger, warn: (...words: unknown[]) => void lines.push(JSON.stringify(words)) };
     const options = { logger, callers, isWanted: () => false, onDatagram: () => {} };
@@ -121,7 +121,7 @@ describe("network", () => {
     expect(lines[0]).to.include(`${MEMBER} announced a message that exceeds the size limit`);
   });
 
-  it("throws nothing at addresses that are none, or where nobody is", async () => {
+  it("does not throw for invalid or unreachable addresses", async () => {
     const { a, b } = await openPair();
     await using _a = a;
     await using _b = b;
@@ -139,7 +139,7 @@ describe("connections to the gossip port", () => {
     for (const socket of opened.splice(0)) socket.destroy();
   });
 
-  /** A connection from one of this machine's own addresses; it says how it is. */
+  /** Connects from one of this host's loopback addresses, and optionally sends bytes. */
   function call(port: number, localAddress: string, bytes?: Uint8Array): Socket {
     const socket = connect({ port, host: "127.0.0.1", localAddress });
     opened.push(socket);
@@ -158,13 +158,13 @@ describe("connections to the gossip port", () => {
   const shut = (sockets: readonly Socket[], count: number): Promise<unknown> =>
     waitFor(() => sockets.filter(isShut).length >= count, { what: `${count} are shut`, timeoutMs: 8_000 });
 
-  it("are few from one stranger, and members have theirs whatever strangers do", async () => {
-    const { a, b, portB, next, heard } = await openPair();
+  it("are limited per non-member, and non-members cannot exhaust the members' slots", async () => {
+    const { a, b, portB, next, received } = await openPair();
     await using _a = a;
     await using _b = b;
     const greedy = Array.from({ length: 20 }, () => call(portB, "127.0.0.2", frame(2_000, ones(500))));
     await shut(greedy, 16);
-    // As many addresses as it takes.
+    // Use enough addresses to reach the total limit.
     const many = Array.from({ length: 80 }, (_, at) =>
       call(portB, `127.0.0.${10 + (at >> 2)}`, frame(2_000, ones(500))),
     );
@@ -172,14 +172,14 @@ describe("connections to the gossip port", () => {
     call(portB, MEMBER, frame(2_000, ones(2_000)));
     expect((await next()).from).to.equal(`${MEMBER}:8686`);
     greedy.find((socket) => !isShut(socket))?.destroy();
-    const isHeard = (): boolean => {
+    const isReceived = (): boolean => {
       call(portB, "127.0.0.3", frame(3_000, ones(3_000)));
-      return heard.length > 0;
+      return received.length > 0;
     };
-    await waitFor(isHeard, { what: "another stranger in its place", timeoutMs: 5_000 });
+    await waitFor(isReceived, { what: "another stranger in its place", timeoutMs: 5_000 });
   });
 
-  it("end at once where no message begins so, and soon where none begins", async () => {
+  it("are closed immediately for an invalid prefix, and soon if no prefix arrives", async () => {
     const { a, b, portB } = await openPair();
     await using _a = a;
     await using _b = b;
@@ -191,7 +191,7 @@ describe("connections to the gossip port", () => {
     await waitFor(() => [silent, slow].every(isShut), { what: "both are shut", timeoutMs: 6_000 });
   }).timeout(10_000);
 
-  it("hold no more of a stranger's messages than one of the largest and a little", async () => {
+  it("buffer little more than one maximum-size message per non-member", async () => {
     const { a, b, portB } = await openPair();
     await using _a = a;
     await using _b = b;
@@ -200,34 +200,34 @@ describe("connections to the gossip port", () => {
   });
 });
 
-describe("room for connections", () => {
+describe("ConnectionLimiter", () => {
   const limits = { connections: [2, 3], bytes: [10, 15] } as const;
 
-  it("is given to so many from one place, and from all", () => {
-    const reception = new Reception(limits);
-    const [first, ...others] = ["a", "a", "a", "b", "c"].map((host) => reception.admit(host));
-    expect(others.map((visit) => visit !== undefined)).to.deep.equal([true, false, true, false]);
-    first?.leave();
-    first?.leave();
-    expect(["c", "c"].map((host) => reception.admit(host) !== undefined)).to.deep.equal([true, false]);
+  it("limits connections per source and in total", () => {
+    const limiter = new ConnectionLimiter(limits);
+    const [first, ...others] = ["a", "a", "a", "b", "c"].map((host) => limiter.admit(host));
+    expect(others.map((slot) => slot !== undefined)).to.deep.equal([true, false, true, false]);
+    first?.release();
+    first?.release();
+    expect(["c", "c"].map((host) => limiter.admit(host) !== undefined)).to.deep.equal([true, false]);
   });
 
-  it("is not taken from others by who wanted too much", () => {
-    const reception = new Reception(limits);
-    const [one, other, third] = ["a", "a", "b"].map((host) => reception.admit(host)!);
-    expect([one!.hold(6), other!.hold(4), other!.hold(1), one!.hold(4)]).to.deep.equal([
+  it("releases a connection that exceeds the byte limit, without affecting others", () => {
+    const limiter = new ConnectionLimiter(limits);
+    const [one, other, third] = ["a", "a", "b"].map((host) => limiter.admit(host)!);
+    expect([one!.reserve(6), other!.reserve(4), other!.reserve(1), one!.reserve(4)]).to.deep.equal([
       true,
       true,
       false,
       true,
     ]);
-    expect([third!.hold(5), third!.hold(1), one!.hold(0)]).to.deep.equal([true, false, true]);
-    expect(other!.hold(0), "it has left").to.equal(false);
+    expect([third!.reserve(5), third!.reserve(1), one!.reserve(0)]).to.deep.equal([true, false, true]);
+    expect(other!.reserve(0), "it has left").to.equal(false);
   });
 });
 
-describe("where a connection comes from", () => {
-  const places: [string, string][] = [
+describe("the source of a connection", () => {
+  const sources: [string, string][] = [
     ["10.0.0.7", "10.0.0.7"],
     ["[fe80::7%eth0]", "fe80::7%eth0"],
     ["[2001:db8:1:2:3:4:5:6]", "2001:db8:1:2"],
@@ -235,8 +235,8 @@ describe("where a connection comes from", () => {
     ["[2001:db8:1:2::]", "2001:db8:1:2"],
     ["[::1]", "0:0:0:0"],
   ];
-  for (const [host, place] of places)
-    it(`is ${place} for ${host}`, () => expect(placeOf(host)).to.equal(place));
+  for (const [host, source] of sources)
+    it(`is ${source} for ${host}`, () => expect(sourceOf(host)).to.equal(source));
 });
 
 describe("addresses", () => {
@@ -248,12 +248,12 @@ describe("addresses", () => {
     ["host", undefined],
   ];
   for (const [text, endpoint] of table) {
-    it(`reads ${text}`, () => {
+    it(`parses ${text}`, () => {
       expect(parseAddress(text)).to.deep.equal(endpoint);
     });
   }
 
-  it("writes what it reads", () => {
+  it("round-trips", () => {
     fc.assert(
       fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), fc.integer({ min: 1, max: 65_535 }), (host, port) => {
         fc.pre(!host.toLowerCase().startsWith("::ffff:"));
@@ -262,7 +262,7 @@ describe("addresses", () => {
     );
   });
 
-  it("takes IPv4 out of IPv6 clothes", () => {
+  it("unwraps IPv4-mapped addresses", () => {
     expect(formatAddress({ host: "::ffff:10.0.0.7", port: 1 })).to.equal("10.0.0.7:1");
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import { seededRng } from "@cluster-os/std";
-import { asHeardFrom, compareAddresses, withoutZone } from "../src/address.ts";
+import { resolveReportedAddress, compareAddresses, withoutZone } from "../src/address.ts";
 import { Awareness } from "../src/detector/awareness.ts";
 import { defaultMembershipConfig as config } from "../src/config.ts";
 import { FactStore } from "../src/gossip/facts.ts";
@@ -16,7 +16,7 @@ import { identityNumber, range } from "./mini-network.ts";
 
 const ids = range(1, 9).map((number) => identityNumber(number).nodeId);
 
-describe("addresses of others", () => {
+describe("reported addresses", () => {
   const table: [string, string, string | undefined][] = [
     ["[fe80::7]:1", "[fe80::2%eth1]:1", "[fe80::7%eth1]:1"],
     ["[fe80::7%ib0]:1", "[fe80::2%eth1]:1", "[fe80::7%eth1]:1"],
@@ -26,13 +26,13 @@ describe("addresses of others", () => {
     ["", "[fe80::2%eth1]:1", undefined],
     ["two words", "[fe80::2%eth1]:1", undefined],
   ];
-  for (const [address, teller, expected] of table) {
-    it(`${address || "none"} heard from ${teller} is ${expected ?? "of no use"}`, () => {
-      expect(asHeardFrom(address, teller)).to.equal(expected);
+  for (const [address, reporter, expected] of table) {
+    it(`${address || "none"} reported by ${reporter} is ${expected ?? "unusable"}`, () => {
+      expect(resolveReportedAddress(address, reporter)).to.equal(expected);
     });
   }
 
-  it("travel without zone", () => {
+  it("are sent without a zone", () => {
     expect(withoutZone("[fe80::7%eth0]:1")).to.equal("[fe80::7]:1");
     expect(withoutZone("10.0.0.7:1")).to.equal("10.0.0.7:1");
   });
@@ -44,7 +44,7 @@ describe("addresses of others", () => {
 });
 
 describe("incarnations", () => {
-  it("of a later life are above all of an earlier one, and fit a number", () => {
+  it("of a later boot exceed all earlier ones, and are safe integers", () => {
     expect(firstIncarnation(2)).to.be.greaterThan(firstIncarnation(1) + 1_000_000);
     expect(bootCounterOf(firstIncarnation(7) + 3)).to.equal(7);
     expect(Number.isSafeInteger(firstIncarnation(2 ** 32 - 1) + 2 ** 20 - 1)).to.equal(true);
@@ -52,7 +52,7 @@ describe("incarnations", () => {
 });
 
 describe("the order of probes", () => {
-  it("takes everyone once before anyone again", () => {
+  it("probes every member once before repeating any", () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 9 }), (seed, count) => {
         const order = new ProbeOrder(seededRng(seed));
@@ -65,7 +65,7 @@ describe("the order of probes", () => {
     );
   });
 
-  it("takes up who comes within the round, and drops who goes", () => {
+  it("adds new members to the current round, and drops removed ones", () => {
     const order = new ProbeOrder(seededRng(1));
     order.next(ids.slice(0, 4));
     const later = [...ids.slice(1, 4), ids[8]!];
@@ -74,7 +74,7 @@ describe("the order of probes", () => {
     expect(round).not.to.include(ids[0]);
   });
 
-  it("has nobody among nobody", () => {
+  it("returns nothing without candidates", () => {
     expect(new ProbeOrder(seededRng(1)).next([])).to.equal(undefined);
   });
 });
@@ -91,11 +91,11 @@ describe("the prober", () => {
     return { awareness, prober, pingAt, sequence: ping.sequence };
   }
 
-  it("does not begin at once, so that nodes started together do not probe together", () => {
+  it("starts after a random delay, so that nodes do not probe in step", () => {
     expect(begin().pingAt).to.be.within(start, start + config.probeIntervalMs);
   });
 
-  it("is content with an answer in time", () => {
+  it("completes a probe on a timely ack", () => {
     const { awareness, prober, pingAt, sequence } = begin();
     awareness.apply(1);
     expect(prober.answered(sequence + 1)).to.equal(false);
@@ -106,7 +106,7 @@ describe("the prober", () => {
     expect(prober.step(prober.wakeAt, [ids[0]!]).map(({ kind }) => kind)).to.deep.equal(["ping"]);
   });
 
-  it("asks others after the timeout, and gives up at the interval's end", () => {
+  it("requests indirect probes after the timeout, and gives up at the end of the interval", () => {
     const { awareness, prober, pingAt, sequence } = begin();
     expect(prober.wakeAt).to.equal(pingAt + config.probeTimeoutMs);
     const asking = prober.step(prober.wakeAt, [ids[0]!]);
@@ -116,10 +116,10 @@ describe("the prober", () => {
     expect(prober.wakeAt).to.equal(pingAt + config.probeIntervalMs);
     const kinds = prober.step(prober.wakeAt, [ids[0]!]).map(({ kind }) => kind);
     expect(kinds).to.deep.equal(["unanswered", "ping"]);
-    expect(awareness.score, "two of those asked said nothing").to.equal(2);
+    expect(awareness.score, "two relays did not respond").to.equal(2);
   });
 
-  it("does not doubt itself when all who were asked found the same", () => {
+  it("keeps its health score if all relays send a nack", () => {
     const { awareness, prober, sequence } = begin();
     prober.step(prober.wakeAt, [ids[0]!]);
     prober.asked(1);
@@ -128,14 +128,14 @@ describe("the prober", () => {
     expect(awareness.score).to.equal(0);
   });
 
-  it("takes an answer by way of others", () => {
+  it("accepts an indirect ack", () => {
     const { prober, sequence } = begin();
     prober.step(prober.wakeAt, [ids[0]!]);
     expect(prober.answered(sequence)).to.equal(true);
     expect(prober.step(prober.wakeAt, []).map(({ kind }) => kind)).to.deep.equal([]);
   });
 
-  it("waits longer while it is unwell", () => {
+  it("waits longer while it is unhealthy", () => {
     const awareness = new Awareness(config.awarenessLimit);
     awareness.apply(2);
     const prober = new Prober(config, awareness, seededRng(1), start);
@@ -145,10 +145,10 @@ describe("the prober", () => {
   });
 });
 
-describe("pings for others", () => {
+describe("relayed pings", () => {
   const relay = { origin: ids[0]!, originAddress: "a", originSequence: 5 };
 
-  it("say once that there is no answer yet, and still pass on a late one", () => {
+  it("send one nack, and still forward a late ack", () => {
     const relays = new Relays();
     relays.add(9, relay, { nackAt: 400, dropAt: 2_000 });
     expect(relays.wakeAt).to.equal(400);
@@ -159,7 +159,7 @@ describe("pings for others", () => {
     expect(relays.answered(9)).to.equal(undefined);
   });
 
-  it("are forgotten in the end", () => {
+  it("expire", () => {
     const relays = new Relays();
     relays.add(9, relay, { nackAt: 400, dropAt: 2_000 });
     relays.dueNacks(2_000);
@@ -169,7 +169,7 @@ describe("pings for others", () => {
 });
 
 describe("redialling", () => {
-  it("goes on for ever, ever more slowly, never slower than the limit", () => {
+  it("continues forever with a growing backoff, up to the limit", () => {
     const redialler = new Redialler<string>({ initialMs: 1_000, maxMs: 30_000, factor: 2 }, seededRng(3));
     redialler.add("x", 0);
     redialler.add("x", 99_999);
@@ -191,7 +191,7 @@ describe("facts", () => {
   const verify = (_key: string, bytes: Uint8Array) => (bytes[0] === 0 ? undefined : { version: bytes[0]! });
   const fact = (version: number, variant = 0): Uint8Array => new Uint8Array([version, variant]);
 
-  it("of a higher version replace lower ones; those not genuine are refused", () => {
+  it("replace lower versions, and are rejected if invalid", () => {
     const store = new FactStore(verify);
     expect(store.learn("k", fact(0))).to.equal("refused");
     expect(store.learn("k", fact(2))).to.deep.equal({ version: 2, bytes: fact(2) });
@@ -201,8 +201,8 @@ describe("facts", () => {
     expect(store.all.get("k")?.bytes).to.deep.equal(fact(3));
   });
 
-  it("are the same on two nodes after each gave the other what it lacked", () => {
-    const heard = fc.array(
+  it("converge on two nodes after one exchange", () => {
+    const received = fc.array(
       fc.tuple(
         fc.constantFrom("a", "b", "c"),
         fc.integer({ min: 1, max: 3 }),
@@ -210,7 +210,7 @@ describe("facts", () => {
       ),
     );
     fc.assert(
-      fc.property(heard, heard, (toFirst, toSecond) => {
+      fc.property(received, received, (toFirst, toSecond) => {
         const [first, second] = [new FactStore(verify), new FactStore(verify)];
         for (const [key, version, variant] of toFirst) first.learn(key, fact(version, variant));
         for (const [key, version, variant] of toSecond) second.learn(key, fact(version, variant));
@@ -241,17 +241,27 @@ describe("comparing members", () => {
     other: MemberDigest | undefined;
     outcome: "give" | "want" | "agree";
   }[] = [
-    { name: "gives what the other has not", own: digest(0, 1), other: undefined, outcome: "give" },
-    { name: "gives what is newer", own: digest(0, 2), other: digest(0, 1, "left"), outcome: "give" },
-    { name: "gives what is worse", own: digest(0, 1, "failed"), other: digest(0, 1), outcome: "give" },
-    { name: "wants what is newer", own: digest(0, 1, "failed"), other: digest(0, 2), outcome: "want" },
     {
-      name: "wants to know who left",
+      name: "sends a member that the other node lacks",
+      own: digest(0, 1),
+      other: undefined,
+      outcome: "give",
+    },
+    { name: "sends a newer incarnation", own: digest(0, 2), other: digest(0, 1, "left"), outcome: "give" },
+    { name: "sends a more severe status", own: digest(0, 1, "failed"), other: digest(0, 1), outcome: "give" },
+    {
+      name: "requests a newer incarnation",
+      own: digest(0, 1, "failed"),
+      other: digest(0, 2),
+      outcome: "want",
+    },
+    {
+      name: "requests a leave",
       own: digest(0, 1, "failed"),
       other: digest(0, 1, "left"),
       outcome: "want",
     },
-    { name: "says nothing where both agree", own: digest(0, 1), other: digest(0, 1), outcome: "agree" },
+    { name: "exchanges nothing if both agree", own: digest(0, 1), other: digest(0, 1), outcome: "agree" },
   ];
   for (const { name, own, other, outcome } of table) {
     it(name, () => {
@@ -261,7 +271,7 @@ describe("comparing members", () => {
     });
   }
 
-  it("hashes the same whatever the order", () => {
+  it("computes a hash that does not depend on the order", () => {
     const members = [digest(0, 1), digest(1, 2, "failed"), digest(2, 3, "left")];
     expect(syncHash(members, [])).to.deep.equal(syncHash([...members].reverse(), []));
     expect(syncHash(members, [])).not.to.deep.equal(syncHash([digest(0, 2), ...members.slice(1)], []));

@@ -2,14 +2,14 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { BroadcastQueue, retransmitLimit } from "../src/gossip/broadcast-queue.ts";
 import { decodeMessage, encodeMessage, type Body } from "../src/wire/message.ts";
-import { NEWS_OVERHEAD_BYTES, roomForNews, splitNews } from "../src/wire/packing.ts";
+import { UPDATE_OVERHEAD_BYTES, roomForUpdates, splitUpdates } from "../src/wire/packing.ts";
 import { SEALING_BYTES } from "../src/wire/sealing.ts";
 
 const bytes = (size: number, fill: number): Uint8Array => new Uint8Array(size).fill(fill);
 const all = { budget: 10_000, largest: 1_000, overhead: 0, limit: 2, isCounted: true };
 
 describe("broadcast queue", () => {
-  it("sends each piece a number of times and then forgets it", () => {
+  it("sends each update a limited number of times", () => {
     const queue = new BroadcastQueue();
     queue.put("a", bytes(10, 1));
     expect(queue.take(all)).to.have.length(1);
@@ -18,7 +18,7 @@ describe("broadcast queue", () => {
     expect(queue.take(all)).to.have.length(0);
   });
 
-  it("replaces what is old about a subject, and begins to count anew", () => {
+  it("replaces an older update about a subject and resets its count", () => {
     const queue = new BroadcastQueue();
     queue.put("a", bytes(1, 1));
     queue.take(all);
@@ -27,7 +27,7 @@ describe("broadcast queue", () => {
     expect(queue.isEmpty).to.equal(false);
   });
 
-  it("prefers what was sent least, then what is newest", () => {
+  it("prefers the least sent updates, then the newest", () => {
     const queue = new BroadcastQueue();
     queue.put("old", bytes(1, 1));
     queue.take(all);
@@ -37,7 +37,7 @@ describe("broadcast queue", () => {
     expect(order).to.deep.equal([3, 2, 1]);
   });
 
-  it("fills the room it has, passing over what is too large", () => {
+  it("fills the budget and skips updates that do not fit", () => {
     const queue = new BroadcastQueue();
     for (const [subject, size] of [
       ["a", 40],
@@ -49,7 +49,7 @@ describe("broadcast queue", () => {
     expect(sizes).to.deep.equal([30, 40].reverse().sort((a, b) => a - b));
   });
 
-  it("gives only what came later, if that is asked for", () => {
+  it("returns only newer updates on request", () => {
     const queue = new BroadcastQueue();
     queue.put("old", bytes(1, 1));
     queue.put("old and large", bytes(2_000, 1));
@@ -61,7 +61,7 @@ describe("broadcast queue", () => {
     expect(queue.take({ ...all, after: after + 1 })).to.deep.equal([bytes(1, 3)]);
   });
 
-  it("keeps large pieces apart", () => {
+  it("returns large updates separately", () => {
     const queue = new BroadcastQueue();
     queue.put("small", bytes(10, 1));
     queue.put("large", bytes(2_000, 2));
@@ -71,7 +71,7 @@ describe("broadcast queue", () => {
     expect(queue.takeLarge(all)).to.equal(undefined);
   });
 
-  it("does not count what may be told in vain", () => {
+  it("does not count transmissions to a receiver that may be down", () => {
     const queue = new BroadcastQueue();
     queue.put("a", bytes(1, 1));
     for (const _time of [1, 2, 3]) expect(queue.take({ ...all, isCounted: false })).to.have.length(1);
@@ -92,37 +92,37 @@ describe("packing", () => {
     { kind: "user", topic: "topic", body: bytes(300, 1) },
   ];
   for (const body of bodies) {
-    it(`fills a datagram to the brim and not over, beside ${body.kind}`, () => {
-      const room = roomForNews(body, 1_200);
-      const count = Math.floor(room / (40 + NEWS_OVERHEAD_BYTES));
-      const news = Array.from({ length: count }, () => bytes(40, 3));
-      const size = encodeMessage({ body, news }).length + SEALING_BYTES;
+    it(`fills a datagram without exceeding its size, beside ${body.kind}`, () => {
+      const room = roomForUpdates(body, 1_200);
+      const count = Math.floor(room / (40 + UPDATE_OVERHEAD_BYTES));
+      const updates = Array.from({ length: count }, () => bytes(40, 3));
+      const size = encodeMessage({ body, updates }).length + SEALING_BYTES;
       expect(size)
         .to.be.at.most(1_200)
-        .and.greaterThan(1_200 - 2 * (40 + NEWS_OVERHEAD_BYTES) - 30);
-      const whole = [bytes(room - NEWS_OVERHEAD_BYTES, 1)];
-      expect(encodeMessage({ body, news: whole }).length + SEALING_BYTES).to.be.at.most(1_200);
+        .and.greaterThan(1_200 - 2 * (40 + UPDATE_OVERHEAD_BYTES) - 30);
+      const whole = [bytes(room - UPDATE_OVERHEAD_BYTES, 1)];
+      expect(encodeMessage({ body, updates: whole }).length + SEALING_BYTES).to.be.at.most(1_200);
     });
   }
 
-  it("has no room beside what is too large itself", () => {
-    expect(roomForNews({ kind: "user", topic: "t", body: bytes(2_000, 1) }, 1_200)).to.equal(0);
+  it("leaves no room beside an oversized body", () => {
+    expect(roomForUpdates({ kind: "user", topic: "t", body: bytes(2_000, 1) }, 1_200)).to.equal(0);
   });
 
-  it("splits without loss, in order, and within the room where that is possible", () => {
+  it("splits in order and without loss, within the size limit where possible", () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 300 }), { maxLength: 40 });
     fc.assert(
       fc.property(sizes, fc.integer({ min: 50, max: 500 }), (lengths, room) => {
-        const news = lengths.map((length, index) => bytes(length, index));
-        const parts = splitNews(news, room);
-        expect(parts.flat()).to.deep.equal(news);
+        const updates = lengths.map((length, index) => bytes(length, index));
+        const parts = splitUpdates(updates, room);
+        expect(parts.flat()).to.deep.equal(updates);
         for (const part of parts) {
-          const size = part.reduce((sum, item) => sum + item.length + NEWS_OVERHEAD_BYTES, 0);
+          const size = part.reduce((sum, item) => sum + item.length + UPDATE_OVERHEAD_BYTES, 0);
           expect(size <= room || part.length === 1).to.equal(true);
         }
         const body: Body = { kind: "gossip" };
         for (const part of parts)
-          expect(decodeMessage(encodeMessage({ body, news: part }))?.news).to.have.length(part.length);
+          expect(decodeMessage(encodeMessage({ body, updates: part }))?.updates).to.have.length(part.length);
       }),
     );
   });

@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { rehearse } from "../src/index.ts";
 
 describe("a rehearsal", () => {
-  it("ends, whatever is drawn, and gives others a turn after each message", () => {
+  it("terminates for any seed, and yields after each message", () => {
     for (let seed = 1; seed <= 20; seed += 1)
       expect([...rehearse(seededRng(seed))].length, `seed ${seed}`).to.be.within(100, 1_000);
   });

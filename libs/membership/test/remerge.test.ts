@@ -8,15 +8,15 @@ import { addressOf, formedCluster, identityNumber, MiniNetwork, range } from "./
 const { suspicionMs, gossipIntervalMs } = defaultMembershipConfig;
 const SEEDS = range(1, 3);
 
-interface Verdict {
+interface FailureEvent {
   readonly observer: number;
-  /** Since when it was suspect there without a break; undefined if it was not. */
+  /** Since when the observer had continuously suspected the node. Undefined if it had not. */
   readonly suspectSince: Instant | undefined;
   readonly at: Instant;
 }
 
-/** Every time that somebody held somebody failed. */
-function verdicts(network: MiniNetwork): readonly Verdict[] {
+/** Lists every time that a node declared another one failed. */
+function failureEvents(network: MiniNetwork): readonly FailureEvent[] {
   return network.nodes.flatMap(({ number: observer, changes }) =>
     changes.flatMap(({ at, nodeId, status }, index) => {
       if (status !== "failed") return [];
@@ -27,7 +27,7 @@ function verdicts(network: MiniNetwork): readonly Verdict[] {
   );
 }
 
-/** A cluster that was in two for some seconds and has been whole for a while; says when it became so. */
+/** Partitions a cluster for some seconds, heals it and lets it settle. Also returns the time of the heal. */
 function splitAndHealed(
   seed: number,
   loss: number,
@@ -41,7 +41,7 @@ function splitAndHealed(
   network.run(1_000 + 30_000 * rng.fraction());
   network.heal();
   const healedAt = network.now;
-  network.runUntil("all know all again", 45_000, () => network.allSee(range(1, count), "alive"));
+  network.runUntil("all nodes see each other again", 45_000, () => network.allSee(range(1, count), "alive"));
   network.run(20_000);
   return { network, healedAt };
 }
@@ -50,10 +50,10 @@ describe("a partition that heals", function () {
   this.timeout(120_000);
 
   for (const loss of [0, 0.1]) {
-    it(`kills nobody by what the other side concluded, at ${loss * 100} % loss`, () => {
+    it(`fails no node based on the other side's conclusions, at ${loss * 100} % loss`, () => {
       for (const seed of SEEDS) {
         const { network, healedAt } = splitAndHealed(seed, loss);
-        for (const { observer, suspectSince, at } of verdicts(network)) {
+        for (const { observer, suspectSince, at } of failureEvents(network)) {
           const what = `seed ${seed}, on ${observer} at ${at}`;
           expect(suspectSince, `${what}: failed without having been suspect`).to.not.equal(undefined);
           expect(at - (suspectSince ?? at), `${what}: time to answer`).to.be.at.least(suspicionMs - 1);
@@ -64,33 +64,33 @@ describe("a partition that heals", function () {
     });
   }
 
-  it("lets a machine that was alone for long come back without accusing anybody to death", () => {
+  it("lets a long-isolated node return without failing any other", () => {
     const network = formedCluster(6, { seed: 3 });
     network.partition([1], range(2, 6));
     network.run(90_000);
     expect(network.allSee(range(2, 6), "failed", [network.node(1)])).to.equal(true);
     network.heal();
     const healedAt = network.now;
-    network.runUntil("all know all again", 45_000, () => network.allSee(range(1, 6), "alive"));
-    expect(verdicts(network).filter(({ at }) => at > healedAt)).to.deep.equal([]);
+    network.runUntil("all nodes see each other again", 45_000, () => network.allSee(range(1, 6), "alive"));
+    expect(failureEvents(network).filter(({ at }) => at > healedAt)).to.deep.equal([]);
   });
 });
 
-describe("who heard of a suspicion, but not of the answer,", () => {
-  // Nobody is probed, told news or compared with: nothing else could clear it.
+describe("a node that received a suspicion but missed the refutation", () => {
+  // Disable probes, gossip and comparisons, so that nothing else can clear the suspicion.
   const config: Partial<MembershipConfig> = {
     probeIntervalMs: 600_000,
     gossipFanout: 0,
     pushPullIntervalMs: 600_000,
   };
 
-  /** Node 1 hears that 3 suspects 2, and then nobody but 2. */
+  /** Node 1 learns that 3 suspects 2, and can then reach only 2. */
   function leftWithASuspicion(seed: number): MiniNetwork {
     const network = new MiniNetwork({ seed });
     for (const number of range(1, 5)) network.add(number, { config });
     for (const number of range(1, 5))
       network.feed(number, { kind: "join", seeds: range(1, 5).map(addressOf) });
-    network.runUntil("all know all", 15_000, () => network.allSee(range(1, 5), "alive"));
+    network.runUntil("all nodes see each other", 15_000, () => network.allSee(range(1, 5), "alive"));
     network.run(15_000);
     network.partition([1, 2], range(3, 5));
     const incarnation = firstIncarnation(1);
@@ -101,7 +101,7 @@ describe("who heard of a suspicion, but not of the answer,", () => {
     return network;
   }
 
-  it("tells the suspect itself when half of the shortest suspicion is over", () => {
+  it("notifies the suspect directly after half of the minimum timeout", () => {
     for (const seed of SEEDS) {
       const network = leftWithASuspicion(seed);
       network.run(suspicionMs / 2 - gossipIntervalMs);

@@ -6,10 +6,10 @@ import { redialPolicy } from "../src/config.ts";
 import { Redialler } from "../src/sync/redialler.ts";
 import { addressOf, formedCluster, identityNumber, range, type MiniNetwork } from "./mini-network.ts";
 
-const NOBODY = 77;
+const ABSENT = 77;
 const { redialMaxMs } = defaultMembershipConfig;
 
-/** What node 1 sends to an address within the next minutes, by size in bytes. */
+/** Runs for some minutes and returns the sizes of node 1's messages to an address. */
 function dialsOf(network: MiniNetwork, address: Address, minutes: number): readonly number[] {
   const { effects } = network.node(1);
   effects.length = 0;
@@ -19,58 +19,61 @@ function dialsOf(network: MiniNetwork, address: Address, minutes: number): reado
   );
 }
 
-describe("an address at which nobody answers", () => {
+describe("an unresponsive address", () => {
   const idOf = (number: number): NodeId => identityNumber(number).nodeId;
 
-  it("is dialled for ever if it was given, at the longest back-off and in a datagram whatever there is to tell", () => {
+  it("is dialed forever if configured, at the maximum backoff and with a single datagram", () => {
     const network = formedCluster(3, { seed: 1 });
     network.feed(1, { kind: "publish-fact", key: "large", bytes: new Uint8Array(50_000).fill(1) });
-    network.feed(1, { kind: "join", seeds: [addressOf(NOBODY)] });
+    network.feed(1, { kind: "join", seeds: [addressOf(ABSENT)] });
     network.run(60_000);
-    const dials = dialsOf(network, addressOf(NOBODY), 5);
+    const dials = dialsOf(network, addressOf(ABSENT), 5);
     expect(dials.length).to.be.within(300_000 / redialMaxMs, 2 * (300_000 / redialMaxMs) + 1);
     expect(Math.max(...dials)).to.be.at.most(defaultMembershipConfig.datagramBytes);
   });
 
-  it("is dialled for as long as the member that was there is not alive elsewhere", () => {
+  it("is dialed while its last known member is not alive elsewhere", () => {
     const network = formedCluster(3, { seed: 2 });
     network.feed(1, {
       kind: "join",
       seeds: [],
       peers: [
-        [idOf(NOBODY), addressOf(NOBODY)],
-        [idOf(2), addressOf(NOBODY + 1)],
+        [idOf(ABSENT), addressOf(ABSENT)],
+        [idOf(2), addressOf(ABSENT + 1)],
       ],
     });
     network.run(60_000);
-    expect(dialsOf(network, addressOf(NOBODY), 2)).to.not.be.empty;
-    expect(dialsOf(network, addressOf(NOBODY + 1), 2)).to.be.empty;
+    expect(dialsOf(network, addressOf(ABSENT), 2)).to.not.be.empty;
+    expect(dialsOf(network, addressOf(ABSENT + 1), 2)).to.be.empty;
   });
 
-  it("is given up if somebody was only heard there, once others have answered", () => {
+  it("is dropped if it was only discovered, once other members respond", () => {
     const network = formedCluster(3, { seed: 3 });
-    network.feed(1, { kind: "meet", nodeId: idOf(NOBODY), address: addressOf(NOBODY) });
-    expect(dialsOf(network, addressOf(NOBODY), 1)).to.not.be.empty;
-    expect(dialsOf(network, addressOf(NOBODY), 3)).to.be.empty;
+    network.feed(1, { kind: "meet", nodeId: idOf(ABSENT), address: addressOf(ABSENT) });
+    expect(dialsOf(network, addressOf(ABSENT), 1)).to.not.be.empty;
+    expect(dialsOf(network, addressOf(ABSENT), 3)).to.be.empty;
   });
 
-  it("costs as much as one, wherever somebody is heard: what it said may be played back from anywhere", () => {
+  it("adds no traffic when a beacon is replayed from many addresses", () => {
     const network = formedCluster(3, { seed: 4 });
-    network.feed(1, { kind: "join", seeds: [addressOf(NOBODY)] });
+    network.feed(1, { kind: "join", seeds: [addressOf(ABSENT)] });
     const { effects } = network.node(1);
     effects.length = 0;
     for (let port = 1; port <= 5_000; port += 1) {
-      network.feed(1, { kind: "meet", nodeId: idOf(NOBODY), address: `10.9.9.9:${port}` });
+      network.feed(1, { kind: "meet", nodeId: idOf(ABSENT), address: `10.9.9.9:${port}` });
       if (port % 50 === 0) network.run(100);
     }
     const sent = effects.filter((effect) => effect.kind === "send" && effect.to.startsWith("10.9.9.9:"));
     expect(sent.length).to.be.within(1, 6);
-    expect(dialsOf(network, addressOf(NOBODY), 1), "who is expected waits no longer").to.have.length.above(1);
+    expect(
+      dialsOf(network, addressOf(ABSENT), 1),
+      "the configured address is not delayed",
+    ).to.have.length.above(1);
   });
 });
 
-describe("thousands of members that are gone", () => {
-  it("are dialled in turns, and each of them again and again", () => {
+describe("thousands of failed members", () => {
+  it("are dialed in turn, each of them repeatedly", () => {
     const redialler = new Redialler<number>(redialPolicy(defaultMembershipConfig), seededRng(1));
     for (const number of range(1, 4_000)) redialler.add(number, 0);
     const tried = new Map<number, number>();
@@ -83,8 +86,8 @@ describe("thousands of members that are gone", () => {
   });
 });
 
-describe("a member that was admitted while others were cut off", () => {
-  it("is let in by them once it reaches them, though whoever admitted it is gone", () => {
+describe("a member that was admitted during a partition", () => {
+  it("is accepted by the other side even if the admitting node is down", () => {
     const known = new Set(range(1, 2).map((number) => identityNumber(number).nodeId));
     const node = () => {
       const admitted = new Set(known);
@@ -99,7 +102,7 @@ describe("a member that was admitted while others were cut off", () => {
     const network = formedCluster(2, { seed: 4 }, node());
     for (const number of [1, 2]) network.add(number, { ...node(), bootCounter: 2 });
     network.feed(1, { kind: "join", seeds: [addressOf(2)] });
-    network.runUntil("both know both", 5_000, () => network.allSee([1, 2], "alive"));
+    network.runUntil("both nodes see each other", 5_000, () => network.allSee([1, 2], "alive"));
     network.partition([1, 3], [2]);
     network.add(3, node());
     network.feed(3, { kind: "publish-fact", key: identityNumber(3).nodeId, bytes: new Uint8Array([1]) });

@@ -16,14 +16,14 @@ describe("suspicion", () => {
     { memberCount: 1_000, shortestMs: 7_500, longestMs: 30_000, confirmations: 1 },
   ];
   for (const { memberCount, ...expected } of table) {
-    it(`lasts ${expected.shortestMs / 1000} s or more among ${memberCount}`, () => {
+    it(`lasts at least ${expected.shortestMs / 1000} s with ${memberCount} members`, () => {
       expect(suspicionTimes(config, memberCount)).to.deep.equal(expected);
     });
   }
 
   const times = { shortestMs: 1_000, longestMs: 9_000, confirmations: 3 };
 
-  it("is long while nobody shares it, and shortens with each who does", () => {
+  it("starts long, and shortens with each confirmation", () => {
     const suspicion = new Suspicion(times, A, 100);
     expect(suspicion.endsAt).to.equal(9_100);
     expect(suspicion.confirm(B)).to.equal(true);
@@ -34,7 +34,7 @@ describe("suspicion", () => {
     expect(suspicion.endsAt).to.equal(1_100);
   });
 
-  it("counts each accuser once, and no more than are needed", () => {
+  it("counts each accuser once, up to the required number", () => {
     const suspicion = new Suspicion({ ...times, confirmations: 1 }, A, 0);
     expect(suspicion.confirm(A)).to.equal(false);
     expect(suspicion.confirm(B)).to.equal(true);
@@ -42,21 +42,21 @@ describe("suspicion", () => {
     expect(suspicion.hasAccuser(C)).to.equal(false);
   });
 
-  it("is short at once where nobody can share it", () => {
+  it("starts short if no node can confirm it", () => {
     expect(new Suspicion({ ...times, confirmations: 0 }, A, 0).endsAt).to.equal(1_000);
   });
 
-  it("is told to the suspect from half of the shortest time on, again and again", () => {
+  it("notifies the suspect repeatedly after half of the minimum timeout", () => {
     const suspicion = new Suspicion(times, A, 100);
     const told = [0, 1, 2].map(() => {
-      const { tellAt } = suspicion;
-      suspicion.told();
-      return tellAt;
+      const { notifyAt } = suspicion;
+      suspicion.markNotified();
+      return notifyAt;
     });
     expect(told).to.deep.equal([600, 850, 1_100]);
   });
 
-  it("waits while this machine does not run", () => {
+  it("is extended by a local stall", () => {
     const suspicion = new Suspicion({ ...times, confirmations: 0 }, A, 0);
     suspicion.postpone(20_000);
     expect(suspicion.endsAt).to.equal(21_000);
@@ -64,7 +64,7 @@ describe("suspicion", () => {
 });
 
 describe("local health", () => {
-  it("stays between well and its limit, and stretches times", () => {
+  it("stays between 0 and its limit, and scales timeouts", () => {
     const awareness = new Awareness(8);
     awareness.apply(-3);
     expect(awareness.scale(500)).to.equal(500);
@@ -85,14 +85,14 @@ describe("the interval of anti-entropy", () => {
     [1_000, 180_000],
   ];
   for (const [memberCount, expected] of table) {
-    it(`is ${expected / 1000} s among ${memberCount}`, () => {
+    it(`is ${expected / 1000} s with ${memberCount} members`, () => {
       expect(pushPullIntervalMs(config, memberCount)).to.equal(expected);
     });
   }
 });
 
-describe("patience", () => {
-  it("gives members longer to answer, tells news as often, and leaves usual hardware alone", () => {
+describe("timeout scale", () => {
+  it("extends response timeouts, keeps the gossip interval, and changes nothing at 1", () => {
     expect(patientMembership(1)).to.deep.equal({});
     const { probeTimeoutMs, suspicionMs, gossipIntervalMs } = {
       ...config,

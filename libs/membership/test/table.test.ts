@@ -15,58 +15,58 @@ const alive = (boot: number, count = 0): Statement =>
   signAlive(NODE, firstIncarnation(boot) + count, descriptionNumber(1));
 const incarnation = firstIncarnation(1);
 
-/** What happens to the address of a node that was heard of first by hearsay. */
+/** Each case starts with an address that another node reported. */
 describe("the address of a member", () => {
   const table: { name: string; events: ((members: MemberTable) => void)[]; expected: string }[] = [
-    { name: "is hearsay at first", events: [], expected: "10.9.9.9:1" },
+    { name: "is the reported one at first", events: [], expected: "10.9.9.9:1" },
     {
-      name: "is where it was heard itself, rather than hearsay",
+      name: "prefers the source of its own messages to a reported address",
       events: [
-        (members) => members.hear(NODE.nodeId, V4, 0),
+        (members) => members.recordContact(NODE.nodeId, V4, 0),
         (members) => members.learn(alive(1, 1), "10.8.8.8:1"),
       ],
       expected: V4,
     },
     {
-      name: "becomes the better of two at which it is heard",
+      name: "becomes the better of two active addresses",
       events: [
-        (members) => members.hear(NODE.nodeId, V4, 0),
-        (members) => members.hear(NODE.nodeId, LINK_LOCAL, 1),
+        (members) => members.recordContact(NODE.nodeId, V4, 0),
+        (members) => members.recordContact(NODE.nodeId, LINK_LOCAL, 1),
       ],
       expected: LINK_LOCAL,
     },
     {
       name: "does not change back and forth between two",
       events: [
-        (members) => members.hear(NODE.nodeId, LINK_LOCAL, 0),
-        (members) => members.hear(NODE.nodeId, V4, 1),
-        (members) => members.hear(NODE.nodeId, LINK_LOCAL, 2),
-        (members) => members.hear(NODE.nodeId, V4, 50_000),
+        (members) => members.recordContact(NODE.nodeId, LINK_LOCAL, 0),
+        (members) => members.recordContact(NODE.nodeId, V4, 1),
+        (members) => members.recordContact(NODE.nodeId, LINK_LOCAL, 2),
+        (members) => members.recordContact(NODE.nodeId, V4, 50_000),
       ],
       expected: LINK_LOCAL,
     },
     {
-      name: "changes to the worse one when the better is silent for long",
+      name: "changes to the worse one when the better is unused for long",
       events: [
-        (members) => members.hear(NODE.nodeId, LINK_LOCAL, 0),
-        (members) => members.hear(NODE.nodeId, V4, 60_000),
+        (members) => members.recordContact(NODE.nodeId, LINK_LOCAL, 0),
+        (members) => members.recordContact(NODE.nodeId, V4, 60_000),
       ],
       expected: V4,
     },
     {
       name: "changes at once when the node is suspect",
       events: [
-        (members) => members.hear(NODE.nodeId, LINK_LOCAL, 0),
+        (members) => members.recordContact(NODE.nodeId, LINK_LOCAL, 0),
         (members) =>
           members.accuse({ kind: "suspect", nodeId: NODE.nodeId, incarnation, accuser: ACCUSER }, 1),
-        (members) => members.hear(NODE.nodeId, V4, 2),
+        (members) => members.recordContact(NODE.nodeId, V4, 2),
       ],
       expected: V4,
     },
     {
-      name: "is hearsay again when the failed come back",
+      name: "is the reported one again when a failed node returns",
       events: [
-        (members) => members.hear(NODE.nodeId, V4, 0),
+        (members) => members.recordContact(NODE.nodeId, V4, 0),
         (members) =>
           members.accuse({ kind: "failed", nodeId: NODE.nodeId, incarnation, accuser: ACCUSER }, 1),
         (members) =>
@@ -76,9 +76,9 @@ describe("the address of a member", () => {
       expected: "10.8.8.8:1",
     },
     {
-      name: "is hearsay again when the node was started anew",
+      name: "is the reported one again after a restart",
       events: [
-        (members) => members.hear(NODE.nodeId, V4, 0),
+        (members) => members.recordContact(NODE.nodeId, V4, 0),
         (members) => members.learn(alive(2), "10.8.8.8:1"),
       ],
       expected: "10.8.8.8:1",
@@ -94,34 +94,36 @@ describe("the address of a member", () => {
   }
 });
 
-describe("the table of members", () => {
-  it("says what changed, and nothing where nothing did", () => {
+describe("the member table", () => {
+  it("reports changes, and only changes", () => {
     const members = new MemberTable(defaultMembershipConfig);
     expect(members.learn(alive(1), V4)).to.deep.equal({ previous: undefined });
     expect(members.learn(alive(1), V4)).to.equal(undefined);
     const accusation = { nodeId: NODE.nodeId, incarnation, accuser: ACCUSER };
     expect(members.accuse({ ...accusation, kind: "suspect" }, 0)).to.deep.equal({ previous: "alive" });
     expect(members.accuse({ ...accusation, kind: "suspect" }, 0)).to.equal(undefined);
-    expect(members.accuse({ ...accusation, kind: "failed" }, 0), "it has its time").to.equal(undefined);
+    expect(members.accuse({ ...accusation, kind: "failed" }, 0), "the suspicion has not expired").to.equal(
+      undefined,
+    );
     const failed = { ...accusation, kind: "failed" } as const;
     expect(members.accuse(failed, members.wakeAt * 10)).to.deep.equal({ previous: "suspect" });
     expect(members.learn(alive(1, 1), V4)).to.deep.equal({ previous: "failed" });
   });
 
-  it("convicts when a suspicion is over, and not once it was answered", () => {
+  it("reports an expired suspicion unless it was refuted", () => {
     const members = new MemberTable(defaultMembershipConfig);
     members.learn(alive(1), V4);
     members.accuse({ kind: "suspect", nodeId: NODE.nodeId, incarnation, accuser: ACCUSER }, 0);
     const { shortestMs: endsAt } = suspicionTimes(defaultMembershipConfig, members.liveCount);
-    expect(members.convicted(endsAt - 1)).to.have.length(0);
-    expect(members.convicted(endsAt)).to.have.length(1);
+    expect(members.expiredSuspects(endsAt - 1)).to.have.length(0);
+    expect(members.expiredSuspects(endsAt)).to.have.length(1);
     expect(members.suspectsOf(ACCUSER)).to.have.length(1);
     members.learn(alive(1, 1), V4);
-    expect(members.convicted(endsAt)).to.have.length(0);
+    expect(members.expiredSuspects(endsAt)).to.have.length(0);
     expect(members.wakeAt).to.equal(Infinity);
   });
 
-  it("forgets who is a member no longer", () => {
+  it("removes nodes that are no longer members", () => {
     const members = new MemberTable(defaultMembershipConfig);
     members.learn(alive(1), V4);
     expect(members.forget(() => true)).to.deep.equal([]);

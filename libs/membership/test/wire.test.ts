@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { encodeCbor, RecordError } from "@cluster-os/identity";
 import { toHex } from "@cluster-os/std";
 import { decodeMessage, encodeMessage, type Body, type Message } from "../src/wire/message.ts";
-import { decodeNews, encodeNews, type News } from "../src/gossip/news.ts";
+import { decodeUpdate, encodeUpdate, type Update } from "../src/gossip/update.ts";
 import { signAlive, signLeft, StatementReader } from "../src/wire/records.ts";
 import { ReplayWindow } from "../src/wire/replay.ts";
 import { Sealing, SEALING_BYTES } from "../src/wire/sealing.ts";
@@ -14,7 +14,7 @@ const incarnations = fc.integer({ min: 0, max: 2 ** 52 + 2 ** 20 });
 const byteStrings = fc.uint8Array({ maxLength: 50 }).map((bytes) => new Uint8Array(bytes));
 const factKeys = fc.string({ minLength: 1, maxLength: 30 });
 
-const newsOfAnyKind: fc.Arbitrary<News> = fc.oneof(
+const updateOfAnyKind: fc.Arbitrary<Update> = fc.oneof(
   fc.record({ kind: fc.constant("fact" as const), key: factKeys, bytes: byteStrings }),
   fc.record({
     kind: fc.constant("alive" as const),
@@ -41,7 +41,7 @@ const bodyOfAnyKind: fc.Arbitrary<Body> = fc.oneof(
     target: nodeIds,
     address: fc.string({ maxLength: 50 }),
   }),
-  fc.record({ kind: fc.constant("ack" as const), sequence: incarnations, glimpse: byteStrings }),
+  fc.record({ kind: fc.constant("ack" as const), sequence: incarnations, hashPrefix: byteStrings }),
   fc.constant({ kind: "gossip" as const }),
   fc.record({ kind: fc.constant("sync-hash" as const), hash: byteStrings }),
   fc.record(
@@ -71,29 +71,29 @@ const bodyOfAnyKind: fc.Arbitrary<Body> = fc.oneof(
   fc.record({ kind: fc.constant("user" as const), topic: fc.string({ maxLength: 50 }), body: byteStrings }),
 );
 
-describe("the wire", () => {
-  it("gives back every message", () => {
+describe("the wire format", () => {
+  it("round-trips every message", () => {
     fc.assert(
-      fc.property(bodyOfAnyKind, fc.array(byteStrings, { maxLength: 5 }), (body, news) => {
-        const message: Message = { body, news };
+      fc.property(bodyOfAnyKind, fc.array(byteStrings, { maxLength: 5 }), (body, updates) => {
+        const message: Message = { body, updates };
         expect(decodeMessage(encodeMessage(message))).to.deep.equal(message);
       }),
     );
   });
 
-  it("gives back every piece of news", () => {
+  it("round-trips every update", () => {
     fc.assert(
-      fc.property(newsOfAnyKind, (news) => {
-        expect(decodeNews(encodeNews(news))).to.deep.equal(news);
+      fc.property(updateOfAnyKind, (update) => {
+        expect(decodeUpdate(encodeUpdate(update))).to.deep.equal(update);
       }),
     );
   });
 
-  it("takes garbage for nothing", () => {
+  it("rejects garbage without throwing", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
         decodeMessage(garbage);
-        decodeNews(garbage);
+        decodeUpdate(garbage);
       }),
     );
     const wrong: unknown[] = [
@@ -103,7 +103,7 @@ describe("the wire", () => {
       [0, "", new Uint8Array(1)],
       "text",
     ];
-    for (const value of wrong) expect(decodeNews(encodeCbor(value))).to.equal(undefined);
+    for (const value of wrong) expect(decodeUpdate(encodeCbor(value))).to.equal(undefined);
     for (const value of [[[99], []], [[0, -1], []], [[0, 1]], [[0, 1], ["news"]]]) {
       expect(decodeMessage(encodeCbor(value))).to.equal(undefined);
     }
@@ -114,7 +114,7 @@ describe("statements", () => {
   const description = descriptionNumber(1);
   const identity = identityNumber(1);
 
-  it("say of a node what it signed", () => {
+  it("round-trip", () => {
     const reader = new StatementReader();
     const alive = signAlive(identity, 5, { ...description, label: "rack 3" });
     expect(reader.open("alive", alive.bytes)).to.deep.equal(alive);
@@ -122,7 +122,7 @@ describe("statements", () => {
     expect(reader.open("left", left.bytes)).to.deep.equal(left);
   });
 
-  it("are refused when changed, or taken for another kind", () => {
+  it("are rejected if modified or of another kind", () => {
     const reader = new StatementReader();
     const { bytes } = signAlive(identity, 5, description);
     expect(() => reader.open("left", bytes)).to.throw(RecordError);
@@ -131,16 +131,16 @@ describe("statements", () => {
   });
 });
 
-/** Where a message has its sender's key. */
+/** The offset of the sender's key in a message. */
 const SENDER_AT = 11;
 
-describe("sealing", () => {
+describe("encryption", () => {
   const options = { clusterId: CLUSTER_ID, ringKeys: [RING_KEY], bootCounter: 3 };
   const alice = new Sealing({ ...options, identity: identityNumber(1) });
   const bob = new Sealing({ ...options, identity: identityNumber(2) });
   const plain = new Uint8Array([1, 2, 3]);
 
-  it("opens for whom it is meant, and says who sent it", () => {
+  it("decrypts for the intended receiver and identifies the sender", () => {
     const opened = bob.open(alice.seal(plain, identityNumber(2).nodeId));
     if ("why" in opened) return expect.fail(opened.why);
     expect(opened).to.include({ sender: identityNumber(1).nodeId, bootCounter: 3 });
@@ -148,7 +148,7 @@ describe("sealing", () => {
     expect(opened.isGenuine()).to.equal(true);
   });
 
-  it("is not genuine where its sender is another than it says, or it is sent back", () => {
+  it("rejects a forged sender and a reflected message", () => {
     const [aliceId, bobId] = [identityNumber(1), identityNumber(2)];
     const inAlicesName = { ...identityNumber(3), nodeId: aliceId.nodeId, publicKey: aliceId.publicKey };
     const forger = new Sealing({ ...options, identity: inAlicesName });
@@ -158,13 +158,13 @@ describe("sealing", () => {
       const own = bob.open(alice.seal(plain, audience));
       expect("isGenuine" in own && own.isGenuine(), String(audience)).to.equal(true);
     }
-    // In the name of the one it was sent to: the key of the two is the same.
+    // Reflect it in the receiver's name. The pair key is the same in both directions.
     const sentBack = alice.seal(plain, bobId.nodeId);
     sentBack.set(bobId.publicKey, SENDER_AT);
     expect(alice.open(sentBack)).to.have.property("why", "unopened");
   });
 
-  it("never uses a nonce twice, and adds no more than it says", () => {
+  it("never reuses a nonce, and stays within the declared overhead", () => {
     const sealed = Array.from({ length: 50 }, () => alice.seal(plain, undefined));
     expect(new Set(sealed.map((bytes) => toHex(bytes.subarray(43, 55)))).size).to.equal(50);
     expect(sealed[0]).to.have.length(plain.length + SEALING_BYTES);
@@ -195,19 +195,19 @@ describe("sealing", () => {
     ["another receiver", "unopened", new Sealing({ ...options, identity: identityNumber(3) })],
   ];
   for (const [name, why, reader] of refused) {
-    it(`does not open for ${name}: ${why}`, () => {
+    it(`does not decrypt for ${name}: ${why}`, () => {
       expect(reader.open(alice.seal(plain, identityNumber(2).nodeId))).to.have.property("why", why);
     });
   }
 
-  it("opens under an older ring key while a new one is exchanged", () => {
+  it("decrypts with an older gossip key during a rotation", () => {
     const rotating = new Sealing({
       ...options,
       identity: identityNumber(2),
       ringKeys: [RING_KEY, { id: 2, key: other.key }],
     });
     expect(rotating.open(alice.seal(plain, undefined))).to.have.property("sender");
-    expect(alice.open(rotating.seal(plain, undefined)), "sealed with the newest").to.deep.equal({
+    expect(alice.open(rotating.seal(plain, undefined)), "encrypted with the newest key").to.deep.equal({
       why: "unknownKey",
       sender: identityNumber(2).nodeId,
       ringKeyId: 2,
@@ -217,7 +217,7 @@ describe("sealing", () => {
     alice.setRingKeys([RING_KEY]);
   });
 
-  it("notices every changed bit", () => {
+  it("detects any changed bit", () => {
     const sealed = alice.seal(plain, undefined);
     fc.assert(
       fc.property(fc.nat({ max: sealed.length - 1 }), fc.integer({ min: 0, max: 7 }), (at, bit) => {
@@ -229,16 +229,16 @@ describe("sealing", () => {
 });
 
 describe("the replay window", () => {
-  it("agrees with a list of all that came, within its reach", () => {
+  it("matches a reference implementation within its range", () => {
     const events = fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 0, max: 3_000 })), {
       maxLength: 200,
     });
     fc.assert(
-      fc.property(events, (heard) => {
+      fc.property(events, (received) => {
         const window = new ReplayWindow();
         const seen = new Set<string>();
         let [highestBoot, highest] = [0, -1];
-        for (const [boot, sequence] of heard) {
+        for (const [boot, sequence] of received) {
           const isFresh = window.isFresh(boot, sequence);
           if (boot < highestBoot) expect(isFresh, "of an earlier boot").to.equal(false);
           else if (boot > highestBoot) expect(isFresh, "of a later boot").to.equal(true);

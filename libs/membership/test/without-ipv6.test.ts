@@ -17,14 +17,14 @@ int socket(int family, int type, int protocol) {
 }`;
 
 describe("the gossip port on a kernel without IPv6", () => {
-  let folder = "";
-  before(async () => void (folder = await mkdtemp(join(tmpdir(), "no-ipv6-"))));
-  after(() => rm(folder, { recursive: true }));
+  let directory = "";
+  before(async () => void (directory = await mkdtemp(join(tmpdir(), "no-ipv6-"))));
+  after(() => rm(directory, { recursive: true }));
 
-  it("carries datagrams and streams over IPv4, and drops messages to IPv6 addresses", function () {
+  it("delivers datagrams and streams over IPv4, and drops messages to IPv6 addresses", function () {
     if (process.getuid?.() !== 0) return this.skip();
     this.timeout(120_000);
-    const library = join(folder, "no-ipv6.so");
+    const library = join(directory, "no-ipv6.so");
     execFileSync("gcc", ["-shared", "-fPIC", "-x", "c", "-o", library, "-"], { input: NO_IPV6 });
     const node = [
       process.execPath,

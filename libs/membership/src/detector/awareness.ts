@@ -1,6 +1,6 @@
 /**
- * How well this node itself is (Lifeguard's local health multiplier, section IV-A): it rises when answers do not come and
- * when the node has to refute, and falls with each answer. A node that is unwell waits longer before it blames others.
+ * This node's own health (Lifeguard's local health multiplier, section IV-A). The score rises with missed
+ * acks and refutations, and falls with each ack. An unhealthy node waits longer before it suspects others.
  */
 export class Awareness {
   readonly #limit: number;
@@ -10,7 +10,7 @@ export class Awareness {
     this.#limit = limit;
   }
 
-  /** 0 is well. */
+  /** 0 means healthy. */
   get score(): number {
     return this.#score;
   }
@@ -19,7 +19,7 @@ export class Awareness {
     this.#score = Math.max(0, Math.min(this.#limit - 1, this.#score + delta));
   }
 
-  /** An interval or timeout as it is to be used now, in milliseconds. */
+  /** Scales an interval or timeout by the current score. */
   scale(ms: number): number {
     return ms * (this.#score + 1);
   }

@@ -1,20 +1,21 @@
 import type { NodeId } from "@cluster-os/identity";
 import { shuffled, type Instant } from "@cluster-os/std";
-import { asHeardFrom, withoutZone } from "../address.ts";
+import { resolveReportedAddress, withoutZone } from "../address.ts";
 import { receiverOf, sendTo, type Core } from "../core.ts";
 import type { Address } from "../table/member.ts";
 import type { Body } from "../wire/message.ts";
 import { Prober, type ProbeAction } from "./prober.ts";
 import { Relays } from "./relays.ts";
 
-/** Of the probe timeout, how much one who was asked to ping waits before it says that it has no answer (Lifeguard). */
+/** The fraction of the probe timeout after which a relay sends a nack (Lifeguard). */
 const NACK_SHARE = 0.8;
-/** So many pings are waited for, long after their probe is over: how late an answer is tells how busy both are. */
+/** How many recent pings are timed, even after their probe has ended. A late ack shows how busy both nodes are. */
 const TIMED_PINGS = 8;
 
 /**
- * Notices who does not answer: pings in turn, has others ping, and pings for others. Where no answer comes in time the target is pinged by
- * a stream as well: a member whose datagrams are lost, be it in a flood or to a firewall, is alive.
+ * The failure detector. It pings members in turn, requests indirect probes, and relays probes for others. If
+ * no ack arrives in time, it also pings over TCP, because a member that loses datagrams to a flood or a
+ * firewall is still alive.
  */
 export class Detector {
   readonly #core: Core;
@@ -49,7 +50,7 @@ export class Detector {
     this.#prober.postpone(ms);
   }
 
-  /** An answer to a ping of this node. */
+  /** Handles an ack to one of this node's pings. */
   acknowledged(sequence: number): void {
     if (this.#prober.answered(sequence)) return;
     const relay = this.#relays.answered(sequence);
@@ -57,19 +58,23 @@ export class Detector {
   }
 
   /**
-   * An answer came as a datagram. Only the target's own is timed: by others or by a stream it answers a later ping, and tells of loss,
-   * not of queues (Karn's algorithm, RFC 6298 section 3).
+   * Measures the round trip of an ack that arrived over UDP. Only the target's direct ack counts. An ack
+   * through a relay or TCP responds to a later ping, and indicates loss instead of queueing (Karn's
+   * algorithm, RFC 6298 section 3).
    */
   time(sender: NodeId, sequence: number, now: Instant): void {
     const ping = this.#pings.find((sent) => sent.sequence === sequence && sent.target === sender);
-    if (ping) this.#core.lateness.noteAnswer(now - ping.at);
+    if (ping) this.#core.load.recordRoundTrip(now - ping.at);
   }
 
   nacked(sequence: number): void {
     this.#prober.nacked(sequence);
   }
 
-  /** Someone wants this node to ping a third; this node's own address of it is better than one it was told. */
+  /**
+   * Pings a target for another node. This node's own address for the target takes precedence over the
+   * reported one.
+   */
   relay(
     origin: NodeId,
     from: Address,
@@ -79,7 +84,7 @@ export class Detector {
     if (!this.#core.isAdmitted(request.target)) return;
     const receiver =
       receiverOf(this.#core, request.target) ??
-      receiverOf(this.#core, request.target, asHeardFrom(request.address, from));
+      receiverOf(this.#core, request.target, resolveReportedAddress(request.address, from));
     if (!receiver) return;
     const sequence = this.#prober.takeSequence();
     const { probeTimeoutMs, probeIntervalMs } = this.#core.config;

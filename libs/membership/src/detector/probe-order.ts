@@ -2,8 +2,9 @@ import type { NodeId } from "@cluster-os/identity";
 import { randomInteger, shuffled, type Rng } from "@cluster-os/std";
 
 /**
- * Whom to probe next: everyone once, in random order, before anyone a second time (SWIM section 4.3), so that a dead
- * node is noticed within one round. Who is new comes in at a random place of the round that runs.
+ * Picks the next probe target. Every member is probed once, in random order, before any is probed again (SWIM
+ * section 4.3), so a dead node is detected within one round. New members are inserted at a random position in
+ * the current round.
  */
 export class ProbeOrder {
   readonly #rng: Rng;

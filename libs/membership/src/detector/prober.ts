@@ -6,15 +6,15 @@ import { ProbeOrder } from "./probe-order.ts";
 
 export type ProbeAction =
   | { readonly kind: "ping"; readonly target: NodeId; readonly sequence: number }
-  /** Ask that many others to ping the target; tell the prober how many were asked. */
+  /** Request indirect probes of the target, then call {@link Prober.asked} with their number. */
   | { readonly kind: "ask-others"; readonly target: NodeId; readonly sequence: number }
-  /** Neither the target nor anyone asked answered in time. */
+  /** No direct or indirect ack arrived in time. */
   | { readonly kind: "unanswered"; readonly target: NodeId };
 
 interface Probe {
   readonly target: NodeId;
   readonly sequence: number;
-  /** When others are asked; undefined once they were. */
+  /** When to request indirect probes. Undefined once they were requested. */
   askAt: Instant | undefined;
   isAnswered: boolean;
   askedCount: number;
@@ -23,7 +23,10 @@ interface Probe {
 
 type ProberConfig = Pick<MembershipConfig, "probeIntervalMs" | "probeTimeoutMs">;
 
-/** Probes one member in each interval (SWIM section 3.1), slower while this node is unwell (Lifeguard section IV-A). */
+/**
+ * Probes one member per interval (SWIM section 3.1), and slows down while this node is unhealthy (Lifeguard
+ * section IV-A).
+ */
 export class Prober {
   readonly #config: ProberConfig;
   readonly #awareness: Awareness;
@@ -36,9 +39,9 @@ export class Prober {
     this.#config = config;
     this.#awareness = awareness;
     this.#order = new ProbeOrder(rng);
-    // Starts anywhere, so that an answer to a former life of this node is not taken for one to this.
+    // Start at a random number, so that an ack to a ping from before a restart does not match.
     this.#sequence = randomInteger(rng, 2 ** 31);
-    // Nodes that started together do not probe together.
+    // Stagger the probes of nodes that started together.
     this.#nextAt = now + rng.fraction() * config.probeIntervalMs;
   }
 
@@ -46,13 +49,13 @@ export class Prober {
     return this.#probe?.askAt ?? this.#nextAt;
   }
 
-  /** A number for a ping whose answer is not for this prober. */
+  /** Allocates a sequence number. Relayed pings use the same counter. */
   takeSequence(): number {
     this.#sequence += 1;
     return this.#sequence;
   }
 
-  /** What is due now. `candidates` are those who can be probed. */
+  /** Returns the actions that are due. `candidates` are the members that can be probed. */
   step(now: Instant, candidates: readonly NodeId[]): readonly ProbeAction[] {
     const actions: ProbeAction[] = [];
     const probe = this.#probe;
@@ -63,7 +66,7 @@ export class Prober {
     }
     if (now < this.#nextAt) return actions;
     if (probe && !probe.isAnswered) {
-      this.#blame(probe);
+      this.#lowerHealth(probe);
       actions.push({ kind: "unanswered", target: probe.target });
     }
     return [...actions, ...this.#begin(now, candidates)];
@@ -73,7 +76,7 @@ export class Prober {
     if (this.#probe) this.#probe.askedCount = count;
   }
 
-  /** An answer came; says whether it was to the probe that runs. */
+  /** Handles an ack, and returns whether it belongs to the current probe. */
   answered(sequence: number): boolean {
     if (this.#probe?.sequence !== sequence || this.#probe.isAnswered) return false;
     this.#probe.isAnswered = true;
@@ -82,7 +85,7 @@ export class Prober {
     return true;
   }
 
-  /** One who was asked is there, but has no answer from the target. */
+  /** Handles a nack: a relay is reachable, but has no ack from the target. */
   nacked(sequence: number): void {
     if (this.#probe?.sequence === sequence) this.#probe.nackCount += 1;
   }
@@ -106,8 +109,11 @@ export class Prober {
     return [{ kind: "ping", target, sequence }];
   }
 
-  /** Those who were asked and said nothing at all point at this node's own link; silence of the target alone does not. */
-  #blame(probe: Probe): void {
+  /**
+   * Lowers local health. Relays that send neither ack nor nack indicate a local problem, unlike a missing ack
+   * alone.
+   */
+  #lowerHealth(probe: Probe): void {
     this.#awareness.apply(probe.askedCount === 0 ? 1 : Math.max(0, probe.askedCount - probe.nackCount));
   }
 }

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import type { Address } from "../table/member.ts";
 
-/** A ping made for someone else. */
+/** A ping sent for another node. */
 export interface Relay {
   readonly origin: NodeId;
   readonly originAddress: Address;
@@ -14,10 +14,10 @@ interface PendingRelay extends Relay {
   readonly dropAt: Instant;
 }
 
-/** Nobody needs more pings at a time on behalf of others than this. */
+/** The maximum number of concurrent relayed pings. */
 const LIMIT = 256;
 
-/** Pings this node makes because others asked, by their sequence number. */
+/** The pending relayed pings, by sequence number. */
 export class Relays {
   readonly #pending = new Map<number, PendingRelay>();
 
@@ -25,14 +25,14 @@ export class Relays {
     if (this.#pending.size < LIMIT) this.#pending.set(sequence, { ...relay, ...times });
   }
 
-  /** The target answered: whom to tell. */
+  /** Removes and returns the relay that an ack belongs to. */
   answered(sequence: number): Relay | undefined {
     const relay = this.#pending.get(sequence);
     this.#pending.delete(sequence);
     return relay;
   }
 
-  /** Who is to be told now that there is no answer yet. */
+  /** Returns the relays whose nack is due, and drops expired ones. */
   dueNacks(now: Instant): readonly Relay[] {
     const due: Relay[] = [];
     for (const [sequence, relay] of this.#pending) {

@@ -2,11 +2,11 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import type { MembershipConfig } from "../config.ts";
 
-/** How long a suspicion lasts, by cluster size. */
+/** The suspicion timeouts for a cluster size. */
 export interface SuspicionTimes {
   readonly shortestMs: number;
   readonly longestMs: number;
-  /** With so many confirmations it is as short as it can be. */
+  /** The number of confirmations that reduces the timeout to `shortestMs`. */
   readonly confirmations: number;
 }
 
@@ -16,8 +16,9 @@ type SuspicionConfig = Pick<
 >;
 
 /**
- * News takes about log(n) rounds to reach everyone, and so does a refutation (SWIM section 4.2). Where fewer others are
- * left than would have to confirm, nobody can, and the suspicion is short from the start.
+ * Scales the timeouts with log(n), the number of rounds that an update or a refutation needs to reach all
+ * members (SWIM section 4.2). If there are too few other members to confirm, the suspicion starts at the
+ * minimum.
  */
 export function suspicionTimes(config: SuspicionConfig, memberCount: number): SuspicionTimes {
   const shortestMs = config.suspicionMs * Math.max(1, Math.log10(Math.max(1, memberCount)));
@@ -25,16 +26,16 @@ export function suspicionTimes(config: SuspicionConfig, memberCount: number): Su
   return { shortestMs, longestMs: shortestMs * config.suspicionMaxFactor, confirmations };
 }
 
-/** From half of the shortest suspicion on, the suspect is told again after each such share of it. */
-const TELL_AFTER_SHARE = 1 / 2;
-const TELL_EVERY_SHARE = 1 / 4;
+/** When the suspect is first notified again, and how often after that, as fractions of the minimum timeout. */
+const NOTIFY_AFTER_SHARE = 1 / 2;
+const NOTIFY_EVERY_SHARE = 1 / 4;
 
-/** A suspicion that runs, and shortens with each other node that shares it (Lifeguard section IV-B). */
+/** An active suspicion. Each confirmation by another node shortens it (Lifeguard section IV-B). */
 export class Suspicion {
   readonly #times: SuspicionTimes;
   readonly #accusers: Set<NodeId>;
   #startedAt: Instant;
-  #toldCount = 0;
+  #notifiedCount = 0;
 
   constructor(times: SuspicionTimes, accuser: NodeId, now: Instant) {
     this.#times = times;
@@ -42,7 +43,7 @@ export class Suspicion {
     this.#startedAt = now;
   }
 
-  /** When the node is to be held failed. */
+  /** When the suspect is declared failed. */
   get endsAt(): Instant {
     const { shortestMs, longestMs, confirmations } = this.#times;
     if (confirmations === 0) return this.#startedAt + shortestMs;
@@ -51,30 +52,31 @@ export class Suspicion {
   }
 
   /**
-   * When a node that suspects tells the suspect itself, whoever began it. By then everybody has heard the suspect's answer, but
-   * for those whom gossip missed: they would hold it failed although nobody else does.
+   * When this node next notifies the suspect directly, regardless of which node started the suspicion. By
+   * then the refutation has reached all members except those that gossip missed, which would otherwise be
+   * alone in declaring it failed.
    */
-  get tellAt(): Instant {
-    const share = TELL_AFTER_SHARE + this.#toldCount * TELL_EVERY_SHARE;
+  get notifyAt(): Instant {
+    const share = NOTIFY_AFTER_SHARE + this.#notifiedCount * NOTIFY_EVERY_SHARE;
     return this.#startedAt + share * this.#times.shortestMs;
   }
 
-  told(): void {
-    this.#toldCount += 1;
+  markNotified(): void {
+    this.#notifiedCount += 1;
   }
 
   hasAccuser(accuser: NodeId): boolean {
     return this.#accusers.has(accuser);
   }
 
-  /** Another node shares the suspicion; says whether that shortens it, and so is worth passing on. */
+  /** Records a confirmation. Returns whether it shortened the suspicion, in which case it is worth forwarding. */
   confirm(accuser: NodeId): boolean {
     if (this.#accusers.size > this.#times.confirmations || this.#accusers.has(accuser)) return false;
     this.#accusers.add(accuser);
     return true;
   }
 
-  /** This machine did not run for so long: the suspect had no chance to be heard. */
+  /** Extends the suspicion by a local stall, during which no refutation could be received. */
   postpone(ms: number): void {
     this.#startedAt += ms;
   }

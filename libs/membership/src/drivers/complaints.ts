@@ -1,8 +1,8 @@
 import { describeError, type Logger } from "@cluster-os/std";
 
 /**
- * Errors of the network are weather: a cable is out, an address is not usable yet, a machine is gone. Each kind is logged
- * once, so that an hour of it is one line.
+ * Logs each kind of network error only once. These errors are routine: a cable is unplugged, an address is
+ * not usable yet, or a node is down. An hour of them should produce one line.
  */
 export class Complaints {
   readonly #logger: Logger;

@@ -5,11 +5,11 @@ import { formatAddress, type Endpoint } from "./endpoint.ts";
 import { broadcastAddress, type NetworkInterface } from "./interfaces.ts";
 import { isIpv6Missing } from "./ipv6.ts";
 
-/** Where beacons go: a group of our own on every link. IPv6's works with no address configured at all. */
+/** The multicast groups for beacons. The IPv6 group works without any configured address. */
 const GROUP_V6 = "ff02::c05";
 const GROUP_V4 = "239.77.86.86";
 
-/** Room for the datagrams of a join storm while this process is busy. */
+/** Buffers the datagrams of a join storm while this process is busy. */
 const RECEIVE_BUFFER_BYTES = 1 << 20;
 
 export interface DatagramsOptions {
@@ -19,8 +19,8 @@ export interface DatagramsOptions {
 }
 
 /**
- * The UDP side of the gossip port. One socket per family receives everything; besides, each IPv4 address has a socket of
- * its own, since the interface that a multicast leaves by is a property of the socket and not of the datagram.
+ * The UDP side of the gossip port. One socket per address family receives everything. Each IPv4 address also
+ * has its own socket, because the outgoing multicast interface is set per socket and not per datagram.
  */
 export class Datagrams implements AsyncDisposable {
   readonly #options: DatagramsOptions;
@@ -29,7 +29,7 @@ export class Datagrams implements AsyncDisposable {
   readonly #v4: Socket;
   /** By IPv4 address. */
   readonly #senders = new Map<string, Socket>();
-  /** Links whose groups were joined: interface names for IPv6, addresses for IPv4. */
+  /** The links on which the group was joined: interface names for IPv6, addresses for IPv4. */
   readonly #joined = new Set<string>();
   #interfaces: readonly NetworkInterface[] = [];
 
@@ -55,7 +55,10 @@ export class Datagrams implements AsyncDisposable {
     if (socket) this.#transmit(socket, bytes, to.port, to.host);
   }
 
-  /** One copy on every interface: IPv6 first, then IPv4's group, then the subnet's broadcast where groups are filtered. */
+  /**
+   * Sends on every interface to the IPv6 group, the IPv4 group and, in case multicast is filtered, the
+   * broadcast address.
+   */
   multicast(bytes: Uint8Array): void {
     const { port } = this.#options;
     for (const { name, addresses } of this.#interfaces) {
@@ -71,7 +74,7 @@ export class Datagrams implements AsyncDisposable {
     }
   }
 
-  /** The machine's interfaces changed, or may have. */
+  /** Updates the group memberships and sockets for the current interfaces. */
   async use(interfaces: readonly NetworkInterface[]): Promise<void> {
     this.#interfaces = interfaces;
     const links = interfaces.filter(({ addresses }) => addresses.some(({ family }) => family === "IPv6"));
@@ -80,7 +83,7 @@ export class Datagrams implements AsyncDisposable {
     for (const gone of [...this.#joined].filter((one) => !present.has(one))) this.#joined.delete(gone);
     for (const { name } of links) this.#join(name, () => this.#v6?.addMembership(GROUP_V6, `::%${name}`));
     for (const { address } of v4) this.#join(address, () => this.#v4.addMembership(GROUP_V4, address));
-    await this.#keepSenders(new Set(v4.map(({ address }) => address)));
+    await this.#syncSenders(new Set(v4.map(({ address }) => address)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -94,13 +97,13 @@ export class Datagrams implements AsyncDisposable {
       join();
       this.#joined.add(link);
     } catch (error) {
-      // The kernel keeps a membership over a short absence of the interface, and then says so.
+      // The kernel keeps a membership while an interface is briefly absent, and then reports EADDRINUSE.
       if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") this.#joined.add(link);
       else this.#options.complaints.hear("joining a multicast group", error);
     }
   }
 
-  async #keepSenders(addresses: ReadonlySet<string>): Promise<void> {
+  async #syncSenders(addresses: ReadonlySet<string>): Promise<void> {
     for (const [address, socket] of this.#senders) {
       if (addresses.has(address)) continue;
       this.#senders.delete(address);
@@ -121,13 +124,13 @@ export class Datagrams implements AsyncDisposable {
   }
 
   #transmit(socket: Socket, bytes: Uint8Array, port: number, host: string): void {
-    const complain = (error: unknown): void => this.#options.complaints.hear("sending a datagram", error);
+    const logError = (error: unknown): void => this.#options.complaints.hear("sending a datagram", error);
     try {
       socket.send(bytes, port, host, (error) => {
-        if (error) complain(error);
+        if (error) logError(error);
       });
     } catch (error) {
-      complain(error);
+      logError(error);
     }
   }
 }
@@ -143,7 +146,7 @@ async function bindIpv6(options: DatagramsOptions): Promise<Socket | undefined> 
   }
 }
 
-/** Binds and starts to receive. */
+/** Binds the socket and starts receiving. */
 async function bind(socket: Socket, address: string, options: DatagramsOptions): Promise<Socket> {
   await new Promise<void>((resolve, reject) => {
     socket.once("error", reject);

@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 
-/** One network interface that takes part, and its addresses. */
+/** A network interface that gossip uses, with its addresses. */
 export interface NetworkInterface {
   readonly name: string;
   /** Without zone or prefix length. */
@@ -11,7 +11,7 @@ export interface NetworkInterface {
   }[];
 }
 
-/** The interfaces that take part, as the machine has them now. One without an address is not among them. */
+/** Lists the wanted interfaces that currently have an address. */
 export function readInterfaces(isWanted: (name: string) => boolean): NetworkInterface[] {
   return Object.entries(networkInterfaces())
     .filter(([name]) => isWanted(name))
@@ -25,7 +25,10 @@ export function readInterfaces(isWanted: (name: string) => boolean): NetworkInte
     }));
 }
 
-/** The subnet's broadcast address of an IPv4 CIDR, such as 10.0.0.255 for 10.0.0.7/24; undefined for /31 and /32. */
+/**
+ * Returns the broadcast address of an IPv4 CIDR, such as 10.0.0.255 for 10.0.0.7/24, or undefined for /31 and
+ * /32.
+ */
 export function broadcastAddress(cidr: string): string | undefined {
   const [address, prefixText] = cidr.split("/") as [string, string | undefined];
   const octets = address.split(".").map(Number);

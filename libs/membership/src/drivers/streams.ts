@@ -1,26 +1,26 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { hostOf } from "../address.ts";
-import { Arrival, frameHeader } from "./arrival.ts";
+import { FrameReader, frameHeader } from "./frame-reader.ts";
 import type { Complaints } from "./complaints.ts";
 import { formatAddress, type Endpoint } from "./endpoint.ts";
 import { isIpv6Missing } from "./ipv6.ts";
-import { Reception, type Visit } from "./reception.ts";
+import { ConnectionLimiter, type ConnectionSlot } from "./connection-limiter.ts";
 
 const TIMEOUT_MS = 10_000;
-/** By then it has to be seen whether it can be a message. */
+/** The deadline for receiving a valid message prefix. */
 const START_TIMEOUT_MS = 2_000;
 
 const MEGABYTE = 1024 * 1024;
-/** Members have room of their own: whatever strangers do, and however many addresses they have, does not take it. */
+/** Members have separate limits, which non-members cannot exhaust with any number of addresses. */
 const MEMBERS = { connections: [16, 128], bytes: [16 * MEGABYTE, 64 * MEGABYTE] } as const;
-const STRANGERS = { connections: [4, 64], bytes: [5 * MEGABYTE, 20 * MEGABYTE] } as const;
+const NON_MEMBERS = { connections: [4, 64], bytes: [5 * MEGABYTE, 20 * MEGABYTE] } as const;
 
-/** What is known of whoever opens a connection. */
+/** Classifies incoming connections. */
 export interface Callers {
-  /** Whether a message that begins so is of no use here. */
+  /** Whether to reject a message that starts with these bytes. */
   refuses(start: Uint8Array): boolean;
-  /** Whether a member is at this host, or was when it was last heard. */
+  /** Whether this host is a member's last known address. */
   isMemberAt(host: string): boolean;
 }
 
@@ -36,8 +36,8 @@ export class Streams implements AsyncDisposable {
   readonly #options: StreamsOptions;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  readonly #members = new Reception(MEMBERS);
-  readonly #strangers = new Reception(STRANGERS);
+  readonly #members = new ConnectionLimiter(MEMBERS);
+  readonly #nonMembers = new ConnectionLimiter(NON_MEMBERS);
 
   private constructor(options: StreamsOptions) {
     this.#options = options;
@@ -76,29 +76,29 @@ export class Streams implements AsyncDisposable {
     const { callers, complaints } = this.#options;
     this.#watch(socket, "receiving over TCP");
     const host = hostOf(formatAddress({ host: socket.remoteAddress ?? "", port: 0 }));
-    const visit = (callers.isMemberAt(host) ? this.#members : this.#strangers).admit(host);
-    if (visit) {
-      socket.on("close", () => visit.leave());
-      return this.#receive(socket, host, visit);
+    const slot = (callers.isMemberAt(host) ? this.#members : this.#nonMembers).admit(host);
+    if (slot) {
+      socket.on("close", () => slot.release());
+      return this.#receive(socket, host, slot);
     }
     socket.destroy();
     complaints.hear("accepting connections", new Error(`too many connections; rejected one from ${host}`));
   }
 
-  #receive(socket: Socket, host: string, visit: Visit): void {
+  #receive(socket: Socket, host: string, slot: ConnectionSlot): void {
     const { callers, complaints, onMessage } = this.#options;
-    const arrival = new Arrival((start) => callers.refuses(start));
-    const judge = (): void => void (arrival.hasBegun || socket.destroy());
-    // What came while this process was busy is read first.
-    const deadline = setTimeout(() => setImmediate(judge), START_TIMEOUT_MS);
+    const reader = new FrameReader((start) => callers.refuses(start));
+    const closeIfNoPrefix = (): void => void (reader.hasValidPrefix || socket.destroy());
+    // setImmediate lets data that arrived while this process was busy be read first.
+    const deadline = setTimeout(() => setImmediate(closeIfNoPrefix), START_TIMEOUT_MS);
     socket.on("close", () => clearTimeout(deadline));
     socket.on("data", (part: Buffer) => {
-      const letter = visit.hold(part.length) ? arrival.take(part) : "refused";
-      if (letter === undefined) return;
+      const frame = slot.reserve(part.length) ? reader.take(part) : "refused";
+      if (frame === undefined) return;
       socket.destroy();
-      if (letter === "refused") return;
-      if (letter !== "too long") return onMessage(`${host}:${letter.port}`, letter.bytes);
-      // A stranger's garbage begins with any number; a member's does not.
+      if (frame === "refused") return;
+      if (frame !== "too long") return onMessage(`${host}:${frame.port}`, frame.bytes);
+      // Garbage from a non-member can start with any length. Only a member's is worth logging.
       if (callers.isMemberAt(host))
         complaints.hear(
           "receiving over TCP",
@@ -107,7 +107,7 @@ export class Streams implements AsyncDisposable {
     });
   }
 
-  /** No connection outlives its time, and none outlives this object. */
+  /** Closes the connection after the timeout, or when this object is disposed. */
   #watch(socket: Socket, doing: string): void {
     this.#sockets.add(socket);
     const deadline = setTimeout(() => socket.destroy(), TIMEOUT_MS);

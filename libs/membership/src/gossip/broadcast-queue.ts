@@ -1,29 +1,29 @@
 interface Broadcast {
   readonly subject: string;
   readonly bytes: Uint8Array;
-  /** Counts up over all broadcasts: which is newer. */
+  /** A global sequence number. Higher is newer. */
   readonly order: number;
   sentCount: number;
 }
 
 export interface TakeOptions {
-  /** All that is taken, in bytes. */
+  /** The total size limit, in bytes. */
   readonly budget: number;
-  /** No single piece is larger, in bytes. */
+  /** The size limit per update, in bytes. */
   readonly largest: number;
-  /** What each piece costs besides its bytes. */
+  /** The framing overhead per update, in bytes. */
   readonly overhead: number;
-  /** How often a piece is sent in all. */
+  /** How often an update is sent in total. */
   readonly limit: number;
-  /** Whether it counts as sent: not if the receiver may be gone. */
+  /** Whether this counts as a transmission. It does not if the receiver may be down. */
   readonly isCounted: boolean;
-  /** Only what came after this one, as `newest` numbered it. Default: all. */
+  /** Only updates queued after this value of `newest`. Default: all. */
   readonly after?: number;
 }
 
 /**
- * News that is still to be passed on. Each is sent a number of times and then forgotten; what is new about a subject
- * replaces what is old (SWIM section 4.1).
+ * The updates waiting to be gossiped. Each is sent a limited number of times and then dropped. A new update
+ * replaces an older one about the same subject (SWIM section 4.1).
  */
 export class BroadcastQueue {
   readonly #broadcasts = new Map<string, Broadcast>();
@@ -33,20 +33,20 @@ export class BroadcastQueue {
     return this.#broadcasts.size === 0;
   }
 
-  /** Counts up with every piece of news. */
+  /** The sequence number of the newest update. */
   get newest(): number {
     return this.#order;
   }
 
-  /** `sentCount`: as if it had been sent so often already. */
+  /** Queues an update. A nonzero `sentCount` reduces its remaining transmissions. */
   put(subject: string, bytes: Uint8Array, sentCount = 0): void {
     this.#order += 1;
     this.#broadcasts.set(subject, { subject, bytes, order: this.#order, sentCount });
   }
 
   /**
-   * News of together at most `budget` bytes, each counted with `overhead`: first what was sent least, then what is newest.
-   * After it counted as sent `limit` times it is gone.
+   * Takes updates of up to `budget` bytes in total, including `overhead`. The least sent come first, then the
+   * newest. An update is dropped after `limit` transmissions.
    */
   take({ budget, largest, overhead, limit, isCounted, after = 0 }: TakeOptions): readonly Uint8Array[] {
     const taken: Broadcast[] = [];
@@ -62,7 +62,7 @@ export class BroadcastQueue {
     return taken.map(({ bytes }) => bytes);
   }
 
-  /** One piece of news that is larger than `largest` bytes and so never fits a datagram. */
+  /** Takes one update that exceeds `largest` bytes and therefore never fits in a datagram. */
   takeLarge({
     largest,
     limit,
@@ -85,7 +85,7 @@ export class BroadcastQueue {
   }
 }
 
-/** How often a piece of news is sent in a cluster of `memberCount`: enough to reach everyone with some loss. */
+/** Returns how often to send an update so that it reaches all `memberCount` members despite some loss. */
 export function retransmitLimit(factor: number, memberCount: number): number {
   return Math.ceil(factor * Math.max(1, Math.log10(memberCount + 1)));
 }

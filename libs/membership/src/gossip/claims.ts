@@ -1,40 +1,46 @@
 import { RecordError, type NodeId } from "@cluster-os/identity";
 import { equalBytes, shuffled, type Instant } from "@cluster-os/std";
-import { asHeardFrom } from "../address.ts";
-import { accusationsAgainst, receiverOf, sendTo, statementNews, type Core } from "../core.ts";
+import { resolveReportedAddress } from "../address.ts";
+import { accusationsAgainst, receiverOf, sendTo, statementUpdate, type Core } from "../core.ts";
 import type { Exchange } from "../sync/exchange.ts";
 import { DIRECT_FANOUT } from "./introductions.ts";
 import type { Address } from "../table/member.ts";
-import { encodeNews, type Accusation, type News } from "./news.ts";
+import { encodeUpdate, type Accusation, type Update } from "./update.ts";
 import { StatementReader, type Statement } from "../wire/records.ts";
 import type { Change } from "../table/table.ts";
 
-/** Who told something, and how. */
-export interface Teller {
+/** The node that reported a claim, and the context of its message. */
+export interface Reporter {
   readonly nodeId: NodeId;
   readonly from: Address;
-  /** In an exchange of everything, where what is told may be long past. */
+  /** The claim is part of a full state exchange, so it may be old. */
   readonly isExchange: boolean;
-  /** This node has just come: whatever it is told now, others know already, and need not be told by it. */
+  /** This node has just joined. The other members already know what it learns now, so it does not forward it. */
   readonly isFirst: boolean;
-  /** One node tells all others of who is new in this message. */
+  /** One node announces the new members in this message to all others. */
   readonly isIntroduction: boolean;
 }
 
-export type Claim = Exclude<News, { kind: "fact" }>;
-type StatementClaim = Extract<News, { readonly record: Uint8Array }>;
+export type Claim = Exclude<Update, { kind: "fact" }>;
+type StatementClaim = Extract<Update, { readonly record: Uint8Array }>;
 
 const reader = new StatementReader();
 
-/** Who is new and spoke for itself calls on others too, as a rule: it is passed on so many times, for those that it did not know. */
+/**
+ * A new member that announces itself usually contacts the others too. Its statement is forwarded only this
+ * often, for members that it did not know.
+ */
 const REPEATS_OF_CALLERS = 2;
 
-/** Two machines with one key (a cloned disk) would otherwise overtake each other at each round of gossip. */
+/**
+ * Without this limit, two hosts with the same key (a cloned disk) would supersede each other in every gossip
+ * round.
+ */
 const OVERTAKE_EVERY_MS = 10_000;
 
 /**
- * Judges what is said of nodes: keeps what is new, passes it on, and answers what is wrong. The answers are news for the
- * teller.
+ * Processes claims about nodes: stores and forwards new ones, and corrects wrong ones. The returned updates
+ * are corrections for the reporter.
  */
 export class Claims {
   readonly #core: Core;
@@ -46,13 +52,13 @@ export class Claims {
     this.#exchange = exchange;
   }
 
-  apply(claim: Claim, teller: Teller, now: Instant): readonly Uint8Array[] {
+  apply(claim: Claim, reporter: Reporter, now: Instant): readonly Uint8Array[] {
     switch (claim.kind) {
       case "alive":
       case "left": {
-        const statement = this.#open(claim, teller, now);
+        const statement = this.#open(claim, reporter, now);
         return statement
-          ? this.#hearStatement(statement, this.#addressIn(claim, statement, teller), teller, now)
+          ? this.#onStatement(statement, this.#addressIn(claim, statement, reporter), reporter, now)
           : [];
       }
       case "suspect":
@@ -66,66 +72,66 @@ export class Claims {
   accuse(accusation: Accusation, now: Instant): readonly Uint8Array[] {
     const { table, outbox, self } = this.#core;
     const { nodeId, accuser } = accusation;
-    if (nodeId === self.identity.nodeId) return this.#answerAccusation(accusation.incarnation);
+    if (nodeId === self.identity.nodeId) return this.#refute(accusation.incarnation);
     if (!this.#isKnown(accuser) || !this.#isKnown(nodeId)) return [];
     const outcome = table.accuse(accusation, now);
     if (outcome === undefined) return this.#correction(accusation);
-    const kind = table.standing(nodeId)?.accusation ?? accusation.kind;
+    const kind = table.memberState(nodeId)?.accusation ?? accusation.kind;
     if (this.#core.rules.isPassedOn(kind))
-      outbox.spread(`member ${nodeId}`, encodeNews({ ...accusation, kind }));
+      outbox.spread(`member ${nodeId}`, encodeUpdate({ ...accusation, kind }));
     if (outcome !== "confirmed") this.#changed(nodeId, outcome, now);
     return [];
   }
 
-  /** This node's own probe of a member was not answered: the member is the first to be told. */
+  /** Suspects a member after this node's own probe failed, and notifies that member first. */
   suspect(nodeId: NodeId, now: Instant): void {
-    const standing = this.#core.table.standing(nodeId);
-    if (standing?.statement.kind !== "alive") return;
-    const { incarnation } = standing.statement;
+    const memberState = this.#core.table.memberState(nodeId);
+    if (memberState?.statement.kind !== "alive") return;
+    const { incarnation } = memberState.statement;
     this.accuse({ kind: "suspect", nodeId, incarnation, accuser: this.#core.self.identity.nodeId }, now);
-    this.tellAccused(nodeId);
+    this.notifyAccused(nodeId);
   }
 
-  tellAccused(nodeId: NodeId): void {
+  notifyAccused(nodeId: NodeId): void {
     const receiver = receiverOf(this.#core, nodeId);
     if (receiver) sendTo(this.#core, receiver, { kind: "gossip" });
   }
 
-  /** Suspicions that nobody answered in time; before, who is suspect is told so by everyone who still suspects it. */
-  convict(now: Instant): void {
-    for (const nodeId of this.#core.table.dueToBeTold(now)) this.tellAccused(nodeId);
+  /** Notifies the suspects that are due for a reminder, and declares those failed whose suspicion has expired. */
+  expireSuspicions(now: Instant): void {
+    for (const nodeId of this.#core.table.dueForNotification(now)) this.notifyAccused(nodeId);
     const accuser = this.#core.self.identity.nodeId;
-    for (const { statement } of this.#core.table.convicted(now)) {
+    for (const { statement } of this.#core.table.expiredSuspects(now)) {
       const { nodeId, incarnation } = statement;
       this.accuse({ kind: "failed", nodeId, incarnation, accuser }, now);
     }
   }
 
-  /** A message came from the node itself. */
-  hear(nodeId: NodeId, from: Address, now: Instant): void {
-    const change = this.#core.table.hear(nodeId, from, now);
+  /** Records that a message arrived directly from the node. */
+  recordContact(nodeId: NodeId, from: Address, now: Instant): void {
+    const change = this.#core.table.recordContact(nodeId, from, now);
     if (change) this.#changed(nodeId, change, now);
   }
 
-  /** This node says something new of itself. */
+  /** Queues this node's current statement for gossip. */
   spreadSelf(): void {
-    this.#core.outbox.spread(`member ${this.#core.self.identity.nodeId}`, this.selfNews());
+    this.#core.outbox.spread(`member ${this.#core.self.identity.nodeId}`, this.selfUpdate());
   }
 
-  /** Tells others at once what this node says of itself. */
-  tellOfSelf(): void {
+  /** Sends this node's statement directly to other members. */
+  announceSelf(): void {
     const { rng, table, outbox } = this.#core;
     for (const { nodeId, address } of shuffled(rng, table.reachable()).slice(0, DIRECT_FANOUT))
-      outbox.send({ nodeId, address }, { kind: "gossip" }, [this.selfNews()]);
+      outbox.send({ nodeId, address }, { kind: "gossip" }, [this.selfUpdate()]);
   }
 
-  selfNews(): Uint8Array {
-    return statementNews(this.#core, this.#core.self.statement);
+  selfUpdate(): Uint8Array {
+    return statementUpdate(this.#core, this.#core.self.statement);
   }
 
-  #open({ kind, record }: StatementClaim, teller: Teller, now: Instant): Statement | undefined {
+  #open({ kind, record }: StatementClaim, reporter: Reporter, now: Instant): Statement | undefined {
     const { conduct, counters } = this.#core;
-    if (!conduct.isHeard(teller.nodeId, now)) {
+    if (!conduct.acceptsUpdatesFrom(reporter.nodeId, now)) {
       counters.unread += 1;
       return undefined;
     }
@@ -134,65 +140,76 @@ export class Claims {
     } catch (error) {
       if (!(error instanceof RecordError)) throw error;
       counters.badNews += 1;
-      conduct.refused({ nodeId: teller.nodeId, from: teller.from, what: "news" }, now);
+      conduct.refused({ nodeId: reporter.nodeId, from: reporter.from, what: "news" }, now);
       return undefined;
     }
   }
 
-  /** Of itself a node says no address: it is where the message came from. */
-  #addressIn(claim: Claim, statement: Statement, teller: Teller): Address | undefined {
+  /** A node reports no address for itself. The message's source address is used. */
+  #addressIn(claim: Claim, statement: Statement, reporter: Reporter): Address | undefined {
     if (claim.kind !== "alive") return undefined;
-    return statement.nodeId === teller.nodeId ? teller.from : asHeardFrom(claim.address, teller.from);
+    return statement.nodeId === reporter.nodeId
+      ? reporter.from
+      : resolveReportedAddress(claim.address, reporter.from);
   }
 
-  #hearStatement(
+  #onStatement(
     statement: Statement,
     address: Address | undefined,
-    teller: Teller,
+    reporter: Reporter,
     now: Instant,
   ): readonly Uint8Array[] {
     const { table, self } = this.#core;
     const { nodeId } = statement;
-    if (nodeId === self.identity.nodeId) return this.#hearOwnStatement(statement, now);
+    if (nodeId === self.identity.nodeId) return this.#onOwnStatement(statement, now);
     if (!this.#core.isAdmitted(nodeId)) {
-      // What admits it may be on its way; an exchange would have brought it.
-      if (!teller.isExchange) this.#exchange.compareSoon(now);
+      // Its admission record may still be in transit. A state exchange would already have included it.
+      if (!reporter.isExchange) this.#exchange.compareSoon(now);
       return [];
     }
     const change = table.learn(statement, address);
     if (!change) return [];
-    const held = table.standing(nodeId)!.statement;
-    if (held.bytes === statement.bytes && !teller.isFirst) this.#passOn(statement, change, teller);
+    const current = table.memberState(nodeId)!.statement;
+    if (current.bytes === statement.bytes && !reporter.isFirst) this.#forward(statement, change, reporter);
     this.#changed(nodeId, change, now);
     return [];
   }
 
-  /** After a power cut dozens come at once, and what all repeat of all would keep them busy for longer. */
-  #passOn(statement: Statement, { previous }: Change, teller: Teller): void {
+  /**
+   * Limits forwarding for new members. After a power cut dozens join at once, and full gossip would slow them
+   * down.
+   */
+  #forward(statement: Statement, { previous }: Change, reporter: Reporter): void {
     const { table, outbox } = this.#core;
     const isNewAmongFew = previous === undefined && table.liveCount <= DIRECT_FANOUT;
-    if (isNewAmongFew && teller.isIntroduction) return;
-    const isCaller = isNewAmongFew && teller.nodeId === statement.nodeId;
-    const news = statementNews(this.#core, statement);
-    outbox.spread(`member ${statement.nodeId}`, news, isCaller ? REPEATS_OF_CALLERS : Infinity);
+    if (isNewAmongFew && reporter.isIntroduction) return;
+    const isCaller = isNewAmongFew && reporter.nodeId === statement.nodeId;
+    const update = statementUpdate(this.#core, statement);
+    outbox.spread(`member ${statement.nodeId}`, update, isCaller ? REPEATS_OF_CALLERS : Infinity);
   }
 
-  /** What others hold of this node is older, the same, or, if it is news, was said by someone else with this node's key. */
-  #hearOwnStatement(heard: Statement, now: Instant): readonly Uint8Array[] {
+  /**
+   * Handles a statement about this node. If it is not older and differs, another host created it with this
+   * node's key.
+   */
+  #onOwnStatement(received: Statement, now: Instant): readonly Uint8Array[] {
     const { self, counters } = this.#core;
-    if (equalBytes(heard.bytes, self.statement.bytes)) return [];
-    if (heard.incarnation >= self.statement.incarnation && !self.hasLeft) {
+    if (equalBytes(received.bytes, self.statement.bytes)) return [];
+    if (received.incarnation >= self.statement.incarnation && !self.hasLeft) {
       counters.ownKeyElsewhere += 1;
       if (now < this.#overtakesAt) return [];
       this.#overtakesAt = now + OVERTAKE_EVERY_MS;
-      self.overtake(heard.incarnation);
+      self.overtake(received.incarnation);
       this.spreadSelf();
     }
-    return [this.selfNews()];
+    return [this.selfUpdate()];
   }
 
-  /** An accusation of an incarnation never held is nobody's proof of anything; an older one was answered before. */
-  #answerAccusation(incarnation: number): readonly Uint8Array[] {
+  /**
+   * Refutes an accusation of the current incarnation. A future incarnation is ignored, and an older one was
+   * already refuted.
+   */
+  #refute(incarnation: number): readonly Uint8Array[] {
     const { self, counters, awareness } = this.#core;
     if (incarnation > self.statement.incarnation) return [];
     if (incarnation === self.statement.incarnation && !self.hasLeft) {
@@ -201,14 +218,17 @@ export class Claims {
       self.overtake(incarnation);
       this.spreadSelf();
     }
-    return [this.selfNews()];
+    return [this.selfUpdate()];
   }
 
-  /** The teller has not heard yet that the accused answered; nor, then, of what was held against it since. */
+  /**
+   * Corrects an outdated accusation. The reporter has missed the refutation, and therefore any later
+   * accusation too.
+   */
   #correction({ nodeId, incarnation }: Accusation): readonly Uint8Array[] {
-    const standing = this.#core.table.standing(nodeId);
-    if (!standing || incarnation >= standing.statement.incarnation) return [];
-    return [statementNews(this.#core, standing.statement), ...accusationsAgainst(this.#core, nodeId)];
+    const memberState = this.#core.table.memberState(nodeId);
+    if (!memberState || incarnation >= memberState.statement.incarnation) return [];
+    return [statementUpdate(this.#core, memberState.statement), ...accusationsAgainst(this.#core, nodeId)];
   }
 
   #isKnown(nodeId: NodeId): boolean {

@@ -3,14 +3,14 @@ import { compareBytes, compareText, equalBytes } from "@cluster-os/std";
 import type { FactDigest } from "../wire/message.ts";
 import type { Fact, MembershipOptions } from "../protocol.ts";
 
-/** A megabyte: nothing that each member keeps is larger. */
+/** Every member stores every fact, so the size is limited to 1 MiB. */
 const FACT_LIMIT_BYTES = 2 ** 20;
 const HASH_BYTES = 8;
 
-/** What became of a fact that was heard: learned, known (or older than what is known), or not genuine. */
+/** The result of receiving a fact: the new fact, "known" if it is not newer, or "refused" if it is invalid. */
 export type FactOutcome = Fact | "known" | "refused";
 
-/** The facts this node holds, one per key: that of the highest version, and of two of one version the greater bytes. */
+/** Stores one fact (a signed cluster record) per key. The highest version wins, then the greater byte string. */
 export class FactStore {
   readonly #verify: MembershipOptions["verifyFact"];
   readonly #facts = new Map<string, Fact>();
@@ -26,25 +26,28 @@ export class FactStore {
   }
 
   learn(key: string, bytes: Uint8Array): FactOutcome {
-    const held = this.#facts.get(key);
-    if (held && equalBytes(held.bytes, bytes)) return "known";
+    const current = this.#facts.get(key);
+    if (current && equalBytes(current.bytes, bytes)) return "known";
     const verified = bytes.length <= FACT_LIMIT_BYTES ? this.#verify(key, bytes) : undefined;
     if (!verified) return "refused";
     const fact: Fact = { version: verified.version, bytes };
-    if (held && compareFacts(fact, held) <= 0) return "known";
+    if (current && compareFacts(fact, current) <= 0) return "known";
     this.#facts.set(key, fact);
     this.#digests.set(key, { key, version: fact.version, hash: shortHash(bytes) });
     this.#sorted = undefined;
     return fact;
   }
 
-  /** By key. The same array until a fact is learned. */
+  /** Returns the digests sorted by key. The array is cached until a fact changes. */
   digests(): readonly FactDigest[] {
     this.#sorted ??= [...this.#digests.values()].sort((left, right) => compareText(left.key, right.key));
     return this.#sorted;
   }
 
-  /** The facts another node lacks, and the keys of those this node lacks. Different facts of one version go both ways. */
+  /**
+   * Returns the keys that another node lacks and those that this node lacks. Different facts of one version
+   * are in both.
+   */
   compare(others: readonly FactDigest[]): {
     readonly give: readonly string[];
     readonly want: readonly string[];
@@ -56,9 +59,10 @@ export class FactStore {
   }
 }
 
-function isLacked(offered: FactDigest, held: FactDigest | undefined): boolean {
-  if (!held || offered.version !== held.version) return offered.version > (held?.version ?? -Infinity);
-  return !equalBytes(offered.hash, held.hash);
+function isLacked(offered: FactDigest, current: FactDigest | undefined): boolean {
+  if (!current || offered.version !== current.version)
+    return offered.version > (current?.version ?? -Infinity);
+  return !equalBytes(offered.hash, current.hash);
 }
 
 function compareFacts(left: Fact, right: Fact): number {

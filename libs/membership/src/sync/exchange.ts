@@ -1,12 +1,12 @@
 import type { NodeId } from "@cluster-os/identity";
 import { equalBytes, randomInteger, type Instant } from "@cluster-os/std";
 import { redialPolicy } from "../config.ts";
-import { accusationsAgainst, receiverOf, sendTo, statementNews, type Core } from "../core.ts";
+import { accusationsAgainst, receiverOf, sendTo, statementUpdate, type Core } from "../core.ts";
 import { INTRODUCTION, Introductions } from "../gossip/introductions.ts";
-import { GLIMPSE_BYTES, Lag } from "./lag.ts";
+import { HASH_PREFIX_BYTES, Lag } from "./lag.ts";
 import type { Address } from "../table/member.ts";
 import type { Body, MemberDigest } from "../wire/message.ts";
-import { encodeNews } from "../gossip/news.ts";
+import { encodeUpdate } from "../gossip/update.ts";
 import type { KnownReceiver, Receiver } from "../wire/outbox.ts";
 import type { JoinInput } from "../protocol.ts";
 import { Redialler } from "./redialler.ts";
@@ -15,20 +15,20 @@ import { compareMembers, digestOf, syncHash } from "./sync.ts";
 import type { Change } from "../table/table.ts";
 import { pushPullIntervalMs } from "../timing.ts";
 
-/** Who joins brings its facts along if they are no more than this, in bytes: one of them may be what admits it. */
+/** A joining node sends its facts if they total at most this many bytes, because one of them may admit it. */
 const JOIN_FACTS_BYTES = 262_144;
-/** So often a seed is offered everything at once. After that it hears only whether there is anything: it may be gone for ever. */
+/** How often a seed is sent the full offer. After that it gets only a hash, because it may be permanently gone. */
 const OFFERS_TO_SEED = 5;
 
-/** Gives and asks for nothing more: what goes with it counts. */
+/** An empty body for messages that only carry updates. */
 const MORE_DATA = { kind: "sync-data", members: [], facts: [] } satisfies Body;
-/** Has nothing, and so is given everything. */
+/** An empty offer, which makes the receiver send everything. */
 const NOTHING: Body = { kind: "sync-offer", members: [], facts: [] };
 
 /**
- * Anti-entropy: repairs what gossip lost. Two nodes compare a hash of all they know; if it differs, one offers what it
- * has by incarnation and version, and each sends what the other lacks. Seeds and failed members are dialled with the
- * same messages, so a partition that heals merges by itself.
+ * Anti-entropy, which repairs what gossip lost. Two nodes compare a hash of their state. If it differs, one
+ * lists its incarnations and versions, and each sends what the other lacks. Seeds and failed members are
+ * dialed with the same messages, so a healed partition merges automatically.
  */
 export class Exchange {
   readonly #core: Core;
@@ -37,10 +37,10 @@ export class Exchange {
   readonly #introductions: Introductions;
   readonly #lag = new Lag();
   #regularAt: Instant;
-  /** Until then a seed that was asked to introduce this node has time to answer, and no other is asked. */
+  /** No other seed is asked to introduce this node before this time, so that the first one can respond. */
   #asksAgainAt: Instant = -Infinity;
   #extraAt: Instant | undefined;
-  /** The last hash, and what it was made of: with thousands of members it takes long, and is asked for often. */
+  /** The cached hash and its inputs. It is needed often, and is slow with thousands of members. */
   #hashed: { readonly parts: readonly unknown[]; readonly hash: Uint8Array } | undefined;
 
   constructor(core: Core, now: Instant) {
@@ -84,22 +84,25 @@ export class Exchange {
   }
 
   meet(nodeId: NodeId, address: Address, now: Instant): void {
-    this.#seeds.hear(nodeId, address, now);
+    this.#seeds.discover(nodeId, address, now);
     this.compareSoon(now);
   }
 
-  /** Something may have been missed: one more comparison, a little later. */
+  /** Schedules one extra comparison, because an update may have been missed. */
   compareSoon(now: Instant): void {
     const { config, rng } = this.#core;
     this.#extraAt ??= now + config.joinPushPullMs * (1 + rng.fraction() / 2);
   }
 
-  /** A genuine message came from there. */
+  /** Records that an authentic message arrived from this address. */
   answered(from: Address): void {
     this.#seeds.answered(from);
   }
 
-  /** A member changed: the failed are dialled, and who is new or back may have met others that are not known here. */
+  /**
+   * Redials failed members. A new or returning member triggers a comparison, because it may know other
+   * unknown members.
+   */
   changed(nodeId: NodeId, { previous }: Change, now: Instant): void {
     const { table, config } = this.#core;
     const status = table.get(nodeId)?.status;
@@ -113,95 +116,103 @@ export class Exchange {
     this.#failed.remove(nodeId);
   }
 
-  /** Asks a member that is not known yet who it is. */
+  /** Requests the statement of an admitted sender that is not in the table yet. */
   greet(stranger: KnownReceiver): void {
     const body: Body = { kind: "sync-data", members: [stranger.nodeId], facts: [] };
-    this.#core.outbox.sendAll(stranger, body, [this.#selfNews()], MORE_DATA);
+    this.#core.outbox.sendAll(stranger, body, [this.#selfUpdate()], MORE_DATA);
   }
 
-  /** Enough of the hash of all that is known here to see, as a rule, whether another knows the same. */
-  glimpse(): Uint8Array {
-    return this.#hash().subarray(0, GLIMPSE_BYTES);
+  /** Returns a prefix of the state hash, which is usually enough to detect a difference. */
+  hashPrefix(): Uint8Array {
+    return this.#hash().subarray(0, HASH_PREFIX_BYTES);
   }
 
-  /** A member answered a ping with its glimpse. */
-  onGlimpse(sender: NodeId, glimpse: Uint8Array): void {
-    const isLagging = this.#lag.isWorthComparing(this.glimpse(), glimpse);
+  /** Handles the hash prefix in a member's ack. */
+  onHashPrefix(sender: NodeId, hashPrefix: Uint8Array): void {
+    const isLagging = this.#lag.isWorthComparing(this.hashPrefix(), hashPrefix);
     if (this.#core.rules.mayCatchUp(isLagging)) this.#compareWith(sender);
   }
 
-  /** If the other's hash differs, offers it everything; says whether it did. */
-  onHash(sender: Receiver, hash: Uint8Array, answers: readonly Uint8Array[]): boolean {
+  /** Sends a full offer if the sender's hash differs. Returns whether it did. */
+  onHash(sender: Receiver, hash: Uint8Array, corrections: readonly Uint8Array[]): boolean {
     if (equalBytes(hash, this.#hash())) return false;
-    this.#offer(sender, answers);
+    this.#offer(sender, corrections);
     return true;
   }
 
-  /** Gives the other what it lacks and asks for what is lacking here. `answers` goes along. */
+  /** Sends what the sender lacks, along with `corrections`, and requests what this node lacks. */
   onOffer(
     sender: KnownReceiver,
     offer: Body & { readonly kind: "sync-offer" },
-    answers: readonly Uint8Array[],
+    corrections: readonly Uint8Array[],
     now: Instant,
   ): void {
     const { facts, outbox, self } = this.#core;
     const members = compareMembers(this.#digests(), offer.members);
     const compared = facts.compare(offer.facts);
     const want = members.want.filter((nodeId) => nodeId !== self.identity.nodeId);
-    const news = [
-      ...answers,
-      ...this.#factNews(compared.give),
-      ...members.give.flatMap((id) => this.#memberNews(id)),
+    const updates = [
+      ...corrections,
+      ...this.#factUpdates(compared.give),
+      ...members.give.flatMap((id) => this.#memberUpdates(id)),
     ];
     const rest = offer.isNewcomer ? INTRODUCTION : MORE_DATA;
-    outbox.sendAll(sender, { ...rest, members: want, facts: compared.want }, news, rest);
+    outbox.sendAll(sender, { ...rest, members: want, facts: compared.want }, updates, rest);
     if (offer.isNewcomer) this.#introductions.add(sender.nodeId, now);
   }
 
-  /** A node that is not admitted here, as far as this one knows, may hold the fact that admits it: ask for facts only. */
+  /**
+   * Requests only facts from a sender that is not known to be admitted, because it may have the fact that
+   * admits it.
+   */
   onForeignOffer(sender: Receiver, offer: Body & { readonly kind: "sync-offer" }): void {
     const { want } = this.#core.facts.compare(offer.facts);
     if (want.length > 0)
       this.#core.outbox.sendAll(sender, { kind: "sync-data", members: [], facts: want }, [], MORE_DATA);
   }
 
-  /** The same of one that has only said that it knows something else. */
+  /** Like {@link onForeignOffer}, for a sender that has only sent a hash. */
   onForeignHash(sender: Receiver): void {
-    this.#core.outbox.tell(sender, NOTHING, []);
+    this.#core.outbox.sendWithoutGossip(sender, NOTHING, []);
   }
 
-  /** The other gave what was lacking here; sends what it asked for, and says whether there was any. */
+  /** Sends what the sender requested in its data message. Returns whether there was anything. */
   onData(
     sender: Receiver,
     asked: Body & { readonly kind: "sync-data" },
-    answers: readonly Uint8Array[],
+    corrections: readonly Uint8Array[],
   ): boolean {
-    const news = [
-      ...this.#factNews(asked.facts),
-      ...asked.members.flatMap((nodeId) => this.#memberNews(nodeId)),
+    const updates = [
+      ...this.#factUpdates(asked.facts),
+      ...asked.members.flatMap((nodeId) => this.#memberUpdates(nodeId)),
     ];
-    if (news.length === 0) return false;
-    this.#core.outbox.sendAll(sender, MORE_DATA, [...answers, ...news], MORE_DATA);
+    if (updates.length === 0) return false;
+    this.#core.outbox.sendAll(sender, MORE_DATA, [...corrections, ...updates], MORE_DATA);
     return true;
   }
 
-  #offer(to: Receiver, answers: readonly Uint8Array[]): void {
-    this.#core.outbox.sendAll(to, this.#offerBody(), [...answers, this.#selfNews()], MORE_DATA);
+  #offer(to: Receiver, corrections: readonly Uint8Array[]): void {
+    this.#core.outbox.sendAll(to, this.#offerBody(), [...corrections, this.#selfUpdate()], MORE_DATA);
   }
 
   #dialSeed({ address, tries }: Dial, now: Instant): void {
     const { outbox, table, config } = this.#core;
     if (tries >= OFFERS_TO_SEED) {
       const body: Body = { kind: "sync-hash", hash: this.#hash() };
-      return outbox.tell({ address }, body, [this.#selfNews()]);
+      return outbox.sendWithoutGossip({ address }, body, [this.#selfUpdate()]);
     }
     const facts = [...this.#core.facts.all.keys()];
-    const factNews = this.#factNews(facts);
-    const size = factNews.reduce((sum, news) => sum + news.length, 0);
-    const news = size <= JOIN_FACTS_BYTES ? [...factNews, this.#selfNews()] : [this.#selfNews()];
+    const factUpdates = this.#factUpdates(facts);
+    const size = factUpdates.reduce((sum, update) => sum + update.length, 0);
+    const updates = size <= JOIN_FACTS_BYTES ? [...factUpdates, this.#selfUpdate()] : [this.#selfUpdate()];
     const isNewcomer = table.members().length === 0 && now >= this.#asksAgainAt;
     if (isNewcomer) this.#asksAgainAt = now + config.probeTimeoutMs;
-    outbox.sendAll({ address }, { ...this.#offerBody(), ...(isNewcomer && { isNewcomer }) }, news, MORE_DATA);
+    outbox.sendAll(
+      { address },
+      { ...this.#offerBody(), ...(isNewcomer && { isNewcomer }) },
+      updates,
+      MORE_DATA,
+    );
   }
 
   #compareWithAnyone(): void {
@@ -229,25 +240,25 @@ export class Exchange {
 
   #digests(): readonly MemberDigest[] {
     const { self, table } = this.#core;
-    const others = table.members().map(({ nodeId }) => digestOf(table.standing(nodeId)!));
+    const others = table.members().map(({ nodeId }) => digestOf(table.memberState(nodeId)!));
     return [digestOf({ statement: self.statement, accusation: undefined }), ...others];
   }
 
-  #selfNews(): Uint8Array {
-    return statementNews(this.#core, this.#core.self.statement);
+  #selfUpdate(): Uint8Array {
+    return statementUpdate(this.#core, this.#core.self.statement);
   }
 
-  #memberNews(nodeId: NodeId): readonly Uint8Array[] {
-    if (nodeId === this.#core.self.identity.nodeId) return [this.#selfNews()];
-    const standing = this.#core.table.standing(nodeId);
-    if (!standing) return [];
-    return [statementNews(this.#core, standing.statement), ...accusationsAgainst(this.#core, nodeId)];
+  #memberUpdates(nodeId: NodeId): readonly Uint8Array[] {
+    if (nodeId === this.#core.self.identity.nodeId) return [this.#selfUpdate()];
+    const memberState = this.#core.table.memberState(nodeId);
+    if (!memberState) return [];
+    return [statementUpdate(this.#core, memberState.statement), ...accusationsAgainst(this.#core, nodeId)];
   }
 
-  #factNews(keys: readonly string[]): readonly Uint8Array[] {
+  #factUpdates(keys: readonly string[]): readonly Uint8Array[] {
     return keys.flatMap((key) => {
       const fact = this.#core.facts.all.get(key);
-      return fact ? [encodeNews({ kind: "fact", key, bytes: fact.bytes })] : [];
+      return fact ? [encodeUpdate({ kind: "fact", key, bytes: fact.bytes })] : [];
     });
   }
 

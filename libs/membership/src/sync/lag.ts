@@ -1,22 +1,26 @@
 import { equalBytes } from "@cluster-os/std";
 
-/** So much of the hash of all that a node knows goes with its answer to a ping. */
-export const GLIMPSE_BYTES = 4;
+/** The length of the state hash prefix in an ack. */
+export const HASH_PREFIX_BYTES = 4;
 
-/** One answer that differs is news on its way. */
+/** A single mismatch usually means that an update is in transit. */
 const FIRST_COMPARED = 2;
-/** What so many comparisons did not mend, one of the two refuses. That is left to the regular ones. */
+/**
+ * After this many mismatches, one of the two nodes must be rejecting data. That is left to the regular
+ * comparisons.
+ */
 const LAST_COMPARED = 6;
 
 /**
- * Notices that gossip has missed this node, as it does one in some hundreds: answer after answer is of members that know something else,
- * and nothing new arrives here. Otherwise a revocation or a ring key would wait for the next regular comparison, half a minute.
+ * Detects that gossip has missed this node, which happens once in a few hundred updates. The sign is that
+ * consecutive acks carry a different hash while the local state does not change. Without this, a revocation
+ * or a gossip key would wait half a minute for the next regular comparison.
  */
 export class Lag {
   #own: Uint8Array = new Uint8Array();
   #differences = 0;
 
-  /** An answer came with a glimpse of what its sender knows; says whether to compare everything with it. */
+  /** Records the hash prefix of an ack, and returns whether to run a full comparison with its sender. */
   isWorthComparing(own: Uint8Array, other: Uint8Array): boolean {
     if (!equalBytes(own, this.#own)) this.#differences = 0;
     this.#own = own;

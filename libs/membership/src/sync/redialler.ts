@@ -1,12 +1,12 @@
 import { backoffMs, type BackoffPolicy, type Instant, type Rng } from "@cluster-os/std";
 
 /**
- * Half of a large cluster may be gone at once. Its members take turns then: all together they are tried no more often than once in
- * this time, in milliseconds, and a little.
+ * The approximate minimum gap between redials across all keys, in milliseconds. Half of a large cluster can
+ * fail at once, and then its members are dialed in turn.
  */
 const TURN_MS = 50;
 
-/** Keys (addresses or nodes) that are tried again and again, each with its own back-off, until they are removed. */
+/** Schedules retries for keys (addresses or nodes), each with its own backoff, until they are removed. */
 export class Redialler<Key> {
   readonly #policy: BackoffPolicy;
   readonly #rng: Rng;
@@ -17,7 +17,7 @@ export class Redialler<Key> {
     this.#rng = rng;
   }
 
-  /** Begins with a try at `firstAt`; nothing changes for a key that is there. */
+  /** Schedules the first attempt at `firstAt`. Does nothing if the key is already present. */
   add(key: Key, firstAt: Instant): void {
     if (!this.#entries.has(key)) this.#entries.set(key, { failures: 0, nextAt: firstAt });
   }
@@ -26,12 +26,12 @@ export class Redialler<Key> {
     this.#entries.delete(key);
   }
 
-  /** How often a key was tried; 0 if it is not there. */
+  /** Returns the number of attempts for a key, or 0 if it is not present. */
   tries(key: Key): number {
     return this.#entries.get(key)?.failures ?? 0;
   }
 
-  /** The keys to try now. Each counts as tried, until it is removed. */
+  /** Returns the keys that are due, and schedules their next attempts. */
   due(now: Instant): readonly Key[] {
     if (this.#entries.size === 0) return [];
     const keys = [...this.#entries].filter(([, entry]) => now >= entry.nextAt).map(([key]) => key);

@@ -7,52 +7,57 @@ import { Redialler } from "./redialler.ts";
 
 export interface Dial {
   readonly address: Address;
-  /** How often it was tried before. */
+  /** The number of earlier attempts. */
   readonly tries: number;
 }
 
-/** Somebody who was heard is given up after so many tries, once others have answered. */
-const HEARSAY_TRIES = 5;
-/** So many are tried at a time of those who were only heard: with a join key anybody can be heard under many names. */
-const MOST_HEARD = 1_000;
+/** A discovered node is dropped after this many attempts, once other members are reachable. */
+const DISCOVERED_TRIES = 5;
+/** The limit on discovered nodes. Any holder of a join key can announce itself under many identities. */
+const MAX_DISCOVERED = 1_000;
 
 /**
- * Addresses at which members may be. Where groups are filtered nothing else brings two halves together that were started apart: so what
- * was given and what is remembered is never given up, until something genuine comes from there.
+ * The addresses at which members may be found. If multicast is filtered, nothing else connects two halves of
+ * a cluster that started separately. Configured and stored addresses are therefore dialed until an authentic
+ * message arrives from them.
  */
 export class Seeds {
   readonly #core: Core;
-  /** Who was there last; undefined where only the address was given. */
+  /** The last known node at each address, or undefined if only the address was configured. */
   readonly #expected = new Map<Address, NodeId | undefined>();
   readonly #expectedDials: Redialler<Address>;
   /**
-   * Where each was heard last that has not spoken to this machine yet. It may be gone, or somebody plays back from anywhere what it once
-   * said: so it is tried at one address, in its own time, and keeps nobody waiting who is expected.
+   * The latest address of each discovered node that has not contacted this one yet. The node may be gone, or
+   * its beacon may be replayed from anywhere. So it is dialed at one address on a separate schedule, and
+   * never delays the expected addresses.
    */
-  readonly #heard = new Map<NodeId, Address>();
-  readonly #heardDials: Redialler<NodeId>;
+  readonly #discovered = new Map<NodeId, Address>();
+  readonly #discoveredDials: Redialler<NodeId>;
 
   constructor(core: Core) {
     this.#core = core;
     this.#expectedDials = new Redialler(redialPolicy(core.config), core.rng);
-    this.#heardDials = new Redialler(redialPolicy(core.config), core.rng);
+    this.#discoveredDials = new Redialler(redialPolicy(core.config), core.rng);
   }
 
   get wakeAt(): Instant {
-    return Math.min(this.#expectedDials.wakeAt, this.#heardDials.wakeAt);
+    return Math.min(this.#expectedDials.wakeAt, this.#discoveredDials.wakeAt);
   }
 
-  /** A member is to be there, for as long as it takes; if it is known which, until that one is alive here, wherever it is now. */
+  /**
+   * Dials an address without a time limit. If `nodeId` is set, dialing stops once that node is alive at any
+   * address.
+   */
   expect(address: Address, now: Instant, nodeId?: NodeId): void {
     this.#expected.set(address, nodeId);
     this.#expectedDials.add(address, now);
   }
 
-  /** Somebody who may be a member was heard there. */
-  hear(nodeId: NodeId, address: Address, now: Instant): void {
-    if (!this.#heard.has(nodeId) && this.#heard.size >= MOST_HEARD) return;
-    this.#heard.set(nodeId, address);
-    this.#heardDials.add(nodeId, now);
+  /** Records the address at which a possible member was discovered. */
+  discover(nodeId: NodeId, address: Address, now: Instant): void {
+    if (!this.#discovered.has(nodeId) && this.#discovered.size >= MAX_DISCOVERED) return;
+    this.#discovered.set(nodeId, address);
+    this.#discoveredDials.add(nodeId, now);
   }
 
   answered(address: Address): void {
@@ -60,9 +65,9 @@ export class Seeds {
     this.#expectedDials.remove(address);
   }
 
-  /** Those to dial now. */
+  /** Returns the addresses to dial now. */
   due(now: Instant): readonly Dial[] {
-    return [...this.#dueExpected(now), ...this.#dueHeard(now)];
+    return [...this.#dueExpected(now), ...this.#dueDiscovered(now)];
   }
 
   #dueExpected(now: Instant): readonly Dial[] {
@@ -76,25 +81,26 @@ export class Seeds {
     });
   }
 
-  #dueHeard(now: Instant): readonly Dial[] {
-    return this.#heardDials.due(now).flatMap((nodeId) => {
-      const address = this.#heard.get(nodeId);
-      const tries = this.#heardDials.tries(nodeId) - 1;
-      // At first whatever is held of it here: it may know what this machine does not.
+  #dueDiscovered(now: Instant): readonly Dial[] {
+    return this.#discoveredDials.due(now).flatMap((nodeId) => {
+      const address = this.#discovered.get(nodeId);
+      const tries = this.#discoveredDials.tries(nodeId) - 1;
+      // The first attempt is made regardless of the node's status, because it may know something that this
+      // node does not.
       const isOver = tries > 0 && (this.#isGivenUp(tries, true) || !this.#isMissed(nodeId));
       if (address !== undefined && !isOver) return [{ address, tries }];
-      this.#heard.delete(nodeId);
-      this.#heardDials.remove(nodeId);
+      this.#discovered.delete(nodeId);
+      this.#discoveredDials.remove(nodeId);
       return [];
     });
   }
 
   #isGivenUp(tries: number, isHearsay: boolean): boolean {
     const { table, rules } = this.#core;
-    return tries >= HEARSAY_TRIES && rules.mayGiveUp({ isHearsay }) && table.reachable().length > 0;
+    return tries >= DISCOVERED_TRIES && rules.mayGiveUp({ isHearsay }) && table.reachable().length > 0;
   }
 
-  /** A member of which nothing is heard. */
+  /** Whether the node is unknown or failed. */
   #isMissed(nodeId: NodeId): boolean {
     const status = this.#core.table.get(nodeId)?.status;
     return status === undefined || status === "failed";

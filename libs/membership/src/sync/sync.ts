@@ -2,16 +2,16 @@ import { createHash } from "node:crypto";
 import { encodeCbor, type NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
 import type { FactDigest, MemberDigest } from "../wire/message.ts";
-import { saysMore, statusOf, type Standing } from "../table/merge.ts";
+import { supersedes, statusOf, type MemberState } from "../table/merge.ts";
 
-/** A standing as it is compared: suspicions pass, so nodes that differ only in them agree. */
-export function digestOf(standing: Standing): MemberDigest {
-  const { nodeId, incarnation } = standing.statement;
-  const status = statusOf(standing);
+/** Returns the digest for state comparisons. Suspicions are temporary, so a suspect counts as alive. */
+export function digestOf(memberState: MemberState): MemberDigest {
+  const { nodeId, incarnation } = memberState.statement;
+  const status = statusOf(memberState);
   return { nodeId, incarnation, status: status === "suspect" ? "alive" : status };
 }
 
-/** The same for all nodes that know the same, whatever order they learned it in. */
+/** Hashes the state. The result does not depend on the order in which it was learned. */
 export function syncHash(members: readonly MemberDigest[], facts: readonly FactDigest[]): Uint8Array {
   const sorted = [...members].sort((left, right) => compareText(left.nodeId, right.nodeId));
   const text = encodeCbor([
@@ -21,20 +21,20 @@ export function syncHash(members: readonly MemberDigest[], facts: readonly FactD
   return new Uint8Array(createHash("sha256").update(text).digest().subarray(0, 16));
 }
 
-/** Of which members one node knows more than another, both ways. */
+/** Returns the members for which this node is ahead (`give`) and those for which the other node is (`want`). */
 export function compareMembers(
   own: readonly MemberDigest[],
   others: readonly MemberDigest[],
 ): { readonly give: readonly NodeId[]; readonly want: readonly NodeId[] } {
-  return { give: knowsMore(own, others), want: knowsMore(others, own) };
+  return { give: newerMembers(own, others), want: newerMembers(others, own) };
 }
 
-function knowsMore(left: readonly MemberDigest[], right: readonly MemberDigest[]): readonly NodeId[] {
+function newerMembers(left: readonly MemberDigest[], right: readonly MemberDigest[]): readonly NodeId[] {
   const known = new Map(right.map((digest) => [digest.nodeId, digest]));
   return left
     .filter((digest) => {
       const other = known.get(digest.nodeId);
-      return other === undefined || saysMore(digest, other);
+      return other === undefined || supersedes(digest, other);
     })
     .map(({ nodeId }) => nodeId);
 }

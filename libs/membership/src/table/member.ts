@@ -2,8 +2,8 @@ import type { NodeId } from "@cluster-os/identity";
 import { z } from "zod";
 
 /**
- * Where datagrams for a node go, as the network driver writes it: `10.0.0.7:8686`, `[fd00::7]:8686`, or
- * `[fe80::7%eth0]:8686`, whose zone means something on this machine only.
+ * A node's gossip address as the network driver formats it: `10.0.0.7:8686`, `[fd00::7]:8686` or
+ * `[fe80::7%eth0]:8686`. A zone is meaningful only on this node.
  */
 export type Address = string;
 
@@ -13,45 +13,48 @@ const Port = z.int().min(1).max(65_535);
 const Count = z.int().min(0);
 const Word = z.string().max(64);
 
-/** What a node says of itself. It travels signed by the node; nobody else can change a word of it. */
+/** A node's description of itself. The node signs it, so no other node can change it. */
 export const NodeDescription = z.object({
   /** Raw X25519 public key of its WireGuard interface. */
   wireguardKey: X25519Key,
-  /** The one it will have soon, announced beforehand so that no connection waits for it. */
+  /** The next WireGuard key, announced in advance so that the rotation interrupts no connection. */
   nextWireguardKey: X25519Key.exactOptional(),
-  /** That each of the two is this node's own: `isAgreementKeyProven`. Whoever makes peers of members judges it. */
+  /**
+   * Proofs that the node holds the two keys. The code that configures peers checks them with
+   * `isAgreementKeyProven`.
+   */
   wireguardProof: Proof.exactOptional(),
   nextWireguardProof: Proof.exactOptional(),
-  /** Raw X25519 public key to which secrets for this node are sealed. */
+  /** Raw X25519 public key to which secrets for this node are encrypted. */
   sealingKey: X25519Key,
-  /** The ID of the newest ring key with which it opens messages. */
+  /** The ID of the newest gossip key that it can decrypt with. */
   ringKeyId: z.int().min(1).max(0xffff_ffff),
   gossipPort: Port,
   wireguardPort: Port,
   capabilities: z.object({ cpu: Count, memoryBytes: Count, gpus: Count }),
   roles: z.array(Word).max(32),
-  /** How far its Kubernetes part is, in that part's own words, and under which epoch. */
+  /** The state of its Kubernetes component, as that component names it, and the bootstrap epoch. */
   kubernetes: z.object({ state: Word, epoch: Count }),
   lifecycle: Word,
   version: Word,
-  /** The site's own name for the machine, shown beside its node name. */
+  /** The administrator's label for the node, shown beside its node name. */
   label: Word.exactOptional(),
-  /** What it fails together with, by its own file: a rack, a room. */
+  /** Its failure domain from its config file, such as a rack or a room. */
   zone: Word.exactOptional(),
   /** What makes it a worse control-plane server than an ordinary PC. Older versions report nothing. */
   serverLimits: z.array(Word).max(16).exactOptional(),
   /** Its addresses by the kind of link, without zones. Only a node that has WiFi announces them. */
   links: z.object({ wired: z.array(Word).max(8), wireless: z.array(Word).max(8) }).exactOptional(),
-  /** It founded the cluster with a version that replaces unfit servers. */
+  /** It bootstrapped the cluster with a version that replaces unfit servers. */
   replacesUnfitServers: z.boolean().exactOptional(),
 });
 export type NodeDescription = z.infer<typeof NodeDescription>;
 
 /**
- * - alive: answers, as far as this node knows;
- * - suspect: did not answer someone; it has until the suspicion's end to say that it is there;
- * - failed: did not, and is dialled for ever in case it comes back;
- * - left: said itself that it goes; nobody looks for it.
+ * - alive: responds, as far as this node knows.
+ * - suspect: missed a probe, and can refute that until the suspicion expires.
+ * - failed: did not refute in time. It is redialed forever in case it returns.
+ * - left: announced that it leaves, and is not redialed.
  */
 export type MemberStatus = "alive" | "suspect" | "failed" | "left";
 
@@ -59,12 +62,12 @@ export interface Member {
   readonly nodeId: NodeId;
   /** `nodeName(nodeId)`. */
   readonly name: string;
-  /** Not known here: whoever has the admission records adds it. */
+  /** This package does not set it. Callers add it from the admission records. */
   readonly index?: number;
   readonly status: MemberStatus;
   readonly incarnation: number;
-  /** Empty for this node itself, and while no usable address of the node is known. */
+  /** Empty for this node itself, and while no usable address is known. */
   readonly address: Address;
-  /** Undefined only for a node that had left before this one heard of it. */
+  /** Undefined only for a node that had already left when this node learned of it. */
   readonly description: NodeDescription | undefined;
 }

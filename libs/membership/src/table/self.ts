@@ -3,20 +3,23 @@ import type { NodeDescription } from "./member.ts";
 import { signAlive, signLeft, type Statement } from "../wire/records.ts";
 import { SOUND_RULES, type MembershipRules } from "../rules.ts";
 
-/** Room for so many statements in each life of a node. */
+/** The number of statements that a node can make per boot. */
 const INCARNATIONS_PER_BOOT = 2 ** 20;
 
-/** The first incarnation of a life: above all of earlier lives, and below 2^53 for every 32-bit boot counter. */
+/**
+ * Returns the first incarnation of a boot. It is above all earlier ones, and below 2^53 for any 32-bit boot
+ * counter.
+ */
 export function firstIncarnation(bootCounter: number): number {
   return bootCounter * INCARNATIONS_PER_BOOT;
 }
 
-/** Which life of its node an incarnation belongs to. */
+/** Returns the boot counter that an incarnation belongs to. */
 export function bootCounterOf(incarnation: number): number {
   return Math.floor(incarnation / INCARNATIONS_PER_BOOT);
 }
 
-/** What this node says of itself. */
+/** This node's own signed statement. */
 export class Self {
   readonly identity: Identity;
   #description: NodeDescription;
@@ -52,7 +55,10 @@ export class Self {
     this.overtake(this.#statement.incarnation);
   }
 
-  /** Says again what it said, under a higher incarnation than `incarnation`: what was said of that no longer counts. */
+  /**
+   * Signs the statement again with a higher incarnation than `incarnation`, which voids any accusation of
+   * that one.
+   */
   overtake(incarnation: number): void {
     const next = this.#nextIncarnation(incarnation);
     this.#statement = this.hasLeft

@@ -3,40 +3,40 @@ import { compareText, type Instant } from "@cluster-os/std";
 import { compareAddresses } from "../address.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Address, Member, MemberStatus, NodeDescription } from "./member.ts";
-import { mergeAccusation, mergeStatement, statusOf, type Standing } from "./merge.ts";
-import type { Accusation } from "../gossip/news.ts";
+import { mergeAccusation, mergeStatement, statusOf, type MemberState } from "./merge.ts";
+import type { Accusation } from "../gossip/update.ts";
 import type { Statement } from "../wire/records.ts";
 import { bootCounterOf } from "./self.ts";
 import { Suspicion, suspicionTimes } from "../detector/suspicion.ts";
 
-/** What is held of another node. */
+/** The stored data about another node. */
 interface Entry {
   readonly nodeId: NodeId;
   readonly name: string;
-  standing: Standing;
-  /** What it last said of itself while it was alive: kept when it leaves. */
+  memberState: MemberState;
+  /** Its last description, which is retained after it leaves. */
   description: NodeDescription | undefined;
   address: Address;
-  /** When the node itself was last heard from this address; undefined if others told the address. */
-  heardAt: Instant | undefined;
+  /** When the node last sent a message from this address. Undefined if another node reported the address. */
+  contactAt: Instant | undefined;
   failedAt: Instant | undefined;
 }
 
-/** Something about a member is new. `previous` is undefined if the member is. */
+/** A change to a member. `previous` is undefined for a new member. */
 export interface Change {
   readonly previous: MemberStatus | undefined;
 }
 
-/** A better address that was silent for so long is given up for a worse one that is heard, in milliseconds. */
+/** A preferred address that is unused for this many milliseconds is replaced by a worse one that is active. */
 const ADDRESS_KEEP_MS = 60_000;
 
-/** All other nodes this one knows of, and what it holds of each. It judges nothing but by the rules of merge.ts. */
+/** The state of all other known nodes. It changes only by the rules in merge.ts. */
 export class MemberTable {
   readonly #config: MembershipConfig;
   readonly #entries = new Map<NodeId, Entry>();
-  // Few at any time, and asked for after every step.
+  // A separate index, because it is small and read after every step.
   readonly #suspected = new Map<NodeId, { readonly entry: Entry; readonly suspicion: Suspicion }>();
-  // What follows from the entries, until they change: it is asked for after every step.
+  // Cached until the entries change, because they are read after every step.
   #members: readonly Member[] | undefined;
   #reachable: readonly Member[] | undefined;
   #liveCount: number | undefined;
@@ -54,11 +54,11 @@ export class MemberTable {
     return entry && memberOf(entry);
   }
 
-  standing(nodeId: NodeId): Standing | undefined {
-    return this.#entries.get(nodeId)?.standing;
+  memberState(nodeId: NodeId): MemberState | undefined {
+    return this.#entries.get(nodeId)?.memberState;
   }
 
-  /** By node ID. */
+  /** Sorted by node ID. */
   members(): readonly Member[] {
     this.#members ??= [...this.#entries.values()]
       .map(memberOf)
@@ -66,32 +66,33 @@ export class MemberTable {
     return this.#members;
   }
 
-  /** Members that are alive or suspect and can be reached, in no order that means anything. */
+  /** Returns the alive and suspect members that have an address, in no particular order. */
   reachable(): readonly Member[] {
     this.#reachable ??= this.members().filter(({ status, address }) => isLive(status) && address !== "");
     return this.#reachable;
   }
 
-  /** How many nodes live, this one included. */
+  /** The number of live nodes, including this one. */
   get liveCount(): number {
-    // Not by `members`: this is asked after each of the hundreds that one message may name, and that sorts them.
+    // Avoids `members`, which sorts. This is read after each update, and one message can carry hundreds.
     this.#liveCount ??=
-      1 + [...this.#entries.values()].filter(({ standing }) => isLive(statusOf(standing))).length;
+      1 + [...this.#entries.values()].filter(({ memberState }) => isLive(statusOf(memberState))).length;
     return this.#liveCount;
   }
 
-  /** A node's own statement came, with the address at which its teller reaches it, if it is of use here. */
+  /** Merges a node's statement. `address` is the reporter's address for the node, if it is usable from here. */
   learn(statement: Statement, address: Address | undefined): Change | undefined {
-    const held = this.#entries.get(statement.nodeId);
-    const merged = mergeStatement(held?.standing, statement);
-    if (!merged) return held?.address === "" && address !== undefined ? this.#give(held, address) : undefined;
-    const previous = held && statusOf(held.standing);
-    const entry = held ?? newEntry(merged);
-    if (address !== undefined && isToldAddressBetter(entry, statement, previous)) {
+    const current = this.#entries.get(statement.nodeId);
+    const merged = mergeStatement(current?.memberState, statement);
+    if (!merged)
+      return current?.address === "" && address !== undefined ? this.#give(current, address) : undefined;
+    const previous = current && statusOf(current.memberState);
+    const entry = current ?? newEntry(merged);
+    if (address !== undefined && prefersReportedAddress(entry, statement, previous)) {
       entry.address = address;
-      entry.heardAt = undefined;
+      entry.contactAt = undefined;
     }
-    entry.standing = merged;
+    entry.memberState = merged;
     entry.description = statement.description ?? entry.description;
     if (merged.accusation !== "suspect") this.#suspected.delete(statement.nodeId);
     if (statusOf(merged) !== "failed") entry.failedAt = undefined;
@@ -100,62 +101,63 @@ export class MemberTable {
     return { previous };
   }
 
-  /** A message came from the node itself. Its source is an address at which it can be reached. */
-  hear(nodeId: NodeId, from: Address, now: Instant): Change | undefined {
+  /** Records the source address of a message that came directly from the node. */
+  recordContact(nodeId: NodeId, from: Address, now: Instant): Change | undefined {
     const entry = this.#entries.get(nodeId);
     if (!entry) return undefined;
     if (entry.address === from) {
-      entry.heardAt = now;
+      entry.contactAt = now;
       return undefined;
     }
-    const isHeld =
-      entry.heardAt !== undefined &&
-      statusOf(entry.standing) === "alive" &&
-      now - entry.heardAt < ADDRESS_KEEP_MS &&
+    const keepsAddress =
+      entry.contactAt !== undefined &&
+      statusOf(entry.memberState) === "alive" &&
+      now - entry.contactAt < ADDRESS_KEEP_MS &&
       compareAddresses(entry.address, from) < 0;
-    if (isHeld) return undefined;
-    entry.heardAt = now;
+    if (keepsAddress) return undefined;
+    entry.contactAt = now;
     return this.#give(entry, from);
   }
 
   /**
-   * Someone accuses a node. Another's verdict that it failed is one more suspicion: here it fails only once its suspicion here is
-   * over, so that it has that long to be heard. "confirmed": it was suspect, and one more node accuses it.
+   * Applies an accusation. Another node's "failed" counts only as a suspicion until the local suspicion
+   * expires, so the accused always gets that long to refute. Returns "confirmed" if one more node accuses an
+   * existing suspect.
    */
   accuse(accusation: Accusation, now: Instant): Change | "confirmed" | undefined {
     const entry = this.#entries.get(accusation.nodeId);
     if (!entry) return undefined;
     const kind = this.#isOver(entry, now) ? accusation.kind : "suspect";
-    const merged = mergeAccusation(entry.standing, { ...accusation, kind });
+    const merged = mergeAccusation(entry.memberState, { ...accusation, kind });
     if (!merged) return this.#isConfirmed(entry, accusation) ? "confirmed" : undefined;
-    const previous = statusOf(entry.standing);
+    const previous = statusOf(entry.memberState);
     if (kind === "suspect") {
       const times = suspicionTimes(this.#config, this.liveCount);
       this.#suspected.set(entry.nodeId, { entry, suspicion: new Suspicion(times, accusation.accuser, now) });
     } else this.#suspected.delete(entry.nodeId);
     entry.failedAt = kind === "suspect" ? undefined : now;
-    entry.standing = merged;
+    entry.memberState = merged;
     this.#forgetDerived();
     return { previous };
   }
 
-  /** Those whose suspicion ended without a word from them. */
-  convicted(now: Instant): readonly Standing[] {
+  /** Returns the members whose suspicion expired without a refutation. */
+  expiredSuspects(now: Instant): readonly MemberState[] {
     if (this.#suspected.size === 0) return [];
     return [...this.#suspected.values()]
       .filter(({ suspicion }) => now >= suspicion.endsAt)
-      .map(({ entry }) => entry.standing);
+      .map(({ entry }) => entry.memberState);
   }
 
-  /** Those who are to be told now that they are suspect here, once each time it is due. */
-  dueToBeTold(now: Instant): readonly NodeId[] {
+  /** Returns the suspects that are due for a notification, and schedules their next one. */
+  dueForNotification(now: Instant): readonly NodeId[] {
     if (this.#suspected.size === 0) return [];
-    const due = [...this.#suspected.values()].filter(({ suspicion }) => now >= suspicion.tellAt);
-    for (const { suspicion } of due) suspicion.told();
+    const due = [...this.#suspected.values()].filter(({ suspicion }) => now >= suspicion.notifyAt);
+    for (const { suspicion } of due) suspicion.markNotified();
     return due.map(({ entry }) => entry.nodeId);
   }
 
-  /** Those whom `accuser` suspects. */
+  /** Returns the members that `accuser` suspects. */
   suspectsOf(accuser: NodeId): readonly Member[] {
     if (this.#suspected.size === 0) return [];
     return [...this.#suspected.values()]
@@ -168,7 +170,7 @@ export class MemberTable {
     return (this.#entries.get(nodeId)?.failedAt ?? -Infinity) > since;
   }
 
-  /** Forgets the nodes that are members no longer, and says which. */
+  /** Removes and returns the nodes that are no longer members. */
   forget(isMember: (nodeId: NodeId) => boolean): readonly NodeId[] {
     const gone = [...this.#entries.keys()].filter((nodeId) => !isMember(nodeId));
     for (const nodeId of gone) {
@@ -186,7 +188,7 @@ export class MemberTable {
   get wakeAt(): Instant {
     if (this.#suspected.size === 0) return Infinity;
     const times = [...this.#suspected.values()].map(({ suspicion }) =>
-      Math.min(suspicion.endsAt, suspicion.tellAt),
+      Math.min(suspicion.endsAt, suspicion.notifyAt),
     );
     return Math.min(...times);
   }
@@ -197,7 +199,7 @@ export class MemberTable {
   }
 
   #isConfirmed(entry: Entry, { incarnation, accuser }: Accusation): boolean {
-    const isSame = incarnation === entry.standing.statement.incarnation;
+    const isSame = incarnation === entry.memberState.statement.incarnation;
     return isSame && this.#suspected.get(entry.nodeId)?.suspicion.confirm(accuser) === true;
   }
 
@@ -210,7 +212,7 @@ export class MemberTable {
   #give(entry: Entry, address: Address): Change {
     entry.address = address;
     this.#forgetDerived();
-    return { previous: statusOf(entry.standing) };
+    return { previous: statusOf(entry.memberState) };
   }
 }
 
@@ -218,35 +220,39 @@ function isLive(status: MemberStatus): boolean {
   return status === "alive" || status === "suspect";
 }
 
-function newEntry(standing: Standing): Entry {
-  const { nodeId, description } = standing.statement;
+function newEntry(memberState: MemberState): Entry {
+  const { nodeId, description } = memberState.statement;
   return {
     nodeId,
     name: nodeName(nodeId),
-    standing,
+    memberState,
     description,
     address: "",
-    heardAt: undefined,
+    contactAt: undefined,
     failedAt: undefined,
   };
 }
 
 /**
- * Hearsay counts only where nothing better is known: at first, when the node comes back, and when it was started anew,
- * perhaps elsewhere. Otherwise the address from which it was heard itself stays.
+ * A reported address is used only if none is confirmed, if the node returns, or if it restarted and may have
+ * moved. Otherwise the source address of its own messages is kept.
  */
-function isToldAddressBetter(entry: Entry, heard: Statement, previous: MemberStatus | undefined): boolean {
-  if (entry.address === "" || entry.heardAt === undefined) return true;
+function prefersReportedAddress(
+  entry: Entry,
+  received: Statement,
+  previous: MemberStatus | undefined,
+): boolean {
+  if (entry.address === "" || entry.contactAt === undefined) return true;
   if (previous === "failed" || previous === "left") return true;
-  return bootCounterOf(heard.incarnation) > bootCounterOf(entry.standing.statement.incarnation);
+  return bootCounterOf(received.incarnation) > bootCounterOf(entry.memberState.statement.incarnation);
 }
 
 function memberOf(entry: Entry): Member {
   return {
     nodeId: entry.nodeId,
     name: entry.name,
-    status: statusOf(entry.standing),
-    incarnation: entry.standing.statement.incarnation,
+    status: statusOf(entry.memberState),
+    incarnation: entry.memberState.statement.incarnation,
     address: entry.address,
     description: entry.description,
   };

@@ -5,23 +5,24 @@ import { ReplayWindow } from "./replay.ts";
 import { SOUND_RULES, type MembershipRules } from "../rules.ts";
 import type { Sealing, Unopened } from "./sealing.ts";
 
-/** A genuine message. */
-export interface Passed {
+/** An authenticated message. */
+export interface Authenticated {
   readonly sender: NodeId;
   readonly message: Message;
   readonly bootCounter: number;
   readonly sequence: number;
 }
 
-export type Refused =
+export type Rejected =
   | Unopened
   | { readonly why: "replayed" }
-  /** In the name of this node. */
+  /** `sender` is the node that was impersonated. */
   | { readonly why: "forged"; readonly sender: NodeId };
 
 /**
- * Lets in what is a message of this cluster, heard for the first time and proven by its sender: the cheapest check first,
- * and nothing parsed before it is known who sent it. What is refused is counted, never thrown.
+ * Accepts messages that belong to this cluster, are not replays, and are authenticated by their sender. The
+ * cheapest checks run first, and nothing is parsed before the sender is verified. Rejections are counted,
+ * never thrown.
  */
 export class Gate {
   readonly #sealing: Sealing;
@@ -39,26 +40,26 @@ export class Gate {
     this.#counters = counters;
   }
 
-  /** Refuses what a few bytes show to be no message of this cluster; counts it, and says whether it did. */
+  /** Checks the first bytes. If they cannot belong to a message of this cluster, counts that and returns true. */
   screen(bytes: Uint8Array): boolean {
     const refused = this.#sealing.screen(bytes);
-    if (refused) this.#refuse(refused);
+    if (refused) this.#reject(refused);
     return refused !== undefined;
   }
 
-  open(bytes: Uint8Array): Passed | Refused {
+  open(bytes: Uint8Array): Authenticated | Rejected {
     const opened = this.#sealing.open(bytes);
-    if ("why" in opened) return this.#refuse(opened);
+    if ("why" in opened) return this.#reject(opened);
     const { sender, bootCounter, sequence, plain } = opened;
     const isFresh = this.#windows.get(sender)?.isFresh(bootCounter, sequence) ?? true;
-    if (!this.#mayAct(isFresh)) return this.#refuse({ why: "replayed" });
-    if (!opened.isGenuine()) return this.#refuse({ why: "forged", sender });
+    if (!this.#mayAct(isFresh)) return this.#reject({ why: "replayed" });
+    if (!opened.isGenuine()) return this.#reject({ why: "forged", sender });
     const message = decodeMessage(plain);
-    return message ? { sender, message, bootCounter, sequence } : this.#refuse({ why: "malformed" });
+    return message ? { sender, message, bootCounter, sequence } : this.#reject({ why: "malformed" });
   }
 
-  /** The message is acted on, so it must not come again. Only members get a window: their number is bounded. */
-  accept({ sender, bootCounter, sequence }: Passed): void {
+  /** Adds a message to its sender's replay window. Only members get a window, which bounds the memory. */
+  accept({ sender, bootCounter, sequence }: Authenticated): void {
     const window = this.#windows.get(sender) ?? new ReplayWindow();
     window.add(bootCounter, sequence);
     this.#windows.set(sender, window);
@@ -69,7 +70,7 @@ export class Gate {
     this.#windows.delete(nodeId);
   }
 
-  #refuse(refused: Refused): Refused {
+  #reject(refused: Rejected): Rejected {
     this.#counters[refused.why] += 1;
     return refused;
   }

@@ -1,55 +1,58 @@
 import { encodeCbor, publicKeyOf, type NodeId } from "@cluster-os/identity";
 import { z } from "zod";
 import type { Address } from "../table/member.ts";
-import { decodeOrUndefined, FactKey, WireNodeId } from "../gossip/news.ts";
+import { decodeOrUndefined, FactKey, WireNodeId } from "../gossip/update.ts";
 import { Incarnation } from "./records.ts";
 
-/** What a message is for. News travels with any of them. */
+/** The purpose of a message. Updates can accompany any kind. */
 export type Body =
   | { readonly kind: "ping"; readonly sequence: number }
-  /** `glimpse`: the first bytes of the hash of all I know; not where I answer for another. */
-  | { readonly kind: "ack"; readonly sequence: number; readonly glimpse?: Uint8Array }
-  /** Ping `target` for me; `address` is where I know it, without zone. */
+  /** `hashPrefix` is the start of the sender's state hash. Relayed acks have none. */
+  | { readonly kind: "ack"; readonly sequence: number; readonly hashPrefix?: Uint8Array }
+  /** Requests an indirect probe of `target`. `address` is the sender's address for it, without a zone. */
   | {
       readonly kind: "ping-request";
       readonly sequence: number;
       readonly target: NodeId;
       readonly address: Address;
     }
-  /** I asked, and have no answer yet: it is not you who cannot be reached (Lifeguard section IV-A). */
+  /** The relay has no ack yet. This shows the requester that its own link works (Lifeguard section IV-A). */
   | { readonly kind: "nack"; readonly sequence: number }
-  /** Only news. */
+  /** Carries only updates. */
   | { readonly kind: "gossip" }
-  /** A hash of all I know. Equal: nothing to say. */
+  /** A hash of the sender's state. The receiver does not respond if its own is equal. */
   | { readonly kind: "sync-hash"; readonly hash: Uint8Array }
-  /** What I know, by incarnation and version. */
+  /** The incarnations and versions that the sender has. */
   | {
       readonly kind: "sync-offer";
       readonly members: readonly MemberDigest[];
       readonly facts: readonly FactDigest[];
-      /** I know nobody yet: tell the others of me. */
+      /** The sender knows no members yet, and requests an introduction to them. */
       readonly isNewcomer?: true;
     }
-  /** The news is what you lacked; these I lack. */
+  /** The updates are what the receiver lacked. The lists name what the sender lacks. */
   | {
       readonly kind: "sync-data";
       readonly members: readonly NodeId[];
       readonly facts: readonly string[];
-      /** I tell the others of these members myself, or they know them. */
+      /**
+       * The receiver need not forward these members: the sender announces them, or the others already know
+       * them.
+       */
       readonly isIntroduction?: true;
     }
   | { readonly kind: "user"; readonly topic: string; readonly body: Uint8Array };
 
 export interface Message {
   readonly body: Body;
-  /** Encoded {@link News}, each of its own, so that one that is malformed does not spoil the others. */
-  readonly news: readonly Uint8Array[];
+  /** Each {@link Update} is encoded separately, so that a malformed one does not affect the others. */
+  readonly updates: readonly Uint8Array[];
 }
 
 export interface MemberDigest {
   readonly nodeId: NodeId;
   readonly incarnation: number;
-  /** A suspicion is passing and not compared. */
+  /** Suspicions are temporary and are not compared. */
   readonly status: "alive" | "failed" | "left";
 }
 
@@ -76,7 +79,7 @@ const STATUSES = ["alive", "failed", "left"] as const satisfies readonly MemberD
 
 const Bytes = z.instanceof(Uint8Array);
 const Sequence = z.int().min(0);
-/** The last part of a body: true, or not there. */
+/** An optional last field of a body, which is either true or absent. */
 const Flag = z.literal(true).optional();
 const WireMemberDigest = z
   .tuple([WireNodeId, Incarnation, z.literal([0, 1, 2])])
@@ -101,21 +104,24 @@ const WireBody = z.union([
 ]);
 const WireMessage = z.tuple([WireBody, z.array(Bytes)]);
 
-/** Whether all members hear of who is named with this message from one node: its receiver, if it asks for that, or its sender. */
+/**
+ * Whether one node announces this message's members to all others: the receiver of a newcomer's offer, or the
+ * sender.
+ */
 export function isOfIntroduction(body: Body): boolean {
   if (body.kind === "sync-offer") return body.isNewcomer === true;
   return body.kind === "sync-data" && body.isIntroduction === true;
 }
 
-/** CBOR: [[kind's number, its parts...], [news...]]. */
-export function encodeMessage({ body, news }: Message): Uint8Array {
-  return encodeCbor([[CODES[body.kind], ...parts(body)], news]);
+/** Encodes a message as CBOR: [[code, fields...], [updates...]]. */
+export function encodeMessage({ body, updates }: Message): Uint8Array {
+  return encodeCbor([[CODES[body.kind], ...parts(body)], updates]);
 }
 
-/** Undefined for bytes that are no message. */
+/** Decodes a message, or returns undefined if it is malformed. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const parsed = WireMessage.safeParse(decodeOrUndefined(bytes));
-  return parsed.success ? { body: bodyOf(parsed.data[0]), news: parsed.data[1] } : undefined;
+  return parsed.success ? { body: bodyOf(parsed.data[0]), updates: parsed.data[1] } : undefined;
 }
 
 function parts(body: Body): readonly unknown[] {
@@ -124,7 +130,7 @@ function parts(body: Body): readonly unknown[] {
     case "nack":
       return [body.sequence];
     case "ack":
-      return [body.sequence, ...(body.glimpse ? [body.glimpse] : [])];
+      return [body.sequence, ...(body.hashPrefix ? [body.hashPrefix] : [])];
     case "ping-request":
       return [body.sequence, publicKeyOf(body.target), body.address];
     case "gossip":
@@ -151,7 +157,7 @@ function bodyOf(wire: z.output<typeof WireBody>): Body {
     case CODES.ping:
       return { kind: "ping", sequence: wire[1] };
     case CODES.ack:
-      return { kind: "ack", sequence: wire[1], ...(wire[2] && { glimpse: wire[2] }) };
+      return { kind: "ack", sequence: wire[1], ...(wire[2] && { hashPrefix: wire[2] }) };
     case CODES.nack:
       return { kind: "nack", sequence: wire[1] };
     case CODES["ping-request"]:

@@ -3,27 +3,27 @@ import { BroadcastQueue, retransmitLimit, type TakeOptions } from "../gossip/bro
 import type { MembershipConfig } from "../config.ts";
 import type { Address } from "../table/member.ts";
 import { encodeMessage, type Body } from "./message.ts";
-import { NEWS_OVERHEAD_BYTES, roomForNews, splitNews } from "./packing.ts";
+import { UPDATE_OVERHEAD_BYTES, roomForUpdates, splitUpdates } from "./packing.ts";
 import type { MembershipEffect } from "../protocol.ts";
 import type { Sealing } from "./sealing.ts";
 
-/** Where a message goes. Without a node ID any member of the cluster at that address can open it. */
+/** A message's destination. Without a node ID, any member at that address can decrypt it. */
 export interface Receiver {
   readonly address: Address;
   readonly nodeId?: NodeId;
-  /** What is small goes by a stream, too. */
+  /** Use TCP even for a small message. */
   readonly byStream?: true;
 }
 
-/** A receiver of whom it is known who it is. */
+/** A receiver whose node ID is known. */
 export type KnownReceiver = Receiver & { readonly nodeId: NodeId };
 
-/** With a backlog, as after a join storm, one member gets so many datagrams at a time. */
+/** How many datagrams one member gets per round when there is a backlog, such as after a join storm. */
 const DATAGRAMS_PER_GOSSIP = 4;
 
 const GOSSIP: Body = { kind: "gossip" };
 
-/** Seals what is to be sent, fills it up with news that is still to be passed on, and collects the step's effects. */
+/** Encrypts outgoing messages, fills them with queued updates, and collects the step's effects. */
 export class Outbox {
   readonly #config: MembershipConfig;
   readonly #sealing: Sealing;
@@ -31,75 +31,75 @@ export class Outbox {
   readonly #gossipRoom: number;
   #effects: MembershipEffect[] = [];
   #memberCount = 1;
-  /** The newest piece of news that was passed on in a round, and the newest that the present round leaves out. */
-  #told = 0;
+  /** The newest update of the last round, and the newest update that the current round skips. */
+  #lastRound = 0;
   #leftOut = 0;
 
   constructor(config: MembershipConfig, sealing: Sealing) {
     this.#config = config;
     this.#sealing = sealing;
-    this.#gossipRoom = roomForNews(GOSSIP, config.datagramBytes);
+    this.#gossipRoom = roomForUpdates(GOSSIP, config.datagramBytes);
   }
 
-  get hasNews(): boolean {
+  get hasUpdates(): boolean {
     return !this.#queue.isEmpty;
   }
 
-  /** Whether there is news that came after the last round. */
-  get hasUntoldNews(): boolean {
-    return this.hasNews && this.#queue.newest > this.#told;
+  /** Whether updates were queued after the last round. */
+  get hasUnsentUpdates(): boolean {
+    return this.hasUpdates && this.#queue.newest > this.#lastRound;
   }
 
-  /** A round in which news is passed on: all of it, or what came after the last round only. */
-  beginRound(which: "all" | "untold"): void {
-    this.#leftOut = which === "all" ? 0 : this.#told;
-    this.#told = this.#queue.newest;
+  /** Starts a gossip round with all updates, or only with those queued after the last round. */
+  beginRound(which: "all" | "unsent"): void {
+    this.#leftOut = which === "all" ? 0 : this.#lastRound;
+    this.#lastRound = this.#queue.newest;
   }
 
-  /** How many nodes the news must reach. */
+  /** Sets how many nodes the updates must reach. */
   setMemberCount(memberCount: number): void {
     this.#memberCount = memberCount;
   }
 
-  /** News to pass on, `repeats` times at most; it replaces older news of the same subject. */
-  spread(subject: string, news: Uint8Array, repeats = Infinity): void {
-    this.#queue.put(subject, news, Math.max(0, this.#limit() - repeats));
+  /** Queues an update for at most `repeats` transmissions. It replaces an older update about the same subject. */
+  spread(subject: string, update: Uint8Array, repeats = Infinity): void {
+    this.#queue.put(subject, update, Math.max(0, this.#limit() - repeats));
   }
 
   emit(effect: MembershipEffect): void {
     this.#effects.push(effect);
   }
 
-  /** The effects since the last call, in order. */
+  /** Returns the effects since the last call, in order. */
   takeEffects(): readonly MembershipEffect[] {
     const effects = this.#effects;
     this.#effects = [];
     return effects;
   }
 
-  /** One message with nothing but `news`: to someone who may not hear it, and then other news would be lost with it. */
-  tell(to: Receiver, body: Body, news: readonly Uint8Array[]): void {
-    this.#seal(to, body, news);
+  /** Sends one message without queued updates. Use it if the receiver may be down, so that none are wasted. */
+  sendWithoutGossip(to: Receiver, body: Body, updates: readonly Uint8Array[]): void {
+    this.#seal(to, body, updates);
   }
 
-  /** One message with `first` and as much other news as a datagram holds. */
+  /** Sends one message with `first` and as many queued updates as fit in a datagram. */
   send(to: Receiver, body: Body, first: readonly Uint8Array[] = []): void {
-    // Mostly there is no news: then there is nothing to measure either.
+    // The queue is usually empty, so skip the size calculation.
     if (this.#queue.isEmpty) return this.#seal(to, body, first);
-    const used = first.reduce((sum, news) => sum + news.length + NEWS_OVERHEAD_BYTES, 0);
-    const room = roomForNews(body, this.#config.datagramBytes) - used;
+    const used = first.reduce((sum, update) => sum + update.length + UPDATE_OVERHEAD_BYTES, 0);
+    const room = roomForUpdates(body, this.#config.datagramBytes) - used;
     const others = room > 0 ? this.#take({ budget: room }) : [];
     this.#seal(to, body, [...first, ...others]);
   }
 
-  /** As many messages as all of `news` needs; those after the first carry `rest` in place of `body`. */
-  sendAll(to: Receiver, body: Body, news: readonly Uint8Array[], rest: Body): void {
-    const parts = splitNews(news, roomForNews(body, this.#config.streamBytes));
+  /** Sends `updates` in as many messages as needed. Messages after the first have the body `rest`. */
+  sendAll(to: Receiver, body: Body, updates: readonly Uint8Array[], rest: Body): void {
+    const parts = splitUpdates(updates, roomForUpdates(body, this.#config.streamBytes));
     if (parts.length === 0) return this.#seal(to, body, []);
     for (const [index, part] of parts.entries()) this.#seal(to, index === 0 ? body : rest, part);
   }
 
-  /** Passes news on to one member. What is too large for a datagram goes alone. */
+  /** Sends queued updates to one member. An update that is too large for a datagram is sent alone. */
   gossip(to: KnownReceiver): void {
     const room = this.#gossipRoom;
     const after = this.#leftOut;
@@ -108,21 +108,24 @@ export class Outbox {
     if (large) this.#seal(to, GOSSIP, [large]);
   }
 
-  /** Passes news on to one that may be gone, with `first`. Others are told as often as if it had not been. */
-  gossipInVain(to: KnownReceiver, first: readonly Uint8Array[]): void {
+  /**
+   * Sends `first` and queued updates to a member that may be down. This does not count towards their
+   * transmissions.
+   */
+  gossipUncounted(to: KnownReceiver, first: readonly Uint8Array[]): void {
     const room = this.#gossipRoom;
     const others = this.#take({ budget: room, after: this.#leftOut, isCounted: false });
     this.#sendParts(to, [...first, ...others], room);
   }
 
-  #sendParts(to: Receiver, news: readonly Uint8Array[], room: number): void {
-    if (news.length > 0) for (const part of splitNews(news, room)) this.#seal(to, GOSSIP, part);
+  #sendParts(to: Receiver, updates: readonly Uint8Array[], room: number): void {
+    if (updates.length > 0) for (const part of splitUpdates(updates, room)) this.#seal(to, GOSSIP, part);
   }
 
   #take(options: Pick<TakeOptions, "budget"> & Partial<TakeOptions>): readonly Uint8Array[] {
     return this.#queue.take({
       largest: this.#largest(),
-      overhead: NEWS_OVERHEAD_BYTES,
+      overhead: UPDATE_OVERHEAD_BYTES,
       limit: this.#limit(),
       isCounted: true,
       ...options,
@@ -130,15 +133,15 @@ export class Outbox {
   }
 
   #largest(): number {
-    return this.#gossipRoom - NEWS_OVERHEAD_BYTES;
+    return this.#gossipRoom - UPDATE_OVERHEAD_BYTES;
   }
 
   #limit(): number {
     return retransmitLimit(this.#config.retransmitFactor, this.#memberCount);
   }
 
-  #seal(to: Receiver, body: Body, news: readonly Uint8Array[]): void {
-    const bytes = this.#sealing.seal(encodeMessage({ body, news }), to.nodeId);
+  #seal(to: Receiver, body: Body, updates: readonly Uint8Array[]): void {
+    const bytes = this.#sealing.seal(encodeMessage({ body, updates }), to.nodeId);
     const { address, byStream } = to;
     this.#effects.push({ kind: "send", to: address, bytes, ...(byStream && { byStream }) });
   }

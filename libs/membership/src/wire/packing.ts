@@ -1,23 +1,26 @@
 import { encodeMessage, type Body } from "./message.ts";
 import { SEALING_BYTES } from "./sealing.ts";
 
-/** What CBOR puts before a byte string of up to 64 KiB, in bytes. */
-export const NEWS_OVERHEAD_BYTES = 3;
-// The list of news grows its own length field by up to two bytes.
+/** The CBOR overhead of a byte string of up to 64 KiB, in bytes. */
+export const UPDATE_OVERHEAD_BYTES = 3;
+// The length field of the update list grows by up to two bytes.
 const LIST_GROWTH_BYTES = 2;
 
-/** How many bytes of news fit beside `body` in a sealed message of `messageBytes`. */
-export function roomForNews(body: Body, messageBytes: number): number {
-  const bare = encodeMessage({ body, news: [] }).length;
+/** Returns how many bytes of updates fit beside `body` in an encrypted message of `messageBytes`. */
+export function roomForUpdates(body: Body, messageBytes: number): number {
+  const bare = encodeMessage({ body, updates: [] }).length;
   return Math.max(0, messageBytes - SEALING_BYTES - bare - LIST_GROWTH_BYTES);
 }
 
-/** Splits news, in order, so that each part is at most `room` bytes; a piece that is larger gets a part of its own. */
-export function splitNews(news: readonly Uint8Array[], room: number): readonly (readonly Uint8Array[])[] {
+/** Splits updates, in order, into parts of at most `room` bytes. A larger update gets its own part. */
+export function splitUpdates(
+  updates: readonly Uint8Array[],
+  room: number,
+): readonly (readonly Uint8Array[])[] {
   const parts: Uint8Array[][] = [];
   let left = 0;
-  for (const item of news) {
-    const size = item.length + NEWS_OVERHEAD_BYTES;
+  for (const item of updates) {
+    const size = item.length + UPDATE_OVERHEAD_BYTES;
     if (parts.length === 0 || size > left) {
       parts.push([]);
       left = room;

@@ -12,15 +12,15 @@ import { z } from "zod";
 import { NodeDescription } from "../table/member.ts";
 
 /**
- * A node's own count of what it said of itself. No life of a node counts further (2^32 boots of 2^20 statements each), and
- * above it a node could not count on.
+ * The version of a node's own statement. The limit allows 2^32 boots with 2^20 statements each. With a higher
+ * value, a node could become unable to increment it.
  */
 export const Incarnation = z
   .int()
   .min(0)
   .max(2 ** 52 + 2 ** 20);
 
-/** A statement is a few hundred bytes, passed on to everybody: whoever says more than this says nothing. */
+/** A statement normally has a few hundred bytes and is forwarded to every member, so larger ones are rejected. */
 const LARGEST_STATEMENT_BYTES = 4_096;
 
 const NodeRecord: RecordType<{ incarnation: number; description: NodeDescription }> = {
@@ -35,7 +35,7 @@ const LeavingRecord: RecordType<{ incarnation: number }> = {
   payload: z.object({ incarnation: Incarnation }),
 };
 
-/** What a node said of itself, signed by it. `bytes` is the record, kept and passed on as it is. */
+/** A node's signed statement about itself. `bytes` is the record, which is stored and forwarded unchanged. */
 export interface Statement {
   readonly kind: "alive" | "left";
   readonly nodeId: NodeId;
@@ -56,13 +56,13 @@ export function signLeft(identity: Identity, incarnation: number): Statement {
 }
 
 /**
- * Opens statements and remembers those it opened: in a storm the same record comes a dozen times, and checking a
- * signature costs 0.1 ms.
+ * Verifies statements and caches the results. In a join storm each record arrives a dozen times, and a
+ * signature check takes 0.1 ms.
  */
 export class StatementReader {
   readonly #opened = new ByteMemo<Statement>(2_048);
 
-  /** Throws a RecordError if the record is not what `kind` says, or not genuine. */
+  /** Throws a RecordError if the record is invalid or not of this kind. */
   open(kind: Statement["kind"], bytes: Uint8Array): Statement {
     if (bytes.length > LARGEST_STATEMENT_BYTES)
       throw new RecordError(`a ${kind} record of ${bytes.length} bytes`);

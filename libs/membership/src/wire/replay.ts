@@ -1,8 +1,8 @@
 const WINDOW = 1_024;
 
 /**
- * Which messages of one sender came already, by its boot counter and sequence number. Within a boot the newest 1,024
- * numbers may come in any order, each once; anything older, and anything of an earlier boot, is refused.
+ * Tracks the messages received from one sender, by boot counter and sequence number. Within a boot, the
+ * newest 1,024 numbers may arrive in any order, each once. Older numbers and earlier boots are rejected.
  */
 export class ReplayWindow {
   #bootCounter = -1;
@@ -15,7 +15,7 @@ export class ReplayWindow {
     return sequence > this.#highest - WINDOW && !this.#has(sequence);
   }
 
-  /** Remembers a message that was fresh and genuine. */
+  /** Records a fresh, authenticated message. */
   add(bootCounter: number, sequence: number): void {
     if (bootCounter > this.#bootCounter) {
       this.#bootCounter = bootCounter;

@@ -35,13 +35,14 @@ const NONCE_AT = HEADER_BYTES - 12;
 const SIGNATURE_BYTES = 64;
 const MAC_BYTES = 32;
 const TAG_BYTES = 16;
-// A sub-key per sender and ring key, and a key per pair; only senders whose messages opened, and were genuine, get them kept.
+// Bounds the caches of subkeys (per sender and gossip key) and pair keys. A key is cached only after it was
+// used successfully.
 const KEY_CACHE_LIMIT = 8_192;
 
-/** What sealing adds to a message at most, in bytes; 32 less where the receiver is known. */
+/** The maximum encryption overhead of a message, in bytes. It is 32 less if the receiver is known. */
 export const SEALING_BYTES = HEADER_BYTES + SIGNATURE_BYTES + TAG_BYTES;
 
-/** A message that opened. It is genuine only if `isGenuine()`: members share the key that seals, and no key that proves who sent it. */
+/** A decrypted message. All members share the encryption key, so only `isGenuine()` authenticates the sender. */
 export interface OpenedMessage {
   readonly sender: NodeId;
   readonly bootCounter: number;
@@ -50,7 +51,10 @@ export interface OpenedMessage {
   isGenuine(): boolean;
 }
 
-/** Why a message did not open; for want of a ring key, with what its header says, none of it authenticated. */
+/**
+ * Why a message could not be decrypted. For an unknown key it includes header fields, which are not
+ * authenticated.
+ */
 export type Unopened =
   | { readonly why: "malformed" | "foreign" | "unopened" }
   | { readonly why: "unknownKey"; readonly sender: NodeId; readonly ringKeyId: number };
@@ -67,13 +71,14 @@ export interface SealingOptions {
 }
 
 /**
- * Seals and opens messages. A clear header (kind, version, audience, cluster, ring key ID, sender, nonce) comes first, then
- * ChaCha20-Poly1305 of proof and message under a sub-key of the ring key for this sender and cluster. The nonce is
- * the boot counter and a sequence number, so it never comes twice. Header and audience are authenticated: a message to
- * one node does not open at another, and a copied one cannot teach a third node a wrong address.
+ * Encrypts and decrypts messages. A clear header (kind, version, audience, cluster, key ID, sender, nonce) is
+ * followed by the proof and the message, encrypted with ChaCha20-Poly1305 under a subkey of the gossip key
+ * for this sender and cluster. The nonce is the boot counter and a sequence number, so it never repeats. The
+ * header and the audience are authenticated: a message for one node does not decrypt at another, so a copy
+ * cannot teach a third node a wrong address.
  *
- * The proof is the sender's. To one node it is a MAC under the key that those two share: nobody else is to be convinced, and it
- * costs a tenth of a signature and its check. To whoever holds the ring key it is a signature.
+ * The proof authenticates the sender. For one receiver it is a MAC under the key that the two nodes share,
+ * which costs a tenth as much as signing and verifying. For any holder of the gossip key it is a signature.
  */
 export class Sealing {
   readonly #identity: Identity;
@@ -105,27 +110,30 @@ export class Sealing {
     this.#subKeys.clear();
   }
 
-  /** Whether a message under this node's own key is one that this node has not sent, nor an earlier life of it. */
+  /**
+   * Whether a message with this node's key is newer than any that this node has sent, in this or an earlier
+   * boot.
+   */
   isAhead(message: { readonly bootCounter: number; readonly sequence: number }): boolean {
     if (message.bootCounter !== this.#bootCounter) return message.bootCounter > this.#bootCounter;
     return message.sequence >= this.#sequence;
   }
 
-  /** Seals `plain` for `audience`, or, where the receiver is not known yet, for whoever holds the ring key. */
+  /** Encrypts `plain` for `audience`, or for any holder of the gossip key if the receiver is not known yet. */
   seal(plain: Uint8Array, audience: NodeId | undefined): Uint8Array {
     const ringKey = this.#ringKeys.at(-1)!;
     const header = this.#header(ringKey.id, audience);
     const associated = associatedBytes(header, audience);
     const proof = this.#prove(this.#provenBytes(associated, plain), audience);
     const key = this.#subKey(ringKey, this.#identity.nodeId);
-    this.#keepSubKey(ringKey, this.#identity.nodeId, key);
+    this.#cacheSubKey(ringKey, this.#identity.nodeId, key);
     const sealed = sealWithKey(key, header.subarray(NONCE_AT), concatBytes(proof, plain), associated);
     return concatBytes(header, sealed);
   }
 
   /**
-   * The message in `bytes`, or why there is none. Cheapest first: length, version, cluster and key ID are compared before
-   * anything is computed, and nothing is parsed before it opened.
+   * Decrypts a message, or returns why that failed. Length, version, cluster and key ID are checked before
+   * any cryptography, and nothing is parsed before decryption succeeds.
    */
   open(bytes: Uint8Array): OpenedMessage | Unopened {
     const refused = this.screen(bytes);
@@ -159,7 +167,7 @@ export class Sealing {
     };
   }
 
-  /** Why `bytes` are no message of this cluster, as far as the first few of them tell. */
+  /** Returns a reason if the first bytes show that this is not a message of this cluster. */
   screen(bytes: Uint8Array): Unopened | undefined {
     if (
       bytes.length < HEADER_BYTES + MAC_BYTES + TAG_BYTES ||
@@ -197,7 +205,7 @@ export class Sealing {
     const key = this.#subKey(ringKey, sender);
     try {
       const inner = openWithKey(key, nonce, sealed, associated);
-      this.#keepSubKey(ringKey, sender, key);
+      this.#cacheSubKey(ringKey, sender, key);
       return inner;
     } catch (error) {
       if (error instanceof SealError) return undefined;
@@ -211,7 +219,7 @@ export class Sealing {
     return keptKey(deriveKey(ringKey.key, utf8(this.#clusterId), `cluster-os/membership/v1/${sender}`));
   }
 
-  #keepSubKey(ringKey: RingKey, sender: NodeId, key: SecretKey): void {
+  #cacheSubKey(ringKey: RingKey, sender: NodeId, key: SecretKey): void {
     if (this.#subKeys.size >= KEY_CACHE_LIMIT) this.#subKeys.clear();
     this.#subKeys.set(`${ringKey.id} ${sender}`, key);
   }
@@ -219,15 +227,15 @@ export class Sealing {
   #prove(proven: Uint8Array, audience: NodeId | undefined): Uint8Array {
     if (audience === undefined) return signBytes(this.#identity, proven);
     const key = this.#pairKey(audience);
-    invariant(key, "with whoever sent a genuine message a secret can be shared");
-    this.#keepPairKey(audience, key);
+    invariant(key, "the key of an authenticated sender yields a shared secret");
+    this.#cachePairKey(audience, key);
     return authenticate(key, proven);
   }
 
   #isFromPeer(sender: NodeId, proven: Uint8Array, mac: Uint8Array): boolean {
     const key = this.#pairKey(sender);
     if (!key || !isAuthentic(key, proven, mac)) return false;
-    this.#keepPairKey(sender, key);
+    this.#cachePairKey(sender, key);
     return true;
   }
 
@@ -238,30 +246,33 @@ export class Sealing {
     return secret && keptKey(deriveKey(secret, utf8(this.#clusterId), "cluster-os/membership/v1/pair"));
   }
 
-  #keepPairKey(other: NodeId, key: SecretKey): void {
+  #cachePairKey(other: NodeId, key: SecretKey): void {
     if (this.#pairKeys.has(other)) return;
     if (this.#pairKeys.size >= KEY_CACHE_LIMIT) this.#pairKeys.clear();
     this.#pairKeys.set(other, key);
   }
 
-  /** What the proof is of. Sender and receiver are in it, so that a MAC sent back proves nothing. */
+  /** Returns the bytes that the proof covers. They include sender and receiver, so a reflected MAC is invalid. */
   #provenBytes(associated: Uint8Array, plain: Uint8Array): Uint8Array {
     return concatBytes(this.#domain, associated, plain);
   }
 }
 
-/** A key of small order "signs" everything, and with it no secret can be shared to answer. The dear check comes second. */
+/**
+ * Rejects keys of small order, which "sign" everything and yield no shared secret for a response. The
+ * expensive check is second.
+ */
 function isSignedBy(sender: NodeId, proven: Uint8Array, signature: Uint8Array): boolean {
   const key = publicKeyOf(sender);
   return verifyBytes(key, proven, signature) && isSafePublicKey(key);
 }
 
-/** The first four bytes of the cluster ID, as a number. */
+/** Returns the first four bytes of the cluster ID as a number. */
 function clusterTag(clusterId: string): number {
   return Number.parseInt(clusterId.slice(0, 8), 16);
 }
 
-/** The header, and, if the message is for one node, that node's key: it knows it, so it need not be sent. */
+/** Returns the header plus the key of a single receiver. The receiver knows its key, so it is not sent. */
 function associatedBytes(header: Uint8Array, audience: NodeId | undefined): Uint8Array {
   return audience === undefined ? header : concatBytes(header, publicKeyOf(audience));
 }
@@ -269,7 +280,7 @@ function associatedBytes(header: Uint8Array, audience: NodeId | undefined): Uint
 function checkedRingKeys(ringKeys: readonly RingKey[]): readonly RingKey[] {
   invariant(ringKeys.length > 0, "nothing can be sealed without a ring key");
   const ids = new Set(ringKeys.map(({ id }) => id));
-  invariant(ids.size === ringKeys.length, "two ring keys of one ID cannot be told apart");
+  invariant(ids.size === ringKeys.length, "ring key IDs are unique");
   for (const { id, key } of ringKeys) {
     invariant(id >= 0 && id < 2 ** 32 && key.length === 32, `ring key ${id} has a 32-bit ID and 32 bytes`);
   }

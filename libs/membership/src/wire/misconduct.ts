@@ -3,24 +3,29 @@ import type { Instant } from "@cluster-os/std";
 import type { Address } from "../table/member.ts";
 
 /**
- * What no sound member does: "news" that is malformed, too large or not signed by whom it is about; a "fact" that is not genuine; a
- * message under a member's name that is not its own, "forged" by somebody who holds the ring key.
+ * What a correct member never sends:
+ * - "news": an update that is malformed, too large, or not signed by the node that it describes.
+ * - "fact": a fact that fails verification.
+ * - "forged": a message in a member's name from another holder of the gossip key.
  */
 export type Misconduct = "news" | "fact" | "forged";
 
 export interface Misdeed {
   readonly kind: "misconduct";
-  /** In whose name it came. Of what is forged, this is the victim, and the address is all there is of the other. */
+  /**
+   * The claimed sender. For a forged message this is the victim, and only the address identifies the real
+   * sender.
+   */
   readonly nodeId: NodeId;
   readonly from: Address;
   readonly what: Misconduct;
 }
 
-/** So many refusals at once, and so many more each second, are looked at; what comes beyond is passed over unread. */
+/** The token bucket for invalid updates. While it is empty, the sender's updates are skipped. */
 const BURST = 64;
 const PER_SECOND = 4;
-/** A member that lies under many names fills no memory. */
-const MOST_NAMED = 1_024;
+/** Bounds the memory that a member can consume by using many identities. */
+const MAX_TRACKED = 1_024;
 
 interface Allowance {
   left: number;
@@ -28,21 +33,21 @@ interface Allowance {
 }
 
 /**
- * How members behave. A member whose word is refused is named once, and once it had a lot refused nothing that it tells of
- * others is read for a while: checking a signature costs what a thousand cheaper checks do. Its pings are answered all the
- * same, and what others say of it counts, so that a defect of one member is no death.
+ * Tracks members that send invalid data. Each is reported once. After many rejections its updates are skipped
+ * for a while, because a signature check costs as much as a thousand cheaper checks. Its pings are still
+ * acknowledged and other nodes' reports about it still apply, so a faulty member is not declared failed.
  */
-export class Conduct {
+export class MisconductTracker {
   readonly #emit: (misdeed: Misdeed) => void;
-  readonly #named = new Set<string>();
+  readonly #reported = new Set<string>();
   readonly #allowances = new Map<NodeId, Allowance>();
 
   constructor(emit: (misdeed: Misdeed) => void) {
     this.#emit = emit;
   }
 
-  /** Whether what this node tells is read now. */
-  isHeard(nodeId: NodeId, now: Instant): boolean {
+  /** Whether this node's updates are currently processed. */
+  acceptsUpdatesFrom(nodeId: NodeId, now: Instant): boolean {
     const allowance = this.#allowances.get(nodeId);
     if (!allowance) return true;
     refill(allowance, now);
@@ -53,16 +58,16 @@ export class Conduct {
   refused(misdeed: Omit<Misdeed, "kind">, now: Instant): void {
     const { nodeId, what } = misdeed;
     const name = `${what} ${nodeId}`;
-    if (!this.#named.has(name) && this.#named.size < MOST_NAMED) {
-      this.#named.add(name);
+    if (!this.#reported.has(name) && this.#reported.size < MAX_TRACKED) {
+      this.#reported.add(name);
       this.#emit({ kind: "misconduct", ...misdeed });
     }
-    // Whoever forges speaks in another's name: that one is not to be silenced for it.
+    // A forged message names the victim, which must not be rate-limited.
     if (what === "forged") return;
     const allowance = this.#allowances.get(nodeId) ?? { left: BURST, at: now };
     refill(allowance, now);
     allowance.left = Math.max(0, allowance.left - 1);
-    if (this.#allowances.size < MOST_NAMED) this.#allowances.set(nodeId, allowance);
+    if (this.#allowances.size < MAX_TRACKED) this.#allowances.set(nodeId, allowance);
   }
 
   forget(nodeId: NodeId): void {

@@ -6,12 +6,12 @@ import type { AccusationKind } from "../table/merge.ts";
 import { Incarnation } from "../wire/records.ts";
 
 /**
- * One thing that is passed on from node to node. Statements are records signed by the node they are about; accusations
- * name who makes them; facts are checked by whoever understands them.
+ * One gossip update. A statement is a record signed by the node that it describes. An accusation names its
+ * accuser. A fact is verified by the caller's `verifyFact`.
  */
-export type News =
+export type Update =
   | { readonly kind: "fact"; readonly key: string; readonly bytes: Uint8Array }
-  /** `address` is where the teller reaches the node, without zone; empty if it is the teller itself. */
+  /** `address` is where the reporter reaches the node, without a zone. It is empty for the reporter itself. */
   | { readonly kind: "alive"; readonly record: Uint8Array; readonly address: Address }
   | { readonly kind: "left"; readonly record: Uint8Array }
   | Accusation;
@@ -30,48 +30,48 @@ export const WireNodeId = Bytes.refine((key) => key.length === 32, "a key has 32
 export const FactKey = z.string().min(1).max(200);
 
 const CODES = { fact: 0, alive: 1, left: 2, suspect: 3, failed: 4 } as const satisfies Record<
-  News["kind"],
+  Update["kind"],
   number
 >;
 
-const WireNews = z.union([
+const WireUpdate = z.union([
   z.tuple([z.literal(CODES.fact), FactKey, Bytes]),
   z.tuple([z.literal(CODES.alive), Bytes, z.string().max(100)]),
   z.tuple([z.literal(CODES.left), Bytes]),
   z.tuple([z.literal([CODES.suspect, CODES.failed]), WireNodeId, Incarnation, WireNodeId]),
 ]);
 
-/** A CBOR array: the kind's number and its parts. */
-export function encodeNews(news: News): Uint8Array {
-  const code = CODES[news.kind];
-  switch (news.kind) {
+/** Encodes an update as a CBOR array of the kind's code and its fields. */
+export function encodeUpdate(update: Update): Uint8Array {
+  const code = CODES[update.kind];
+  switch (update.kind) {
     case "fact":
-      return encodeCbor([code, news.key, news.bytes]);
+      return encodeCbor([code, update.key, update.bytes]);
     case "alive":
-      return encodeCbor([code, news.record, news.address]);
+      return encodeCbor([code, update.record, update.address]);
     case "left":
-      return encodeCbor([code, news.record]);
+      return encodeCbor([code, update.record]);
     case "suspect":
     case "failed":
-      return encodeCbor([code, publicKeyOf(news.nodeId), news.incarnation, publicKeyOf(news.accuser)]);
+      return encodeCbor([code, publicKeyOf(update.nodeId), update.incarnation, publicKeyOf(update.accuser)]);
     default:
-      return news satisfies never;
+      return update satisfies never;
   }
 }
 
-/** Undefined for bytes that are no news. Signatures are not looked at. */
-export function decodeNews(bytes: Uint8Array): News | undefined {
-  // Facts may be large, and come seldom.
-  if (bytes.length > REMEMBERED_BYTES) return decode(bytes);
-  return decoded.of(bytes, (unknown) => decode(unknown) ?? NO_NEWS) || undefined;
+/** Decodes an update, or returns undefined if it is malformed. Does not verify signatures. */
+export function decodeUpdate(bytes: Uint8Array): Update | undefined {
+  // Large updates are facts, which are rare and not worth caching.
+  if (bytes.length > MAX_CACHED_BYTES) return decode(bytes);
+  return decoded.of(bytes, (unknown) => decode(unknown) ?? INVALID) || undefined;
 }
 
-const REMEMBERED_BYTES = 600;
-const NO_NEWS = false;
-const decoded = new ByteMemo<News | typeof NO_NEWS>(1_024);
+const MAX_CACHED_BYTES = 600;
+const INVALID = false;
+const decoded = new ByteMemo<Update | typeof INVALID>(1_024);
 
-function decode(bytes: Uint8Array): News | undefined {
-  const parsed = WireNews.safeParse(decodeOrUndefined(bytes));
+function decode(bytes: Uint8Array): Update | undefined {
+  const parsed = WireUpdate.safeParse(decodeOrUndefined(bytes));
   if (!parsed.success) return undefined;
   const wire = parsed.data;
   switch (wire[0]) {
@@ -90,7 +90,7 @@ function decode(bytes: Uint8Array): News | undefined {
   }
 }
 
-/** Bytes from outside that need not be CBOR. */
+/** Decodes untrusted bytes, or returns undefined if they are not valid CBOR. */
 export function decodeOrUndefined(bytes: Uint8Array): unknown {
   try {
     return decodeCbor(bytes);
