@@ -2,38 +2,41 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import { Admitter } from "./admission/admitter.ts";
-import type { HeardBeacon } from "./discovery/beacon.ts";
+import type { ReceivedBeacon } from "./discovery/beacon.ts";
 import type { BeaconSender } from "./discovery/beacon-sender.ts";
 import { diagnose, type FormationContext } from "./context.ts";
 import { EpochBallot } from "./paxos/epoch.ts";
-import { dissolutionOf, openOwnFarewell } from "./merge/farewell.ts";
+import { dissolutionOf, openOwnDissolutionNotice } from "./merge/dissolution.ts";
 import type { FormationInput, RevocationDecision } from "./formation-interface.ts";
 import { recordName } from "./records/frame.ts";
 import type { GenesisBallot } from "./paxos/genesis.ts";
-import { Greeter } from "./discovery/greeter.ts";
+import { BeaconResponder } from "./discovery/beacon-responder.ts";
 import { dissolutionKey, ESTABLISHED_KEY, type Ledger, type Statement } from "./records/ledger.ts";
 import { Meetings, type OtherCluster } from "./merge/meetings.ts";
-import { RingKeeper } from "./keyring/ring-keeper.ts";
+import { KeyRingManager } from "./keyring/keyring-manager.ts";
 import type { Epoch } from "./state.ts";
 import type { FormationTopic } from "./topic.ts";
 
-/** What means something to members alone. */
+/** The inputs that apply only to members. */
 export type MemberInput = Exclude<FormationInput, { readonly kind: "wake" | "datagram" }>;
 
-export interface ClusterMemberParts {
+export interface ClusterMemberOptions {
   readonly beacons: BeaconSender;
   readonly genesisBallot: GenesisBallot;
   readonly now: Instant;
 }
 
-/** What a machine does as a member: greets and admits others, keeps ring keys, and has a say in who begins Kubernetes. */
+/**
+ * The behavior of a member: it responds to beacons, admits nodes, manages gossip keys and votes on the
+ * Kubernetes initializer.
+ */
 export class ClusterMember {
   readonly ledger: Ledger;
   readonly #context: FormationContext;
   readonly #admitter: Admitter;
   readonly #epochs: EpochBallot;
-  readonly #ring: RingKeeper;
-  readonly #greeter: Greeter;
+  readonly #ring: KeyRingManager;
+  readonly #responder: BeaconResponder;
   readonly #meetings: Meetings;
   #isEstablishedAnnounced = false;
   #isEndAnnounced = false;
@@ -41,21 +44,21 @@ export class ClusterMember {
   constructor(
     context: FormationContext,
     ledger: Ledger,
-    { beacons, genesisBallot, now }: ClusterMemberParts,
+    { beacons, genesisBallot, now }: ClusterMemberOptions,
   ) {
     this.#context = context;
     this.ledger = ledger;
-    const state = (statement: Statement): void => this.#state(statement);
-    this.#greeter = new Greeter({ context, ledger, beacons, genesisBallot });
-    this.#ring = new RingKeeper(context, ledger, {
+    const publish = (statement: Statement): void => this.#publish(statement);
+    this.#responder = new BeaconResponder({ context, ledger, beacons, genesisBallot });
+    this.#ring = new KeyRingManager(context, ledger, {
       now,
-      state,
-      tell: (address) => beacons.tell(address),
-      notify: (nodeId, address) => this.#greeter.notify(nodeId, address),
+      publish,
+      sendBeacon: (address) => beacons.sendTo(address),
+      notify: (nodeId, address) => this.#responder.notify(nodeId, address),
     });
-    this.#admitter = new Admitter(context, ledger, state);
+    this.#admitter = new Admitter(context, ledger, publish);
     this.#epochs = new EpochBallot(context, ledger, now, (record) =>
-      state({ key: ESTABLISHED_KEY, bytes: record }),
+      publish({ key: ESTABLISHED_KEY, bytes: record }),
     );
     this.#meetings = new Meetings(context, ledger);
   }
@@ -68,7 +71,7 @@ export class ClusterMember {
     return this.#epochs.current;
   }
 
-  /** Whether this machine is a member no longer, and never will be again. */
+  /** Whether this node was permanently removed from the cluster. */
   get isRevoked(): boolean {
     return this.ledger.roster.isRevoked(this.#context.identity.nodeId);
   }
@@ -82,7 +85,7 @@ export class ClusterMember {
     this.#ring.drive(now);
   }
 
-  /** Says what holds now and was not said yet in this process. */
+  /** Emits the effects for established, revoked and dissolved states, each once per process. */
   announce(now: Instant): void {
     const { store, dissolutions, emit } = this.#context;
     const { ledger, isRevoked } = this;
@@ -100,7 +103,7 @@ export class ClusterMember {
   take(input: MemberInput, now: Instant): void {
     switch (input.kind) {
       case "message":
-        return this.#hearMember(input.from, input.topic, input.body, now);
+        return this.#onMemberMessage(input.from, input.topic, input.body, now);
       case "admit":
         return this.#admitter.admit(input.nodeId, input.index);
       case "revoke":
@@ -111,9 +114,9 @@ export class ClusterMember {
         this.#ring.rotate(now);
         return;
       case "standing":
-        return this.#meetings.tell(input.standing, now);
+        return this.#meetings.report(input.standing, now);
       case "dissolve":
-        return this.#state(dissolutionOf(this.#context, this.ledger, input.into));
+        return this.#publish(dissolutionOf(this.#context, this.ledger, input.into));
       case "unknown-ring-key":
         return this.#ring.miss(input, now);
       default:
@@ -121,7 +124,7 @@ export class ClusterMember {
     }
   }
 
-  /** A record from the network. Throws errors that name what is not genuine. */
+  /** Handles a record from the network. Throws if it is invalid. */
   receive(record: Uint8Array, from: Address, now: Instant): void {
     switch (recordName(record)) {
       case "application":
@@ -131,9 +134,9 @@ export class ClusterMember {
       case "ring-handing":
         return this.#ring.receiveHanding(record, from, now);
       case "notice":
-        return this.#state(this.#greeter.openNotice(record));
+        return this.#publish(this.#responder.openNotice(record));
       case "farewell":
-        return this.#hearFarewell(record);
+        return this.#onDissolutionNotice(record);
       case "meeting":
         return this.#meetings.receive(record, now);
       default:
@@ -141,14 +144,14 @@ export class ClusterMember {
     }
   }
 
-  /** Somebody else's beacon. */
-  hear(beacon: HeardBeacon, from: Address, now: Instant): void {
-    this.#greeter.hear(beacon, from, now);
+  /** Handles another node's beacon. */
+  onBeacon(beacon: ReceivedBeacon, from: Address, now: Instant): void {
+    this.#responder.onBeacon(beacon, from, now);
     if (beacon.clusterId === this.ledger.genesis.clusterId)
-      this.#ring.hear(beacon.nodeId, beacon.ringKeyId, from, now);
+      this.#ring.onKeyAnnounced(beacon.nodeId, beacon.ringKeyId, from, now);
   }
 
-  #hearMember(from: NodeId, topic: FormationTopic, body: Uint8Array, now: Instant): void {
+  #onMemberMessage(from: NodeId, topic: FormationTopic, body: Uint8Array, now: Instant): void {
     switch (topic) {
       case "formation/epoch":
         return this.#epochs.receive(from, body, now);
@@ -163,20 +166,20 @@ export class ClusterMember {
     }
   }
 
-  #hearFarewell(record: Uint8Array): void {
-    const farewell = openOwnFarewell(this.#context, this.ledger, record);
-    if (farewell) this.#state({ key: dissolutionKey(farewell.clusterId), bytes: farewell.bytes });
+  #onDissolutionNotice(record: Uint8Array): void {
+    const notice = openOwnDissolutionNotice(this.#context, this.ledger, record);
+    if (notice) this.#publish({ key: dissolutionKey(notice.clusterId), bytes: notice.bytes });
   }
 
-  /** The node is told, too: from the moment it is revoked nobody gossips with it. */
+  /** Also notifies the node directly, because members stop gossiping with it immediately. */
   #revoke(decision: RevocationDecision): void {
     const address = this.#context.peers().find(({ nodeId }) => nodeId === decision.nodeId)?.address;
     this.#admitter.revoke(decision);
-    if (address !== undefined && address !== "") this.#greeter.notify(decision.nodeId, address);
+    if (address !== undefined && address !== "") this.#responder.notify(decision.nodeId, address);
   }
 
-  /** Takes a statement to heart and has it spread; on disk at once, since others will act on it. */
-  #state(statement: Statement | undefined): void {
+  /** Stores and gossips a record. It is persisted immediately, because other nodes will act on it. */
+  #publish(statement: Statement | undefined): void {
     if (!statement) return;
     const { store, emit } = this.#context;
     this.ledger.learn(statement, -Infinity);

@@ -1,50 +1,59 @@
-/** All but the first are times in milliseconds. The defaults suit machines on one LAN; tests shorten them. */
+/** All fields except the first are milliseconds. The defaults suit nodes on one LAN, and tests shorten them. */
 export interface FormationConfig {
-  /** How many servers genesis names at most. */
+  /** The maximum number of servers in the genesis record. */
   readonly maxServers: number;
-  /** Between two beacons of a node that is no member (jittered by a quarter). */
+  /** The beacon interval of a node that is not a member, with 25% jitter. */
   readonly beaconMs: number;
-  /** Between two beacons of a member. */
+  /** The beacon interval of a member. */
   readonly memberBeaconMs: number;
-  /** A candidate not heard for this long is gone. */
+  /** A candidate expires this long after its last beacon. */
   readonly candidateFreshMs: number;
-  /** A machine listens so long for members of a cluster before it has a part in founding one. */
+  /** How long a node listens for an existing cluster before it helps to bootstrap one. */
   readonly listenMs: number;
-  /** How long a node waits for a cluster that it heard and that went silent, for example because its only member reboots. */
+  /**
+   * How long a node waits for a cluster whose beacons have stopped, for example because its only member
+   * reboots.
+   */
   readonly silentClusterMs: number;
   /** How long founders wait for a DHCP lease if none of them has an IPv4 network or a configured address plan. */
   readonly leaseWaitMs: number;
-  /** Without `expect`: the view must be unchanged for this long before genesis. */
+  /** Without `expect`: how long the set of candidates must be stable before genesis. */
   readonly stableViewMs: number;
-  /** Without `expect`: and for this long when this machine sees no other. */
+  /** Without `expect`: the same wait for a node that sees no other. */
   readonly aloneMs: number;
-  /** A ballot waits this long for the last candidates to answer once a quorum did. */
+  /** How long a ballot waits for the remaining candidates once it has a quorum. */
   readonly quorumPatienceMs: number;
-  /** Unanswered ballot messages are sent again after this. */
+  /** The retransmission interval of ballot requests. */
   readonly ballotResendMs: number;
-  /** A ballot that is not decided by then is given up, and tried anew after a random pause. */
+  /** An undecided ballot is abandoned after this time, and retried after a random delay. */
   readonly ballotTimeoutMs: number;
-  /** Longest random pause before a ballot by a node that is not the first in order. */
+  /** The base of the random delay before a node that is not first in order proposes. */
   readonly ballotBackoffMs: number;
-  /** First pause before an application is repeated, to another member; it doubles to `applicationMaxMs`. */
+  /**
+   * The initial delay before a join request is retried with another member. It doubles up to
+   * `applicationMaxMs`.
+   */
   readonly applicationMs: number;
   readonly applicationMaxMs: number;
-  /** An initialiser that was not seen alive for this long is replaced. */
+  /** An initializer that was not seen alive for this long is replaced. */
   readonly initialiserGraceMs: number;
-  /** Between two reports of what a server knows of epochs, until the cluster is established. */
+  /** The interval of a server's bootstrap epoch reports, until the cluster is established. */
   readonly epochReportMs: number;
-  /** After a revocation a server makes another ring key this much later: several are then one rotation. */
+  /** The delay between a revocation and the gossip key rotation, so that several revocations share one rotation. */
   readonly ringFollowMs: number;
-  /** A staged ring key becomes active once all living members hold it, and after this in any case. */
+  /** A staged gossip key becomes active once all live members have it, or at the latest after this time. */
   readonly ringActivateMs: number;
-  /** Older ring keys open messages for so long after a newer one became active here; then they are forgotten. */
+  /**
+   * How long older gossip keys still decrypt after a newer one became active on this node. Then they are
+   * deleted.
+   */
   readonly ringRetireMs: number;
-  /** First pause before a member that lacks a ring key asks again; it doubles to `ringAskMaxMs`. */
+  /** The initial delay before a member requests a missing gossip key again. It doubles up to `ringAskMaxMs`. */
   readonly ringAskMs: number;
   readonly ringAskMaxMs: number;
-  /** What another cluster said of itself counts for so long. */
+  /** How long another cluster's status report stays valid. */
   readonly standingFreshMs: number;
-  /** Changes that need not be on disk before an answer are written this much later, together. */
+  /** Changes that need not be stored before a response are batched and written after this delay. */
   readonly lazyPersistMs: number;
 }
 
@@ -76,11 +85,11 @@ export const DEFAULT_FORMATION_CONFIG: FormationConfig = {
 };
 
 /**
- * The times in which others have to answer, for machines that are so many times slower than usual hardware: there a ballot
- * that is given up too early is given up every time, and nothing is ever founded. What is sent is sent as often.
+ * Multiplies the response timeouts by `timeoutScale`, for slow hardware. Otherwise every ballot could time
+ * out there, and no cluster would ever form. Beacon and report intervals do not change.
  */
-export function patientFormation(patience: number): Partial<FormationConfig> {
-  if (patience === 1) return {};
+export function patientFormation(timeoutScale: number): Partial<FormationConfig> {
+  if (timeoutScale === 1) return {};
   const longer = [
     ...(["candidateFreshMs", "quorumPatienceMs", "ballotResendMs", "ballotTimeoutMs"] as const),
     ...(["ballotBackoffMs", "applicationMs", "initialiserGraceMs", "standingFreshMs"] as const),
@@ -88,8 +97,8 @@ export function patientFormation(patience: number): Partial<FormationConfig> {
   ];
   const { applicationMs, applicationMaxMs } = DEFAULT_FORMATION_CONFIG;
   return {
-    ...Object.fromEntries(longer.map((name) => [name, DEFAULT_FORMATION_CONFIG[name] * patience])),
-    // No ten times fifteen seconds: an answer that was lost would be missed for minutes.
-    applicationMaxMs: Math.max(applicationMaxMs, 2 * applicationMs * patience),
+    ...Object.fromEntries(longer.map((name) => [name, DEFAULT_FORMATION_CONFIG[name] * timeoutScale])),
+    // Not scaled in full: at ten times 15 s, a lost response would cost minutes.
+    applicationMaxMs: Math.max(applicationMaxMs, 2 * applicationMs * timeoutScale),
   };
 }

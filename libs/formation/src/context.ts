@@ -6,7 +6,7 @@ import type { Instant, Rng } from "@cluster-os/std";
 import type { FormationConfig } from "./config.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import type { Diagnostics } from "./diagnostics.ts";
-import type { DissolutionBook } from "./merge/dissolution-book.ts";
+import type { DissolutionStore } from "./merge/dissolution-store.ts";
 import type { FormationEffect } from "./effect.ts";
 import type { JoinKey } from "./admission/join-key.ts";
 import type { JoinKeys } from "./admission/join-keys.ts";
@@ -20,24 +20,27 @@ export interface Peer {
   readonly nodeId: NodeId;
   readonly isAlive: boolean;
   readonly address: Address;
-  /** Holds the authority key, so it can admit. */
+  /** Whether it has the authority key and can therefore admit nodes. */
   readonly isServer: boolean;
-  /** What it says of itself: the key to which secrets for it are sealed, and the newest ring key it holds. */
+  /** From its description: the key for encrypting secrets to it, and its newest gossip key. */
   readonly sealingKey?: Uint8Array | undefined;
   readonly ringKeyId?: number | undefined;
 }
 
-/** What the parts of formation share: who this node is, what it remembers and hears, and where effects go. */
+/**
+ * What the components of formation share: this node's identity, its stored and observed state, and the effect
+ * sink.
+ */
 export interface FormationContext {
   readonly identity: Identity;
   readonly wireguardKey: Uint8Array;
   readonly sealing: AgreementKey;
-  /** From the given file: what this machine founds and applies with. */
+  /** The configured key, with which this node bootstraps or joins a cluster. */
   readonly joinKey: JoinKey;
-  /** That one, and what a member knows besides. */
+  /** The configured key plus, on a member, the cluster's newest. */
   readonly joinKeys: JoinKeys;
   readonly expect: number | undefined;
-  /** Where this machine stands, if its file says so. */
+  /** This node's zone, if configured. */
   readonly zone: string | undefined;
   readonly serverLimits: () => ServerLimits;
   readonly release?: Release;
@@ -46,21 +49,21 @@ export interface FormationContext {
   readonly config: FormationConfig;
   readonly rules: FormationRules;
   readonly store: NodeStore;
-  readonly dissolutions: DissolutionBook;
+  readonly dissolutions: DissolutionStore;
   readonly neighbours: Neighbours;
   readonly diagnostics: Diagnostics;
   readonly lanSubnets: () => readonly string[];
   readonly routedSubnets: () => readonly string[];
   /** The address plan in this node's config file. */
   readonly addressPlan: AddressPlan | undefined;
-  /** Where others may be, besides those that are heard. */
+  /** Configured addresses of other nodes, in addition to the discovered ones. */
   readonly seeds: readonly Address[];
-  /** The other members; empty before this node is one. */
+  /** The other members. Empty until this node is a member. */
   readonly peers: () => readonly Peer[];
   readonly emit: (effect: FormationEffect) => void;
 }
 
-/** Announces a condition when it begins. */
+/** Records a condition, and emits it if it is new. */
 export function diagnose(
   context: FormationContext,
   diagnostic: Diagnostic,

@@ -1,28 +1,31 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 
-/** Something a person may want to know. Each kind carries what names it; `describeDiagnostic` makes the sentence. */
+/** A condition to report to the administrator. `describeDiagnostic` turns it into a message. */
 export type Diagnostic =
-  /** Machines with another join key are on this LAN. */
+  /** Nodes with another join key are on this LAN. */
   | { readonly kind: "foreign-tag"; readonly nodeId: NodeId }
-  /** One identity is live on two machines: a cloned disk. */
+  /** Two hosts run with the same identity, because a disk was cloned. */
   | { readonly kind: "duplicate-identity"; readonly nodeId: NodeId; readonly address: string }
-  /** This machine and another run with one identity, and this one gave way. */
+  /** Another host runs with this node's identity, and this one has stopped. */
   | { readonly kind: "identity-yielded"; readonly address: string }
-  /** Candidates wait for different numbers of machines; the larger one counts. */
+  /** Candidates expect different numbers of founders. The larger number applies. */
   | { readonly kind: "expect-mismatch"; readonly own: number; readonly other: number }
-  /** This machine has no join key: someone must approve it. */
+  /** This node has no join key, so an administrator must approve it. */
   | { readonly kind: "no-join-key" }
   /** Another cluster uses the same join key on this LAN. */
   | { readonly kind: "other-cluster"; readonly clusterId: string }
-  /** The genesis record's secrets for this machine do not open: its sealing key was replaced. */
+  /** This node cannot decrypt its secrets in the genesis record, because its sealing key was replaced. */
   | { readonly kind: "secrets-do-not-open" }
-  /** The initialiser is gone and a server that joined it may not vote: it must come back, or a person decides. */
+  /**
+   * The initializer is down, and a server that joined it may not vote. It must return, or an administrator
+   * must decide.
+   */
   | { readonly kind: "initialiser-lost"; readonly initialiser: NodeId; readonly epoch: number }
   /** No address plan avoids the networks that the founders are on. */
   | { readonly kind: "no-address-plan"; readonly reason: string }
   /** The founders' config files have different address plans. */
   | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
-  /** None of the nodes that could found a cluster may run its control plane. */
+  /** None of the nodes that could bootstrap a cluster may run its control plane. */
   | { readonly kind: "no-eligible-server"; readonly isOptedOut: boolean }
   /** A member, or a node with the join key, shares no gossip version with this node. */
   | { readonly kind: "incompatible-version"; readonly nodeId: NodeId; readonly version: string }
@@ -31,7 +34,7 @@ export type Diagnostic =
   /** This node's cluster dissolved into another one. */
   | { readonly kind: "dissolved"; readonly into: string };
 
-/** What it is, and the way out, in a sentence or two. */
+/** Explains a condition and its remedy in a sentence or two. */
 export function describeDiagnostic(diagnostic: Diagnostic): string {
   switch (diagnostic.kind) {
     case "foreign-tag":

@@ -1,35 +1,38 @@
 import type { Instant } from "@cluster-os/std";
 import type { Diagnostic } from "./diagnostic.ts";
 
-/** A condition that was not reported again for this long holds no more. */
-const HOLDS_FOR_MS = 60_000;
+/** A condition expires if it is not reported again within this time. */
+const EXPIRY_MS = 60_000;
 const MAX_CONDITIONS = 100;
 
-/** The conditions that hold now. Each is announced when it begins, not each time it is noticed. */
+/** The active conditions. Each is announced once when it starts, not each time that it is observed. */
 export class Diagnostics {
-  readonly #held = new Map<string, { readonly diagnostic: Diagnostic; readonly until: Instant }>();
+  readonly #active = new Map<string, { readonly diagnostic: Diagnostic; readonly until: Instant }>();
 
-  /** Says whether the condition is new and so to be announced. `isLasting` ones hold for the life of the process. */
+  /**
+   * Records a condition and returns whether it is new. With `isLasting`, it stays active until the process
+   * exits.
+   */
   note(diagnostic: Diagnostic, now: Instant, isLasting = false): boolean {
     this.#expire(now);
     const name = nameOf(diagnostic);
-    const isNew = !this.#held.has(name);
-    if (isNew && this.#held.size >= MAX_CONDITIONS) return false;
-    this.#held.set(name, { diagnostic, until: isLasting ? Infinity : now + HOLDS_FOR_MS });
+    const isNew = !this.#active.has(name);
+    if (isNew && this.#active.size >= MAX_CONDITIONS) return false;
+    this.#active.set(name, { diagnostic, until: isLasting ? Infinity : now + EXPIRY_MS });
     return isNew;
   }
 
   list(now: Instant): readonly Diagnostic[] {
     this.#expire(now);
-    return [...this.#held.values()].map(({ diagnostic }) => diagnostic);
+    return [...this.#active.values()].map(({ diagnostic }) => diagnostic);
   }
 
   #expire(now: Instant): void {
-    for (const [name, { until }] of this.#held) if (until < now) this.#held.delete(name);
+    for (const [name, { until }] of this.#active) if (until < now) this.#active.delete(name);
   }
 }
 
-/** What makes two conditions the same one: the kind and whom it is about. */
+/** Returns a condition's deduplication key: its kind and its subject. */
 function nameOf(diagnostic: Diagnostic): string {
   switch (diagnostic.kind) {
     case "foreign-tag":

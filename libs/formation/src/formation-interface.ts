@@ -3,7 +3,7 @@ import type { Address } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import type { FormationContext } from "./context.ts";
 import type { OwnStanding } from "./merge/meetings.ts";
-import type { MissingKey } from "./keyring/ring-keeper.ts";
+import type { MissingKey } from "./keyring/keyring-manager.ts";
 import type { FormationTopic } from "./topic.ts";
 
 export type FormationOptions = Omit<
@@ -13,12 +13,12 @@ export type FormationOptions = Omit<
   readonly now: Instant;
 };
 
-/** That a node is revoked, as the Kubernetes API has it: every server signs the very same record of it. */
+/** A revocation as stored in the Kubernetes API. Every server signs an identical record from it. */
 export interface RevocationDecision {
   readonly nodeId: NodeId;
-  /** Unix milliseconds. Now, if left out. */
+  /** Unix milliseconds. Default: now. */
   readonly revokedAt?: number;
-  /** IDs of the join keys that admit nobody unattended any more. None, if left out. */
+  /** The IDs of the join keys that no longer admit nodes without approval. Default: none. */
   readonly retiredJoinKeys?: readonly string[];
 }
 
@@ -40,19 +40,19 @@ export type FormationInput =
   | { readonly kind: "dissolve"; readonly into: string }
   | ({ readonly kind: "unknown-ring-key" } & MissingKey);
 
-/** What `status` shows of how this machine looks for others. */
+/** The discovery statistics that `status` shows. */
 export interface Discovery {
-  /** Answers to single machines included. */
+  /** Includes unicast responses. */
   readonly beaconsSent: number;
-  /** Genuine ones of other machines, whatever their join key. */
+  /** Valid beacons from other nodes, with any join key. */
   readonly beaconsHeard: number;
-  /** Milliseconds since the last of them; absent if there was none. */
+  /** Milliseconds since the last such beacon. Absent if there was none. */
   readonly silentForMs?: number;
-  /** Machines that are heard and say that they hear nobody. */
+  /** The number of visible nodes that report that they see no other node. */
   readonly unheardBy: number;
 }
 
-/** Beacons sent, beacons of others heard, those of them with another join key, and messages refused. */
+/** Beacons sent, beacons received from other nodes, those with another join key, and rejected messages. */
 export interface FormationCounters {
   readonly sent: number;
   readonly heard: number;

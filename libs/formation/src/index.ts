@@ -1,6 +1,6 @@
 /**
- * From strangers on a LAN to members of one cluster: beacons, genesis by ballot, applications; and which machine begins
- * Kubernetes. NodeProtocol composes it with membership into what one node runs.
+ * Turns hosts on a LAN into members of one cluster: beacons, the genesis ballot, join requests and the choice
+ * of the Kubernetes initializer. NodeProtocol combines this with membership into one node's whole protocol.
  */
 export { DEFAULT_FORMATION_CONFIG, patientFormation, type FormationConfig } from "./config.ts";
 export { describeDiagnostic, type Diagnostic } from "./diagnostic.ts";

@@ -2,19 +2,22 @@ import { compareText } from "@cluster-os/std";
 import type { Accepted, AcceptorState, Ballot } from "./paxos/ballot-message.ts";
 
 /**
- * The few decisions that safety rests on, in one place. Production uses {@link SAFE_RULES}; the simulator replaces one
- * at a time to show that breaking it is noticed.
+ * The decisions that safety depends on. Production uses {@link SAFE_RULES}. The simulator breaks one at a
+ * time to verify that it detects the fault.
  */
 export interface FormationRules {
-  /** How many of `electorate` machines must answer: any two such sets share a machine. */
+  /** Returns how many of `electorate` nodes must respond, so that any two quorums share a node. */
   readonly quorum: (electorate: number) => number;
   /** Whether an acceptor may promise this ballot. */
   readonly mayPromise: (state: AcceptorState, ballot: Ballot) => boolean;
   /** Whether an acceptor may accept a value under this ballot. */
   readonly mayAccept: (state: AcceptorState, ballot: Ballot) => boolean;
-  /** What a proposer must propose, given what those who promised had accepted; undefined leaves it free. */
+  /**
+   * Returns the value that a proposer must keep, given the accepted values in the promises. Undefined leaves
+   * it free.
+   */
   readonly valueToKeep: (accepted: readonly Accepted[]) => Accepted | undefined;
-  /** Whether a server that joined Kubernetes under `joined` may vote for a later epoch. */
+  /** Whether a server that joined Kubernetes in epoch `joined` may vote for `epoch`. */
   readonly mayVote: (vote: { readonly epoch: number; readonly joined: number | undefined }) => boolean;
   /** Whether a server that voted for epoch `voted` may still count as having joined `epoch`. */
   readonly mayJoin: (join: { readonly epoch: number; readonly voted: number }) => boolean;

@@ -5,39 +5,42 @@ import { z } from "zod";
 import { Bytes } from "./records/fields.ts";
 import { AcceptorState } from "./paxos/ballot-message.ts";
 
-/** Which machine begins Kubernetes, in which attempt. */
+/** A bootstrap epoch, and the node that initializes Kubernetes in it. */
 export const Epoch = z.object({ epoch: z.int().min(0), initialiser: NodeId });
 export type Epoch = z.infer<typeof Epoch>;
 
 const EpochState = z.object({
-  /** The newest epoch known to be decided; undefined before genesis. */
+  /** The newest epoch known to be decided. Undefined before genesis. */
   current: Epoch.optional(),
-  /** The epoch this server joined Kubernetes under. */
+  /** The epoch in which this server joined Kubernetes. */
   joined: z.int().min(0).optional(),
-  /** The highest epoch this server voted for. */
+  /** The highest epoch that this server voted for. */
   voted: z.int().min(0),
   /** The ballots on the epochs after the current one, by epoch. */
   ballots: z.array(z.tuple([z.int().min(1), AcceptorState])),
 });
 
-/** Everything a node remembers across restarts. It holds secrets: it is kept 0600 and never sent. */
+/** The state that a node persists across restarts. It contains secrets, so it has mode 0600 and is never sent. */
 export const NodeState = z.object({
   version: z.literal(1),
-  /** Counts starts of the process; gossip's nonces rest on it. */
+  /** The number of process starts. Gossip nonces depend on it. */
   bootCounter: z.int().min(0),
-  /** The most unformed machines seen at once, this one included. */
+  /** The largest number of candidates seen at once, including this node. */
   seenCount: z.int().min(1),
   genesisBallot: AcceptorState,
-  /** The genesis record this node knows. Who ever held one founds no other. */
+  /** The known genesis record. A node that has one never bootstraps another cluster. */
   genesis: Bytes.optional(),
   /** Empty until this node is admitted. */
   ringKeys: z.array(RingKey),
-  /** The authority's records of them, and of the newest. */
+  /** The authority's records of these keys and of the newest key. */
   ringRecords: z.array(Bytes),
   authoritySeed: Bytes.optional(),
-  /** The record of the join key in force, if there was a rotation. */
+  /** The record of the current join key, if there was a rotation. */
   joinKey: Bytes.optional(),
-  /** The key that was in force in a cluster that dissolved. It stands for the given one of this ID, which others may not know any more. */
+  /**
+   * A dissolved cluster's last join key. It replaces the configured key with ID `insteadOf`, which others may
+   * no longer know.
+   */
   inheritedJoinKey: z.object({ insteadOf: z.string(), key: Bytes }).optional(),
   /** The newest entry of the audit log. */
   auditHead: Bytes.optional(),
@@ -45,18 +48,18 @@ export const NodeState = z.object({
   revocations: z.array(Bytes),
   epochs: EpochState,
   established: Bytes.optional(),
-  /** The newest record of who runs the control plane. */
+  /** The newest record of the control-plane servers. */
   roles: Bytes.optional(),
-  /** Records of clusters that dissolved. Who was in one founds no other. */
+  /** Records of dissolved clusters. A former member of one never bootstraps another cluster. */
   dissolutions: z.array(Bytes).default([]),
-  /** This node founded its cluster with a version that replaces unfit servers. */
+  /** This node bootstrapped its cluster with a version that replaces unfit servers. */
   replacesUnfitServers: z.boolean().optional(),
-  /** Where other members were last reached. */
+  /** The last known addresses of other members. */
   peers: z.array(z.tuple([NodeId, z.string()])),
 });
 export type NodeState = z.infer<typeof NodeState>;
 
-/** The remembered state cannot be used. */
+/** The stored state is unusable. */
 export class NodeStateError extends Error {
   override readonly name = "NodeStateError";
 }
@@ -79,7 +82,10 @@ export function encodeNodeState(state: NodeState): Uint8Array {
   return encodeCbor(state);
 }
 
-/** The state of a first boot for undefined. A damaged state is refused: forgetting a promise could found two clusters. */
+/**
+ * Decodes the state, or returns the initial one for undefined. Throws if it is damaged: a lost promise could
+ * create two clusters.
+ */
 export function decodeNodeState(bytes: Uint8Array | undefined): NodeState {
   if (!bytes) return FIRST_STATE;
   try {
@@ -97,13 +103,13 @@ export function decodeNodeState(bytes: Uint8Array | undefined): NodeState {
   }
 }
 
-/** The counter is four bytes of a nonce. */
+/** The counter takes four bytes of a nonce. */
 const MAX_BOOT_COUNTER = 2 ** 32 - 1;
 
 /**
- * What a process that starts remembers, with this start counted before its first message leaves: nonces of gossip begin with the count.
- * On first boot it begins at the wall clock's seconds, so that a node that lost its state, but not its identity, repeats no nonce.
- * Throws a NodeStateError when `bytes` are damaged.
+ * Loads the state and increments the boot counter, which must happen before the first message because gossip
+ * nonces start with it. On first boot the counter starts at the wall clock's seconds, so a node that lost its
+ * state but kept its identity repeats no nonce. Throws a NodeStateError if `bytes` are damaged.
  */
 export function openNodeStore(bytes: Uint8Array | undefined, wallTime: () => number): NodeStore {
   const store = new NodeStore(decodeNodeState(bytes));
@@ -112,7 +118,7 @@ export function openNodeStore(bytes: Uint8Array | undefined, wallTime: () => num
   return store;
 }
 
-/** The state in memory, and whether the disk is behind. */
+/** The state in memory. It tracks when changes must be written to disk. */
 export class NodeStore {
   #state: NodeState;
   #isUrgent = false;
@@ -126,12 +132,15 @@ export class NodeStore {
     return this.#state;
   }
 
-  /** Whether this node may have a part in founding a cluster: it never was in one. */
-  get mayFound(): boolean {
+  /** Whether this node may help to bootstrap a cluster, which requires that it never was in one. */
+  get mayBootstrap(): boolean {
     return this.#state.genesis === undefined && this.#state.dissolutions.length === 0;
   }
 
-  /** Forgets the cluster, but not that there was one, nor how often this node started, nor by which key it finds another one. */
+  /**
+   * Resets the state. Keeps only the dissolutions, the boot counter and the join key for finding the next
+   * cluster.
+   */
   forgetCluster(inheritedJoinKey = this.#state.inheritedJoinKey): void {
     const { bootCounter, dissolutions } = this.#state;
     this.#state = {
@@ -142,18 +151,18 @@ export class NodeStore {
     this.#isUrgent = true;
   }
 
-  /** When changes that can wait are due. */
+  /** When the next write is due. */
   get wakeAt(): Instant {
     return this.#isUrgent ? -Infinity : this.#lazyAt;
   }
 
-  /** Something others will rely on: on disk before anything else leaves this step. */
+  /** Makes a change that other nodes rely on. It is persisted before any other effect of this step. */
   change(fields: Partial<NodeState>): void {
     this.#state = { ...this.#state, ...fields };
     this.#isUrgent = true;
   }
 
-  /** Something that would be learnt again: on disk by `at`. */
+  /** Makes a change that could be learned again if lost. It is persisted by `at`. */
   changeLazily(fields: Partial<NodeState>, at: Instant): void {
     this.#state = { ...this.#state, ...fields };
     this.#lazyAt = Math.min(this.#lazyAt, at);
@@ -163,7 +172,7 @@ export class NodeStore {
     this.change({ epochs: { ...this.#state.epochs, ...fields } });
   }
 
-  /** The bytes to persist now, if any are due. */
+  /** Returns the bytes to persist, if a write is due. */
   takeDue(now: Instant): Uint8Array | undefined {
     if (!this.#isUrgent && now < this.#lazyAt) return undefined;
     this.#isUrgent = false;

@@ -5,7 +5,7 @@ const TOPICS = [
   "formation/standing",
 ] as const;
 
-/** Topics of messages between members that belong to formation; the app's own do not begin so. */
+/** The topics of formation's messages between members. The app's topics must not use this prefix. */
 export type FormationTopic = (typeof TOPICS)[number];
 
 export function isFormationTopic(topic: string): topic is FormationTopic {

@@ -5,19 +5,19 @@ import { DEFAULT_FORMATION_CONFIG, patientFormation } from "../src/config.ts";
 import { Beacon } from "../src/discovery/beacon.ts";
 import { unframe } from "../src/records/frame.ts";
 import { Lan } from "./support/protocols.ts";
-import { JOIN_KEY, World, type MachineOptions } from "./support/world.ts";
+import { JOIN_KEY, World, type TestNodeOptions } from "./support/world.ts";
 
 const { leaseWaitMs } = DEFAULT_FORMATION_CONFIG;
 const PLAN = { mesh: "172.20.0.0/20", pods: "10.16.0.0/12", services: "172.21.0.0/24" };
 const OTHER = { ...PLAN, mesh: "172.19.0.0/20" };
 
-/** Founds a cluster in virtual time. */
-function found(founders: readonly MachineOptions[]) {
+/** Bootstraps a cluster in virtual time. */
+function found(founders: readonly TestNodeOptions[]) {
   const world = new World();
-  const machines = founders.map((options) => world.add({ expect: founders.length, ...options }));
-  world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined));
-  const plan = machines[0]!.formation.ledger!.genesis.payload.addressPlan;
-  return { world, machines, plan };
+  const nodes = founders.map((options) => world.add({ expect: founders.length, ...options }));
+  world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined));
+  const plan = nodes[0]!.formation.ledger!.genesis.payload.addressPlan;
+  return { world, nodes, plan };
 }
 
 describe("the address plan of a new cluster", () => {
@@ -48,12 +48,12 @@ describe("the address plan of a new cluster", () => {
   it("waits for a lease from the moment that the link is up", () => {
     const world = new World();
     world.isLinked = () => false;
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3, lanSubnets: [] }));
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3, lanSubnets: [] }));
     world.run(2 * leaseWaitMs);
     world.isLinked = () => true;
     world.run(leaseWaitMs - 1_000);
-    expect(machines[0]!.clusterId).to.equal(undefined);
-    world.runUntil(() => machines[0]!.clusterId !== undefined, 3_000);
+    expect(nodes[0]!.clusterId).to.equal(undefined);
+    world.runUntil(() => nodes[0]!.clusterId !== undefined, 3_000);
   });
 
   it("waits longer on slow hardware", () => {
@@ -61,7 +61,7 @@ describe("the address plan of a new cluster", () => {
   });
 
   for (const at of [0, 1, 2]) {
-    const only = (options: MachineOptions) =>
+    const only = (options: TestNodeOptions) =>
       [0, 1, 2].map((one) => ({ lanSubnets: [], ...(one === at && options) }));
 
     it(`does not wait if founder ${at} has a lease, and avoids its routes`, () => {
@@ -77,18 +77,18 @@ describe("the address plan of a new cluster", () => {
     });
 
     it(`is the most common one if founder ${at} has another, and the conflict is reported`, () => {
-      const { world, machines, plan } = found(
+      const { world, nodes, plan } = found(
         [0, 1, 2].map((one) => ({ addressPlan: one === at ? OTHER : PLAN })),
       );
       expect(plan).to.deep.equal(PLAN);
-      for (const { formation } of machines)
+      for (const { formation } of nodes)
         expect(formation.diagnostics(world.now).map(({ kind }) => kind)).to.include("address-plan-conflict");
     });
   }
 
-  it("travels in beacon fields that older versions can ignore", () => {
-    const machine = new World().add({ addressPlan: PLAN, routedSubnets: ["10.0.0.0/8"] });
-    const record = unframe(machine.of("multicast")[0]!.bytes)!;
+  it("is sent in beacon fields that older versions can ignore", () => {
+    const node = new World().add({ addressPlan: PLAN, routedSubnets: ["10.0.0.0/8"] });
+    const record = unframe(node.of("multicast")[0]!.bytes)!;
     const older = Beacon.omit({ addressPlan: true, routedSubnets: true });
     const { payload, signer } = openRecord({ name: "beacon", version: 1, payload: older }, record);
     const { mac, ...covered } = payload;

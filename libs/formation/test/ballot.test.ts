@@ -26,7 +26,7 @@ describe("acceptor", () => {
     expect(ask(state, prepare(2)).answer.kind).to.equal("promise");
   });
 
-  it("rejects a lower one and says which it promised", () => {
+  it("rejects a lower ballot and reports the promised one", () => {
     const { state } = ask({}, prepare(2));
     expect(ask(state, prepare(1)).answer).to.deep.equal({
       kind: "reject",
@@ -42,7 +42,7 @@ describe("acceptor", () => {
     expect(ask(state, prepare(1, 3)).answer.kind).to.equal("promise");
   });
 
-  it("tells what it accepted to whom it promises next", () => {
+  it("reports its accepted value in the next promise", () => {
     const { state } = ask({}, accept(1, 7));
     const { answer } = ask(state, prepare(2));
     expect(answer).to.deep.include({
@@ -53,7 +53,7 @@ describe("acceptor", () => {
 });
 
 describe("proposal", () => {
-  it("needs a majority of the largest electorate that anyone reports", () => {
+  it("needs a majority of the largest reported electorate", () => {
     const proposal = new Proposal({ ballot: ballot(1), electorate: 3, rules: SAFE_RULES });
     proposal.count(node(1), { kind: "promise", ballot: ballot(1), electorate: 3 });
     proposal.count(node(1), { kind: "promise", ballot: ballot(1), electorate: 3 });
@@ -80,13 +80,13 @@ describe("proposal", () => {
 
 describe("single-decree Paxos", () => {
   /*
-   * A few proposers and acceptors whose requests and answers arrive in any order, any number of times or never; acceptors restart at
-   * will (their state is on disk, so a restart changes nothing). Whatever happens, one value at most is decided.
+   * A few proposers and acceptors whose messages arrive in any order, any number of times or never. Acceptors
+   * may restart, which changes nothing because their state is on disk.
    */
   const COUNT = 5;
   const event = fc.record({ proposer: fc.nat(2), acceptor: fc.nat(COUNT - 1), isFresh: fc.boolean() });
 
-  it("decides one value at most, whatever is lost, doubled or late", () => {
+  it("decides at most one value despite lost, duplicated or late messages", () => {
     fc.assert(
       fc.property(fc.array(event, { minLength: 20, maxLength: 120 }), (events) => {
         const acceptors: AcceptorState[] = Array.from({ length: COUNT }, () => ({}));

@@ -10,7 +10,7 @@ const changesOf = (node: ProtocolNode, nodeId: string): readonly string[] =>
     .filter(({ member }) => member.nodeId === nodeId)
     .map(({ member }) => member.status);
 
-/** Three members, and a copy of the third one's disk that is started in another machine `afterMs` later. */
+/** Starts three members and, `afterMs` later, another host with a copy of the third one's disk. */
 function cloned(afterMs: number, { restartsOriginal = false } = {}) {
   const lan = new Lan(3);
   const [first, second, original] = [lan.add(), lan.add(), lan.add()];
@@ -22,12 +22,12 @@ function cloned(afterMs: number, { restartsOriginal = false } = {}) {
   return { lan, first, second, original, copy };
 }
 
-describe("one identity on two machines", () => {
+describe("one identity on two hosts", () => {
   for (const [what, options, stays] of [
-    ["the copy, which started last, stays", {}, "copy"],
-    ["of two that started equally often one stays", { restartsOriginal: true }, "either"],
+    ["the copy stays, because it started last", {}, "copy"],
+    ["one stays if the boot counters are equal", { restartsOriginal: true }, "either"],
   ] as const) {
-    it(`is told on both: ${what}, and nobody else sees anything go`, () => {
+    it(`is reported on both without affecting other members: ${what}`, () => {
       const { lan, first, second, original, copy } = cloned(5_000, options);
       lan.run(60_000);
       expect(diagnosticsOf(original)).to.include("duplicate-identity");
@@ -47,7 +47,7 @@ describe("one identity on two machines", () => {
     });
   }
 
-  it("is said for as long as both run", () => {
+  it("is reported for as long as both run", () => {
     const { lan, original, copy } = cloned(5_000);
     lan.run(180_000);
     for (const node of [original, copy]) {
@@ -56,16 +56,16 @@ describe("one identity on two machines", () => {
     }
   });
 
-  it("does not stop a machine whose own former beacons are played back to it", () => {
+  it("does not stop a node whose own earlier beacons are replayed to it", () => {
     const lan = new Lan(3);
     const recorded: Uint8Array[] = [];
     const nodes = [lan.add(), lan.add(), lan.add()];
     const [victim] = nodes as [ProtocolNode];
-    lan.overhear = (bytes, from) => {
+    lan.onSend = (bytes, from) => {
       if (from === victim && bytes[0] === 1) recorded.push(bytes);
     };
     lan.runUntil(() => lan.nodes.every(({ protocol }) => protocol.members().length === 3));
-    lan.overhear = () => {};
+    lan.onSend = () => {};
     victim.start(lan.now);
     lan.run(10_000);
     for (const bytes of recorded) lan.feed(victim, { kind: "datagram", from: "10.0.0.9:8686", bytes });

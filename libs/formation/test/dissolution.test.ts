@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { frame } from "../src/records/frame.ts";
 import { JoinKey, joinKeyId } from "../src/admission/join-key.ts";
 import { signMeeting } from "../src/merge/meeting-record.ts";
-import { signFarewell } from "../src/admission/notice.ts";
+import { signDissolutionNotice } from "../src/admission/notice.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 import { JOIN_KEY } from "./support/world.ts";
 
@@ -16,7 +16,7 @@ interface Met {
   readonly right: ProtocolNode[];
 }
 
-/** Two clusters of two machines that were founded apart, and now hear each other. */
+/** Returns two clusters of two nodes each that formed separately and now see each other. */
 function met({ hasMulticast = true, seeds = [] as readonly string[], leftKey = JOIN_KEY } = {}): Met {
   const lan = new Lan(2);
   lan.hasMulticast = hasMulticast;
@@ -44,14 +44,14 @@ const isDissolved = ({ protocol }: ProtocolNode): boolean =>
 const serverOf = (nodes: readonly ProtocolNode[]): ProtocolNode =>
   nodes.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
 
-/** What an app does once its machine's work is over, and then systemd. */
-function goOver(lan: Lan, node: ProtocolNode): void {
+/** Does what the app and systemd do after a node has stopped its work: forget the cluster and restart. */
+function forgetAndRestart(lan: Lan, node: ProtocolNode): void {
   lan.feed(node, { kind: "forget-cluster" });
-  expect(lan.feed(node, { kind: "wake" }), "a protocol that is over").to.deep.equal([]);
+  expect(lan.feed(node, { kind: "wake" }), "after forget-cluster").to.deep.equal([]);
   node.start(lan.now);
 }
 
-/** Servers admit whoever asks. */
+/** Makes the servers admit every applicant. */
 function admitAll(lan: Lan, servers: readonly ProtocolNode[]): void {
   for (const server of servers)
     for (const { applicant } of server.of("application"))
@@ -64,39 +64,39 @@ function admitAll(lan: Lan, servers: readonly ProtocolNode[]): void {
 }
 
 describe("two clusters that meet", () => {
-  it("hear how the other one stands, on every server, and believe it for a while", () => {
+  it("receive each other's status reports, which expire", () => {
     const { lan, left, right } = met();
-    const [teller, hearer] = [serverOf(left), serverOf(right)];
-    const standingOf = () => hearer.protocol.otherClusters[0]?.standing;
+    const [sender, receiver] = [serverOf(left), serverOf(right)];
+    const standingOf = () => receiver.protocol.otherClusters[0]?.standing;
     expect(standingOf()).to.equal(undefined);
-    lan.feed(teller, { kind: "standing", standing: EMPTY });
+    lan.feed(sender, { kind: "standing", standing: EMPTY });
     lan.runUntil(() => standingOf() !== undefined, 5_000);
-    expect(standingOf()).to.deep.equal({ clusterId: clusterOf(teller), ...EMPTY });
+    expect(standingOf()).to.deep.equal({ clusterId: clusterOf(sender), ...EMPTY });
     lan.runUntil(() => standingOf() === undefined, 30_000);
-    expect(hearer.protocol.otherClusters).to.deep.equal([{ clusterId: clusterOf(teller) }]);
+    expect(receiver.protocol.otherClusters).to.deep.equal([{ clusterId: clusterOf(sender) }]);
   });
 
-  it("do so where groups are filtered, too, by the seeds that were not there when they were founded", () => {
+  it("exchange reports without multicast, through seeds that were unreachable during bootstrap", () => {
     const { lan, left, right } = met({ hasMulticast: false, seeds: ["10.0.0.1:8686", "10.0.0.3:8686"] });
-    const [teller, hearer] = [serverOf(left), serverOf(right)];
-    lan.feed(teller, { kind: "standing", standing: EMPTY });
-    lan.runUntil(() => hearer.protocol.otherClusters[0]?.standing !== undefined, 5_000);
+    const [sender, receiver] = [serverOf(left), serverOf(right)];
+    lan.feed(sender, { kind: "standing", standing: EMPTY });
+    lan.runUntil(() => receiver.protocol.otherClusters[0]?.standing !== undefined, 5_000);
   });
 
-  it("believe neither who has another join key nor another cluster's key", () => {
+  it("reject reports with another join key or another cluster's signature", () => {
     const { lan, left, right } = met();
-    const [teller, hearer] = [serverOf(left), serverOf(right)];
-    const key = signingKeyFromSeed(teller.protocol.authoritySeed!);
-    const genuine = signStanding(teller.protocol.genesis!, EMPTY, key);
+    const [sender, receiver] = [serverOf(left), serverOf(right)];
+    const key = signingKeyFromSeed(sender.protocol.authoritySeed!);
+    const genuine = signStanding(sender.protocol.genesis!, EMPTY, key);
     const forged = signStanding(
-      teller.protocol.genesis!,
+      sender.protocol.genesis!,
       EMPTY,
-      signingKeyFromSeed(hearer.protocol.authoritySeed!),
+      signingKeyFromSeed(receiver.protocol.authoritySeed!),
     );
     const tell = (standing: Uint8Array, joinKey: Uint8Array) => {
-      const bytes = frame(signMeeting(standing, teller.identity, new JoinKey(joinKey))!);
-      lan.feed(hearer, { kind: "datagram", from: teller.address, bytes });
-      return hearer.protocol.otherClusters[0]?.standing;
+      const bytes = frame(signMeeting(standing, sender.identity, new JoinKey(joinKey))!);
+      lan.feed(receiver, { kind: "datagram", from: sender.address, bytes });
+      return receiver.protocol.otherClusters[0]?.standing;
     };
     expect(tell(genuine, new Uint8Array(32).fill(9))).to.equal(undefined);
     expect(tell(forged, JOIN_KEY)).to.equal(undefined);
@@ -105,15 +105,15 @@ describe("two clusters that meet", () => {
 });
 
 describe("a cluster that dissolves", () => {
-  it("is left by all its members, who join the other one and found none", () => {
+  it("loses all its members to the other cluster, and they bootstrap no new one", () => {
     const { lan, left, right } = met();
     const home = clusterOf(right[0]!)!;
     const former = clusterOf(left[0]!)!;
     lan.feed(serverOf(left), { kind: "dissolve", into: home });
     lan.runUntil(() => left.every(isDissolved), 5_000);
-    // One after the other: who is still in it does not bring the first one back.
+    // One at a time, to show that a remaining member does not bring the first one back.
     for (const node of left) {
-      goOver(lan, node);
+      forgetAndRestart(lan, node);
       lan.run(5_000);
       expect(clusterOf(node)).to.equal(undefined);
     }
@@ -121,31 +121,31 @@ describe("a cluster that dissolves", () => {
       admitAll(lan, right);
       return lan.nodes.every((node) => clusterOf(node) === home);
     }, 30_000);
-    // For the audit log, and for members that return late.
+    // The record is needed for the audit log and for members that return late.
     lan.runUntil(() => right.every(({ protocol }) => protocol.dissolutions.length === 1), 10_000);
     expect(right[0]!.protocol.dissolutions[0]).to.include({ clusterId: former, into: home });
     expect(lan.latePersists).to.equal(0);
   });
 
-  it("is left by machines whose file has a join key that was retired there: they go on with the one that was in force", () => {
+  it("lets nodes with a retired join key in their config file move with the current one", () => {
     const { lan, left, right } = met({ leftKey: new Uint8Array(32).fill(6) });
     const home = clusterOf(right[0]!)!;
     lan.feed(serverOf(left), { kind: "dissolve", into: home });
     lan.runUntil(() => left.every(isDissolved), 5_000);
-    for (const node of left) goOver(lan, node);
+    for (const node of left) forgetAndRestart(lan, node);
     lan.runUntil(() => {
       admitAll(lan, right);
       return lan.nodes.every((node) => clusterOf(node) === home);
     }, 30_000);
   });
 
-  it("is left by a member that was off meanwhile, too", () => {
+  it("is also left by a member that was offline at the time", () => {
     const { lan, left, right } = met();
     const [server, late] = [serverOf(left), left.find((node) => node !== serverOf(left))!];
     const home = clusterOf(right[0]!)!;
     lan.nodes.splice(lan.nodes.indexOf(late), 1);
     lan.feed(server, { kind: "dissolve", into: home });
-    goOver(lan, server);
+    forgetAndRestart(lan, server);
     lan.runUntil(() => {
       admitAll(lan, right);
       return clusterOf(server) === home;
@@ -153,25 +153,25 @@ describe("a cluster that dissolves", () => {
     late.start(lan.now);
     lan.nodes.push(late);
     lan.runUntil(() => isDissolved(late), 30_000);
-    // Cut off here, it begins with the end of its work again, and takes no part meanwhile.
+    // After a restart at this point, it resumes stopping its work and does not participate.
     late.start(lan.now);
     late.effects = [];
     lan.run(1_000);
     expect(isDissolved(late)).to.equal(true);
     expect(late.of("admitted")).to.deep.equal([]);
-    goOver(lan, late);
+    forgetAndRestart(lan, late);
     lan.runUntil(() => {
       admitAll(lan, right);
       return clusterOf(late) === home;
     }, 30_000);
   });
 
-  it("founds nothing where no other cluster is heard, though others would found with it", () => {
+  it("never has its nodes bootstrap a cluster, even with willing candidates", () => {
     const { lan, left, right } = met();
     lan.feed(serverOf(left), { kind: "dissolve", into: clusterOf(right[0]!)! });
     lan.runUntil(() => left.every(isDissolved), 5_000);
     lan.nodes.splice(0, lan.nodes.length, ...left);
-    for (const node of left) goOver(lan, node);
+    for (const node of left) forgetAndRestart(lan, node);
     const newcomer = lan.add();
     lan.run(120_000);
     expect(lan.nodes.map(clusterOf)).to.deep.equal([undefined, undefined, undefined]);
@@ -180,17 +180,17 @@ describe("a cluster that dissolves", () => {
     expect(newcomer.protocol.genesis?.payload.founders).to.have.length(2);
   });
 
-  it("is told of by who was in it alone: a stolen authority key is not enough", () => {
+  it("must be announced by a former member, so a stolen authority key is not enough", () => {
     const { lan, left, right } = met();
     const server = serverOf(left);
     const key = signingKeyFromSeed(server.protocol.authoritySeed!);
     const record = signDissolution(server.protocol.genesis!, { into: clusterOf(right[0]!)! }, key);
-    const farewell = (from: ProtocolNode): boolean => {
-      const bytes = frame(signFarewell(record, from.identity));
+    const notice = (from: ProtocolNode): boolean => {
+      const bytes = frame(signDissolutionNotice(record, from.identity));
       lan.feed(server, { kind: "datagram", from: from.address, bytes });
       return isDissolved(server);
     };
-    expect(farewell(right[0]!)).to.equal(false);
-    expect(farewell(left.find((node) => node !== server)!)).to.equal(true);
+    expect(notice(right[0]!)).to.equal(false);
+    expect(notice(left.find((node) => node !== server)!)).to.equal(true);
   });
 });

@@ -8,7 +8,7 @@ import { RingRequest } from "../src/keyring/ring-message.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/records.md"), "utf8");
 
-describe("the reference of what nodes sign", () => {
+describe("the records reference page", () => {
   const records: readonly (readonly [string, z.ZodObject])[] = [
     ["beacon 1", Beacon],
     ["applicant 1", Application],
@@ -16,7 +16,7 @@ describe("the reference of what nodes sign", () => {
     ["ring-request 1", RingRequest],
   ];
   for (const [name, { shape }] of records)
-    it(`has every field of ${name}`, () => {
+    it(`lists every field of ${name}`, () => {
       const row = page.split("\n").find((line) => line.startsWith(`| ${name} |`)) ?? "";
       const told = [...row.matchAll(/`([A-Za-z]+)`/g)].map(([, field]) => field);
       expect(told).to.include.members(Object.keys(shape));

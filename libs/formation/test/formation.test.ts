@@ -7,47 +7,47 @@ import { frame } from "../src/records/frame.ts";
 import { openBeacon, signBeacon } from "../src/discovery/beacon.ts";
 import { JoinKey } from "../src/admission/join-key.ts";
 import { JoinKeys } from "../src/admission/join-keys.ts";
-import { World, type Machine } from "./support/world.ts";
+import { World, type TestNode } from "./support/world.ts";
 
-const clustersOf = (machines: readonly Machine[]): Set<string | undefined> =>
-  new Set(machines.map(({ clusterId }) => clusterId));
+const clustersOf = (nodes: readonly TestNode[]): Set<string | undefined> =>
+  new Set(nodes.map(({ clusterId }) => clusterId));
 
 describe("genesis", () => {
-  it("makes one cluster of the machines that were expected", () => {
+  it("creates one cluster from the expected nodes", () => {
     const world = new World();
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3 }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 7_000);
-    expect(clustersOf(machines).size).to.equal(1);
-    const { payload } = machines[0]!.formation.ledger!.genesis;
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 7_000);
+    expect(clustersOf(nodes).size).to.equal(1);
+    const { payload } = nodes[0]!.formation.ledger!.genesis;
     expect(payload.founders.map(({ nodeId }) => nodeId)).to.deep.equal(
-      machines.map(({ nodeId }) => nodeId).sort(compareText),
+      nodes.map(({ nodeId }) => nodeId).sort(compareText),
     );
     expect(payload.founders.map(({ index }) => index)).to.deep.equal([1, 2, 3]);
     expect(payload.servers).to.have.length(3);
-    expect(machines.every(({ store }) => store.state.authoritySeed !== undefined)).to.equal(true);
+    expect(nodes.every(({ store }) => store.state.authoritySeed !== undefined)).to.equal(true);
   });
 
-  it("names no more servers than it may, and gives the authority's key to nobody else", () => {
+  it("respects the server limit, and gives the authority key only to servers", () => {
     const world = new World({ maxServers: 1 });
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3 }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 7_000);
-    const { servers } = machines[0]!.formation.ledger!.genesis.payload;
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 7_000);
+    const { servers } = nodes[0]!.formation.ledger!.genesis.payload;
     expect(servers).to.have.length(1);
-    const holders = machines.filter(({ store }) => store.state.authoritySeed !== undefined);
+    const holders = nodes.filter(({ store }) => store.state.authoritySeed !== undefined);
     expect(holders.map(({ nodeId }) => nodeId)).to.deep.equal(servers);
   });
 
-  it("spreads the servers over the zones that the founders' files name", () => {
+  it("spreads the servers over the founders' configured zones", () => {
     const world = new World();
     const zones = ["a", "a", "a", "a", "b", "c"];
-    const machines = zones.map((zone) => world.add({ expect: 6, zone }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 7_000);
-    const { servers } = machines[0]!.formation.ledger!.genesis.payload;
-    const chosen = servers.map((server) => zones[machines.findIndex(({ nodeId }) => nodeId === server)]);
+    const nodes = zones.map((zone) => world.add({ expect: 6, zone }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 7_000);
+    const { servers } = nodes[0]!.formation.ledger!.genesis.payload;
+    const chosen = servers.map((server) => zones[nodes.findIndex(({ nodeId }) => nodeId === server)]);
     expect(chosen.sort()).to.deep.equal(["a", "b", "c"]);
   });
 
-  it("a beacon with a zone is of the same cluster to a machine that does not know the field", () => {
+  it("keeps a beacon's zone out of the MAC, for versions that do not know the field", () => {
     const joinKey = new JoinKey(new Uint8Array(32).fill(1));
     const identity = generateIdentity(seededRng(1));
     const beacon = {
@@ -67,7 +67,7 @@ describe("genesis", () => {
     expect(heard("a").mac).to.deep.equal(heard().mac);
   });
 
-  describe("of a node that waits for admission while the cluster goes silent", () => {
+  describe("by a node that waits for admission when the cluster stops responding", () => {
     const waiting = () => {
       const world = new World();
       const member = world.add();
@@ -88,75 +88,74 @@ describe("genesis", () => {
       expect(applicant.formation.stage).to.equal("applying");
     });
 
-    it("happens once the cluster stays away", () => {
+    it("happens once the cluster stays offline", () => {
       const { world, member, applicant } = waiting();
       world.runUntil(() => applicant.clusterId !== undefined, 240_000);
       expect(applicant.clusterId).not.to.equal(member.clusterId);
     });
   });
 
-  it("waits for the number that was expected", () => {
+  it("waits for the expected number of nodes", () => {
     const world = new World();
-    const machines = [1, 2].map(() => world.add({ expect: 3 }));
+    const nodes = [1, 2].map(() => world.add({ expect: 3 }));
     world.run(120_000);
-    expect(clustersOf(machines)).to.deep.equal(new Set([undefined]));
-    expect(machines[0]!.formation.candidateCount(world.now)).to.equal(2);
-    expect(machines[0]!.formation.stage).to.equal("searching");
+    expect(clustersOf(nodes)).to.deep.equal(new Set([undefined]));
+    expect(nodes[0]!.formation.candidateCount(world.now)).to.equal(2);
+    expect(nodes[0]!.formation.stage).to.equal("searching");
   });
 
-  it("heeds the largest number that anyone expects, and says that they differ", () => {
+  it("uses the largest expected number", () => {
     const world = new World();
-    const machines = [world.add({ expect: 1 }), world.add({ expect: 3 })];
-    // The first may have founded alone before it heard the second; here both hear each other from the start.
+    const nodes = [world.add({ expect: 1 }), world.add({ expect: 3 })];
+    // The first node would bootstrap alone if it did not see the second. Here they see each other from the
+    // start.
     world.run(20_000);
-    expect(machines[1]!.clusterId).to.equal(undefined);
-    expect(machines[1]!.of("diagnostic").map(({ diagnostic }) => diagnostic.kind)).to.not.include(
-      "foreign-tag",
-    );
+    expect(nodes[1]!.clusterId).to.equal(undefined);
+    expect(nodes[1]!.of("diagnostic").map(({ diagnostic }) => diagnostic.kind)).to.not.include("foreign-tag");
   });
 
-  it("without a number, takes those of a view that stays as it is", () => {
+  it("without expect, waits until the set of candidates is stable", () => {
     const world = new World();
-    const machines = [1, 2].map(() => world.add());
+    const nodes = [1, 2].map(() => world.add());
     world.run(9_000);
-    expect(clustersOf(machines)).to.deep.equal(new Set([undefined]));
-    machines.push(world.add());
+    expect(clustersOf(nodes)).to.deep.equal(new Set([undefined]));
+    nodes.push(world.add());
     world.run(9_000);
-    expect(clustersOf(machines)).to.deep.equal(new Set([undefined]));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 10_000);
-    expect(clustersOf(machines).size).to.equal(1);
-    expect(machines[0]!.formation.ledger!.roster.entries()).to.have.length(3);
+    expect(clustersOf(nodes)).to.deep.equal(new Set([undefined]));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
+    expect(clustersOf(nodes).size).to.equal(1);
+    expect(nodes[0]!.formation.ledger!.roster.entries()).to.have.length(3);
   });
 
-  it("alone, waits longer, and then founds alone, with or without a join key", () => {
+  it("lets a single node bootstrap after a longer wait, with or without a join key", () => {
     for (const joinKey of [undefined, "none" as const]) {
       const world = new World();
-      const machine = world.add(joinKey ? { joinKey } : {});
+      const node = world.add(joinKey ? { joinKey } : {});
       world.run(59_000);
-      expect(machine.clusterId).to.equal(undefined);
+      expect(node.clusterId).to.equal(undefined);
       world.run(2_000);
-      expect(machine.clusterId).to.not.equal(undefined);
+      expect(node.clusterId).to.not.equal(undefined);
     }
   });
 
-  it("goes on when the proposer dies half-way, and it catches up when it returns", () => {
+  it("completes if the proposer dies midway, and the proposer catches up when it returns", () => {
     const world = new World();
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3 }));
-    const proposer = machines.find((machine) => machines.every(({ nodeId }) => nodeId >= machine.nodeId))!;
-    const hasAccepted = ({ store }: Machine): boolean => store.state.genesisBallot.accepted !== undefined;
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
+    const proposer = nodes.find((node) => nodes.every(({ nodeId }) => nodeId >= node.nodeId))!;
+    const hasAccepted = ({ store }: TestNode): boolean => store.state.genesisBallot.accepted !== undefined;
     world.isLinked = (from, to) => to !== proposer || !hasAccepted(from);
-    world.runUntil(() => machines.filter((machine) => machine !== proposer).some(hasAccepted), 10_000);
+    world.runUntil(() => nodes.filter((node) => node !== proposer).some(hasAccepted), 10_000);
     world.stop(proposer);
     world.isLinked = () => true;
-    const others = machines.filter((machine) => machine !== proposer);
+    const others = nodes.filter((node) => node !== proposer);
     world.runUntil(() => others.every(({ clusterId }) => clusterId !== undefined), 30_000);
     world.start(proposer);
     world.runUntil(() => proposer.clusterId !== undefined, 10_000);
-    expect(clustersOf(machines).size).to.equal(1);
+    expect(clustersOf(nodes).size).to.equal(1);
     expect(proposer.formation.ledger!.roster.isFounder(proposer.nodeId)).to.equal(true);
   });
 
-  it("is left alone by machines that find a cluster, however many they are", () => {
+  it("is not attempted by any number of nodes that find a cluster", () => {
     const world = new World();
     const founders = [1, 2].map(() => world.add({ expect: 2 }));
     world.runUntil(() => founders.every(({ clusterId }) => clusterId !== undefined), 10_000);
@@ -166,13 +165,13 @@ describe("genesis", () => {
     expect(late.map(({ formation }) => formation.stage)).to.deep.equal(["applying", "applying", "applying"]);
   });
 
-  it("hands each founder its secrets and nobody else's", () => {
+  it("gives each founder only its own secrets", () => {
     const world = new World();
-    const machines = [1, 2].map(() => world.add({ expect: 2 }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 10_000);
-    const { genesis } = machines[0]!.formation.ledger!;
+    const nodes = [1, 2].map(() => world.add({ expect: 2 }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
+    const { genesis } = nodes[0]!.formation.ledger!;
     const [server, worker] = genesis.payload.founders.map(({ nodeId }) =>
-      machines.find((machine) => machine.nodeId === nodeId)!,
+      nodes.find((node) => node.nodeId === nodeId)!,
     );
     expect(openFounderSecrets(genesis, server!.nodeId, server!.sealing).authoritySeed).to.not.equal(
       undefined,
@@ -181,7 +180,7 @@ describe("genesis", () => {
     expect(() => openFounderSecrets(genesis, server!.nodeId, worker!.sealing)).to.throw("does not open");
   });
 
-  it("is not joined by machines with another join key, which are named once", () => {
+  it("excludes nodes with another join key, and reports them once", () => {
     const world = new World();
     const own = [1, 2].map(() => world.add({ expect: 2 }));
     const foreign = world.add({ expect: 2, joinKey: new Uint8Array(32).fill(6) });
@@ -193,9 +192,9 @@ describe("genesis", () => {
     expect(named[0]!.diagnostic).to.deep.include({ nodeId: foreign.nodeId });
   });
 
-  it("is not swayed by a machine that copied the tag", () => {
+  it("ignores a node that copied the tag", () => {
     const world = new World();
-    const machines = [1, 2].map(() => world.add({ expect: 3 }));
+    const nodes = [1, 2].map(() => world.add({ expect: 3 }));
     const forger = world.add({ joinKey: new Uint8Array(32).fill(9) });
     world.stop(forger);
     const copied = new JoinKey(new Uint8Array(32).fill(9));
@@ -214,34 +213,32 @@ describe("genesis", () => {
           copied,
         ),
       );
-      for (const machine of machines) world.feed(machine, { kind: "datagram", from: forger.address, bytes });
+      for (const node of nodes) world.feed(node, { kind: "datagram", from: forger.address, bytes });
       world.run(500);
     }
-    expect(clustersOf(machines)).to.deep.equal(new Set([undefined]));
-    expect(machines[0]!.formation.candidateCount(world.now)).to.equal(2);
+    expect(clustersOf(nodes)).to.deep.equal(new Set([undefined]));
+    expect(nodes[0]!.formation.candidateCount(world.now)).to.equal(2);
   });
 
-  it("refuses when no address plan avoids the founders' networks", () => {
+  it("does not happen if no address plan avoids the founders' networks", () => {
     const world = new World();
     const everything = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"];
-    const machine = world.add({ expect: 1, lanSubnets: [...everything, "0.0.0.0/0"] });
+    const node = world.add({ expect: 1, lanSubnets: [...everything, "0.0.0.0/0"] });
     world.run(5_000);
-    expect(machine.clusterId).to.equal(undefined);
-    expect(machine.formation.diagnostics(world.now).map(({ kind }) => kind)).to.deep.equal([
-      "no-address-plan",
-    ]);
+    expect(node.clusterId).to.equal(undefined);
+    expect(node.formation.diagnostics(world.now).map(({ kind }) => kind)).to.deep.equal(["no-address-plan"]);
   });
 });
 
-describe("application", () => {
-  function cluster(world: World, count = 3): Machine[] {
-    const machines = Array.from({ length: count }, () => world.add({ expect: count }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 10_000);
-    return machines;
+describe("a join request", () => {
+  function cluster(world: World, count = 3): TestNode[] {
+    const nodes = Array.from({ length: count }, () => world.add({ expect: count }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
+    return nodes;
   }
 
-  /** Lets the servers admit whoever applies, as the app does with indexes from the API. */
-  function admitAll(world: World, servers: readonly Machine[]): void {
+  /** Makes the servers admit every applicant, as the app does with indexes from the API. */
+  function admitAll(world: World, servers: readonly TestNode[]): void {
     const indexes = new Map<string, number>();
     for (const server of servers) {
       for (const { applicant } of server.of("application")) {
@@ -255,7 +252,7 @@ describe("application", () => {
     }
   }
 
-  it("is announced by a server and answered once the node is admitted", () => {
+  it("is reported by a server, which responds once the node is admitted", () => {
     const world = new World();
     const members = cluster(world);
     const newcomer = world.add({ expect: 3 });
@@ -271,7 +268,7 @@ describe("application", () => {
     expect(newcomer.store.state.ringKeys).to.deep.equal(members[0]!.store.state.ringKeys);
   });
 
-  it("is made to the next cluster where the larger one does not answer: it has no majority, or is only played back", () => {
+  it("goes to the next cluster if the larger one does not respond", () => {
     const world = new World();
     const larger = cluster(world);
     world.isLinked = (from, to) => larger.includes(from) === larger.includes(to);
@@ -285,7 +282,7 @@ describe("application", () => {
     expect(newcomer.clusterId).to.equal(smaller[0]!.clusterId);
   });
 
-  it("is passed on by a member that does not serve, and the answer comes back through it", () => {
+  it("is relayed by a worker in both directions", () => {
     const world = new World();
     const members = cluster(world, 2);
     const server = members.find(({ store }) => store.state.authoritySeed)!;
@@ -298,7 +295,7 @@ describe("application", () => {
     expect(newcomer.clusterId).to.equal(server.clusterId);
   });
 
-  it("of a machine without a join key is announced as such, and answered when someone approves", () => {
+  it("without a join key is marked as such, and succeeds after approval", () => {
     const world = new World();
     const members = cluster(world, 1);
     const newcomer = world.add({ joinKey: "none" });
@@ -312,7 +309,7 @@ describe("application", () => {
     world.runUntil(() => newcomer.clusterId !== undefined, 20_000);
   });
 
-  it("of an admitted node that lost the answer is answered by any member", () => {
+  it("from an admitted node that lost its state is handled by any member", () => {
     const world = new World();
     const members = cluster(world, 2);
     const worker = members.find(({ store }) => !store.state.authoritySeed)!;
@@ -329,14 +326,14 @@ describe("application", () => {
     expect(newcomer.formation.ledger!.roster.indexOf(newcomer.nodeId)).to.equal(10);
   });
 
-  it("of a founder that lost its state gives it back its part of the genesis record", () => {
+  it("from a founder that lost its state restores its genesis secrets", () => {
     const world = new World();
     const members = cluster(world, 2);
     const server = members.find(({ store }) => store.state.authoritySeed)!;
     world.stop(server);
     server.disk = undefined;
     world.start(server);
-    // Whatever reaches it first: what was decided, or the answer to its application.
+    // Either the decision or the join response may arrive first.
     world.runUntil(() => server.clusterId !== undefined, 30_000);
     expect(server.store.state.authoritySeed).to.not.equal(undefined);
   });
@@ -344,7 +341,7 @@ describe("application", () => {
   it("is not needed by a member that restarts", () => {
     const world = new World();
     const members = cluster(world);
-    const [first] = members as [Machine];
+    const [first] = members as [TestNode];
     const before = first.clusterId;
     world.stop(first);
     world.isLinked = () => false;
@@ -354,73 +351,69 @@ describe("application", () => {
     expect(first.of("admitted")).to.have.length(1);
   });
 
-  it("goes only to members that hold the join key", () => {
+  it("goes only to members that have the join key", () => {
     const world = new World();
     const stranger = world.add({ joinKey: "none" });
     world.run(61_000);
     expect(stranger.clusterId).to.not.equal(undefined);
-    const machine = world.add({ expect: 2 });
+    const node = world.add({ expect: 2 });
     world.run(20_000);
-    expect(machine.formation.stage).to.equal("searching");
+    expect(node.formation.stage).to.equal("searching");
     expect(stranger.of("application")).to.have.length(0);
   });
 });
 
 describe("a cloned disk", () => {
-  it("is named by both copies and by others, and does not count twice", () => {
+  it("is reported by both copies and by other nodes, and does not count twice", () => {
     const world = new World();
-    const machines = [
-      world.add({ expect: 3 }),
-      world.add({ expect: 3, keysOf: 1 }),
-      world.add({ expect: 3 }),
-    ];
+    const nodes = [world.add({ expect: 3 }), world.add({ expect: 3, keysOf: 1 }), world.add({ expect: 3 })];
     world.run(20_000);
-    expect(clustersOf(machines)).to.deep.equal(new Set([undefined]));
-    for (const machine of machines) {
-      const named = machine
+    expect(clustersOf(nodes)).to.deep.equal(new Set([undefined]));
+    for (const node of nodes) {
+      const named = node
         .of("diagnostic")
         .filter(({ diagnostic }) => diagnostic.kind === "duplicate-identity");
-      expect(named, machine.address).to.have.length(1);
-      expect(named[0]!.diagnostic).to.deep.include({ nodeId: nodeIdOf(publicKeyOf(machines[0]!.nodeId)) });
+      expect(named, node.address).to.have.length(1);
+      expect(named[0]!.diagnostic).to.deep.include({ nodeId: nodeIdOf(publicKeyOf(nodes[0]!.nodeId)) });
     }
   });
 
   it("is not confused with a restart", () => {
     const world = new World();
-    const machines = [world.add({ expect: 3 }), world.add({ expect: 3 })];
+    const nodes = [world.add({ expect: 3 }), world.add({ expect: 3 })];
     for (let restart = 0; restart < 3; restart += 1) {
       world.run(5_000);
-      world.stop(machines[1]!);
-      world.start(machines[1]!);
+      world.stop(nodes[1]!);
+      world.start(nodes[1]!);
     }
     world.run(20_000);
-    expect(machines.flatMap((machine) => machine.of("diagnostic"))).to.deep.equal([]);
+    expect(nodes.flatMap((node) => node.of("diagnostic"))).to.deep.equal([]);
   });
 });
 
-describe("an outsider that recorded a beacon", () => {
+describe("an outsider", () => {
   const OUTSIDER = "10.9.9.9:8686";
 
-  it("of each machine's former start keeps nobody from founding a cluster by sending them again and again", () => {
+  it("cannot prevent bootstrap by replaying beacons of earlier starts", () => {
     const world = new World();
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3 }));
-    const recorded = machines.map((machine) => machine.of("multicast")[0]!.bytes);
-    for (const machine of machines) world.stop(machine);
-    for (const machine of machines) world.start(machine);
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
+    const recorded = nodes.map((node) => node.of("multicast")[0]!.bytes);
+    for (const node of nodes) world.stop(node);
+    for (const node of nodes) world.start(node);
     for (let round = 0; round < 100; round += 1) {
-      for (const [at, machine] of machines.entries())
+      for (const [at, node] of nodes.entries())
         for (const bytes of recorded.toSpliced(at, 1))
-          world.feed(machine, { kind: "datagram", from: OUTSIDER, bytes });
+          world.feed(node, { kind: "datagram", from: OUTSIDER, bytes });
       world.run(200);
     }
-    const [founded] = [...clustersOf(machines)];
+    const [founded] = [...clustersOf(nodes)];
     expect(founded).to.not.equal(undefined);
-    expect(clustersOf(machines).size).to.equal(1);
-    expect(machines.flatMap((machine) => machine.of("diagnostic"))).to.deep.equal([]);
-    expect(machines.flatMap((machine) => machine.of("send")).map(({ to }) => to)).to.not.include(OUTSIDER);
+    expect(clustersOf(nodes).size).to.equal(1);
+    expect(nodes.flatMap((node) => node.of("diagnostic"))).to.deep.equal([]);
+    expect(nodes.flatMap((node) => node.of("send")).map(({ to }) => to)).to.not.include(OUTSIDER);
   });
 
-  it("or signs its own as a member of the cluster, is not gone to meet", () => {
+  it("is not contacted when it claims membership in its own beacons", () => {
     const world = new World();
     const member = world.add({ expect: 1 });
     world.runUntil(() => member.clusterId !== undefined, 10_000);
@@ -438,20 +431,20 @@ describe("an outsider that recorded a beacon", () => {
   });
 });
 
-describe("epochs", () => {
-  function founded(): { world: World; servers: Machine[] } {
+describe("bootstrap epochs", () => {
+  function founded(): { world: World; servers: TestNode[] } {
     const world = new World();
-    const machines = [1, 2, 3].map(() => world.add({ expect: 3 }));
-    world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined), 10_000);
-    const { servers } = machines[0]!.formation.ledger!.genesis.payload;
+    const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
+    world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
+    const { servers } = nodes[0]!.formation.ledger!.genesis.payload;
     return {
       world,
-      servers: servers.map((nodeId) => machines.find((machine) => machine.nodeId === nodeId)!),
+      servers: servers.map((nodeId) => nodes.find((node) => node.nodeId === nodeId)!),
     };
   }
-  const isEstablished = (machine: Machine): boolean => machine.formation.ledger?.established !== undefined;
+  const isEstablished = (node: TestNode): boolean => node.formation.ledger?.established !== undefined;
 
-  it("begin with the first server, and end once a majority joined", () => {
+  it("start with the first server, and end once a majority has joined", () => {
     const { world, servers } = founded();
     for (const server of servers) {
       expect(server.of("epoch")).to.deep.equal([
@@ -469,9 +462,9 @@ describe("epochs", () => {
     });
   });
 
-  it("go on under another initialiser when the first is lost; it yields when it returns", () => {
+  it("continue with another initializer if the first fails, and the first follows when it returns", () => {
     const { world, servers } = founded();
-    const [first, second, third] = servers as [Machine, Machine, Machine];
+    const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.stop(first);
     world.runUntil(() => second.formation.epoch?.epoch === 1 && third.formation.epoch?.epoch === 1, 30_000);
     expect(second.formation.epoch).to.deep.equal({ epoch: 1, initialiser: second.nodeId });
@@ -483,15 +476,15 @@ describe("epochs", () => {
     expect(first.of("established")[0]!.established).to.deep.include({ epoch: 1, initialiser: second.nodeId });
   });
 
-  it("that were superseded are not told again to a server that slept until the next was established", () => {
+  it("are not emitted again on a server that missed the established one", () => {
     const { world, servers } = founded();
-    const [first, second, third] = servers as [Machine, Machine, Machine];
+    const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.stop(first);
     world.runUntil(() => second.formation.epoch?.epoch === 1 && third.formation.epoch?.epoch === 1, 30_000);
     for (const server of [second, third]) world.feed(server, { kind: "joined", epoch: 1 });
     world.runUntil(() => isEstablished(second) && isEstablished(third), 10_000);
     world.start(first);
-    // What gossip brings it: servers of an established cluster speak of epochs no more.
+    // Deliver the records as gossip would. Servers of an established cluster no longer report epochs.
     for (const statement of [...second.of("publish"), ...third.of("publish")])
       first.formation.ledger!.learn(statement, world.now);
     world.feed(first, { kind: "wake" });
@@ -504,9 +497,9 @@ describe("epochs", () => {
     expect(first.of("established").at(-1)?.established).to.deep.include({ epoch: 1 });
   });
 
-  it("are refused by a server that joined, which names what is the matter", () => {
+  it("are blocked by a server that has joined, which reports the problem", () => {
     const { world, servers } = founded();
-    const [first, second, third] = servers as [Machine, Machine, Machine];
+    const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.isLinked = (from, to) => from !== second || to !== first;
     world.feed(second, { kind: "joined", epoch: 0 });
     world.stop(first);
@@ -524,17 +517,17 @@ describe("epochs", () => {
     expect(servers[1]!.formation.epoch?.epoch).to.equal(0);
   });
 
-  it("of a single server are established by itself", () => {
+  it("are established by a single server alone", () => {
     const world = new World();
-    const machine = world.add({ expect: 1 });
-    world.runUntil(() => machine.clusterId !== undefined, 5_000);
-    world.feed(machine, { kind: "joined", epoch: 0 });
-    expect(isEstablished(machine)).to.equal(true);
+    const node = world.add({ expect: 1 });
+    world.runUntil(() => node.clusterId !== undefined, 5_000);
+    world.feed(node, { kind: "joined", epoch: 0 });
+    expect(isEstablished(node)).to.equal(true);
   });
 });
 
-describe("patience", () => {
-  it("gives others longer to answer, and usual hardware what it had", () => {
+describe("timeout scale", () => {
+  it("extends response timeouts, and changes nothing at 1", () => {
     expect(patientFormation(1)).to.deep.equal({});
     const patient = { ...DEFAULT_FORMATION_CONFIG, ...patientFormation(10) };
     const { ballotTimeoutMs, beaconMs, applicationMs, applicationMaxMs } = patient;

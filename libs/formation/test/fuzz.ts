@@ -1,6 +1,7 @@
 /**
- * Feeds mutated messages of a real cluster to one member's whole protocol: `npx nx run formation:fuzz -- --datagrams 1000000
- * --seed 1`. Nothing may throw, nothing mutated may be acted on, and memory may not grow. Prints what was refused and why.
+ * Feeds mutated messages of a real cluster to one member's whole protocol, and prints the rejection counters:
+ * `npx nx run formation:fuzz -- --datagrams 1000000 --seed 1`.
+ * Nothing may throw, no mutated message may be accepted, and memory must not grow.
  */
 import { randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
@@ -18,7 +19,7 @@ const lan = new Lan(3);
 const nodes = [lan.add(), lan.add(), lan.add()];
 const [node] = nodes as [ProtocolNode];
 const heard: Uint8Array[] = [];
-lan.overhear = (bytes, from) => {
+lan.onSend = (bytes, from) => {
   if (from !== node && heard.length < KEPT) heard.push(bytes);
 };
 lan.runUntil(() => nodes.every(({ protocol }) => protocol.members().length === 3), 20_000);
@@ -33,8 +34,8 @@ const begun = performance.now();
 for (let fed = 0; fed < count; fed += 1) {
   const original = heard[randomInteger(rng, heard.length)] as Uint8Array;
   const bytes = mutate(rng, original);
-  // What two spliced messages make may be one of them again, and then it is genuine.
-  // At one instant: what the time alone brings about is not what is looked at here.
+  // Splicing two messages can reproduce one of them, which is valid. Time stands still, so that timers change
+  // nothing.
   if (!genuine.has(toHex(bytes)))
     node.protocol.step({ kind: "datagram", from: "10.0.0.2:8686", bytes }, lan.now);
 }
@@ -52,7 +53,7 @@ if (accepted > 0 || known() !== before.known) {
   process.exitCode = 1;
 }
 
-/** Bits flipped, a piece cut out, doubled or replaced, or the head of one message on the tail of another. */
+/** Flips a bit, truncates, inserts or overwrites bytes, splices two messages, or returns random bytes. */
 function mutate(random: Rng, bytes: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(bytes);
   const at = randomInteger(random, copy.length);

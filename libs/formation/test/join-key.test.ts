@@ -9,7 +9,7 @@ const one = Uint8Array.of(1);
 const two = Uint8Array.of(2, 3);
 
 describe("join key", () => {
-  it("has a tag of its own that does not show the key", () => {
+  it("has a distinct tag that does not reveal the key", () => {
     expect(key.tag).to.have.length(8).and.to.not.deep.equal(other.tag);
     expect(new JoinKey(new Uint8Array(32).fill(1)).tag).to.deep.equal(key.tag);
     const keys = new JoinKeys(key);
@@ -29,7 +29,7 @@ describe("join key", () => {
     expect(key.isMac(undefined, "ballot", one)).to.equal(false);
   });
 
-  it("remembers who proved to hold it, by a MAC of that machine's own beacon, and nobody else", () => {
+  it("caches only holders that proved the key with a MAC of their own beacon", () => {
     const mine = new JoinKey(new Uint8Array(32).fill(3));
     const mac = mine.mac("beacon", one, two);
     let encoded = 0;
@@ -37,17 +37,17 @@ describe("join key", () => {
       encoded += 1;
       return two;
     };
-    expect(mine.isHeldBy(two, mac, plain), "another machine's MAC").to.equal(false);
+    expect(mine.isHeldBy(two, mac, plain), "another node's MAC").to.equal(false);
     expect(mine.isHeldBy(one, undefined, plain), "none yet").to.equal(false);
     expect(other.isHeldBy(one, mac, plain), "another key").to.equal(false);
     expect(mine.isHeldBy(one, mac, plain)).to.equal(true);
     expect(encoded).to.equal(4);
     expect(mine.isHeldBy(one, undefined, plain)).to.equal(true);
-    expect(encoded, "a beacon is encoded anew until its sender proved it").to.equal(4);
+    expect(encoded, "a beacon is re-encoded only until its sender has proved the key").to.equal(4);
     expect(mine.isHeldBy(two, mac, plain)).to.equal(false);
   });
 
-  it("authenticates nothing where there is none", () => {
+  it("authenticates nothing if it is absent", () => {
     expect(none.mac("ballot", one)).to.equal(undefined);
     expect(none.isMac(key.mac("ballot", one), "ballot", one)).to.equal(false);
     expect(none.isHeldBy(one, key.mac("beacon", one, two), () => two)).to.equal(false);
@@ -55,18 +55,18 @@ describe("join key", () => {
 });
 
 describe("the join keys of a member", () => {
-  it("are its own, and the one in force, which is the newest", () => {
-    let inForce: Uint8Array | undefined;
-    const keys = new JoinKeys(key, () => inForce);
+  it("are its own and the current one, newest first", () => {
+    let current: Uint8Array | undefined;
+    const keys = new JoinKeys(key, () => current);
     expect(keys.all).to.deep.equal([key]);
-    inForce = new Uint8Array(32).fill(2);
+    current = new Uint8Array(32).fill(2);
     expect(keys.all.map(({ id }) => id)).to.deep.equal([other.id, key.id]);
     expect(keys.newest.id).to.equal(other.id);
     expect(keys.find(key.tag)).to.equal(key);
     expect(keys.find(other.tag)?.id).to.equal(other.id);
     expect(keys.isForeignTag(other.tag)).to.equal(false);
-    inForce = new Uint8Array(32).fill(1);
+    current = new Uint8Array(32).fill(1);
     expect(keys.all).to.deep.equal([key]);
-    expect(new JoinKeys(none, () => inForce).all.map(({ id }) => id)).to.deep.equal([key.id]);
+    expect(new JoinKeys(none, () => current).all.map(({ id }) => id)).to.deep.equal([key.id]);
   });
 });

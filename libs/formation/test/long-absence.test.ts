@@ -7,8 +7,8 @@ const seeEachOther = (...nodes: readonly ProtocolNode[]): boolean =>
   nodes.every((one) => nodes.every((other) => seesAlive(one, other)));
 
 /**
- * A cluster in which, while `away` is off, `newcomer` comes, the ring key changes, and everybody whom `away` knew goes off.
- * `away` has its power again at the end.
+ * While `away` is offline, `newcomer` joins, the gossip key rotates, and all members that `away` knew go
+ * offline. Then `away` restarts.
  */
 function returnAmongStrangers({ knowsOfRevocation }: { readonly knowsOfRevocation: boolean }) {
   const lan = new Lan(3);
@@ -19,7 +19,7 @@ function returnAmongStrangers({ knowsOfRevocation }: { readonly knowsOfRevocatio
   if (knowsOfRevocation) {
     lan.feed(server, { kind: "revoke", nodeId: third.nodeId });
     lan.runUntil(() => away.protocol.roster!.isRevoked(third.nodeId));
-    // What may be on disk a moment later is.
+    // Wait for the lazy write.
     lan.run(2_000);
   }
   on.delete(away);
@@ -42,13 +42,13 @@ function returnAmongStrangers({ knowsOfRevocation }: { readonly knowsOfRevocatio
   return { lan, on, server, away, newcomer };
 }
 
-describe("a member that returns when nobody whom it knew is there", () => {
-  it("finds back by the admissions that the others show", () => {
+describe("a member that returns when all members that it knew are offline", () => {
+  it("rejoins using the admission records that the others present", () => {
     const { lan, away, newcomer } = returnAmongStrangers({ knowsOfRevocation: false });
     lan.runUntil(() => seeEachOther(away, newcomer));
   });
 
-  it("waits for somebody whom it knew if it knows of a revocation: who was revoked may have signed those", () => {
+  it("waits for a known member if it knows of a revocation, because the revoked node could have signed those records", () => {
     const { lan, on, server, away, newcomer } = returnAmongStrangers({ knowsOfRevocation: true });
     lan.run(120_000);
     expect(away.protocol.roster!.isAdmitted(newcomer.nodeId)).to.equal(false);

@@ -19,9 +19,9 @@ const dissolved = (other: string): { decision: MergerDecision } => ({
   decision: { kind: "dissolved", id: id("8"), other },
 });
 const USED = { isInUse: true };
-const ASKS = { needsApproval: true } as const;
+const NEEDS_APPROVAL = { needsApproval: true } as const;
 
-describe("what a cluster does about another one that it meets", () => {
+describe("planMerger", () => {
   const cases: readonly (readonly [
     what: string,
     own: StandingPayload,
@@ -29,7 +29,7 @@ describe("what a cluster does about another one that it meets", () => {
     step: MergerStep,
     isSettled?: boolean,
   ])[] = [
-    ["nobody is met", cluster(A), [], { kind: "wait" }],
+    ["no other cluster is visible", cluster(A), [], { kind: "wait" }],
     ["it is empty, the other one in use", cluster(A), [cluster(B, USED)], { kind: "yield", to: B }],
     ["it is in use, the other one empty", cluster(A, USED), [cluster(B)], { kind: "wait" }],
     ["both are in use", cluster(A, USED), [cluster(B, USED)], { kind: "wait" }],
@@ -46,9 +46,9 @@ describe("what a cluster does about another one that it meets", () => {
       { kind: "stay", other: B, answers: id("1") },
     ],
     ["the other one yields to a third", cluster(A, { nodes: 3 }), [cluster(B, yields(C))], { kind: "wait" }],
-    ["it has answered that", cluster(A, stays(B)), [cluster(B, yields(A))], { kind: "wait" }],
+    ["it has already responded", cluster(A, stays(B)), [cluster(B, yields(A))], { kind: "wait" }],
     [
-      "the other one yields anew",
+      "the other one yields again",
       cluster(A, stays(B)),
       [cluster(B, yields(A, "2"))],
       { kind: "stay", other: B, answers: id("2") },
@@ -59,40 +59,55 @@ describe("what a cluster does about another one that it meets", () => {
       [cluster(B, yields(A))],
       { kind: "stay", other: B, answers: id("1") },
     ],
-    ["it yields and has no answer", cluster(B, yields(A)), [cluster(A)], { kind: "wait" }],
+    ["it yields and has no response", cluster(B, yields(A)), [cluster(A)], { kind: "wait" }],
     [
-      "it yields and has its answer",
+      "it yields and has a response",
       cluster(B, yields(A)),
       [cluster(A, stays(B))],
       { kind: "dissolve", into: A },
     ],
     [
-      "it has its answer, and may still take in objects",
+      "it has a response, but may still accept objects",
       cluster(B, yields(A)),
       [cluster(A, stays(B))],
       { kind: "wait" },
       false,
     ],
     [
-      "the answer is to an earlier yielding",
+      "the response is to an earlier decision",
       cluster(B, yields(A, "2")),
       [cluster(A, stays(B, "1"))],
       { kind: "wait" },
     ],
     [
-      "somebody used it meanwhile",
+      "a user created an object in the meantime",
       cluster(B, { ...USED, ...yields(A) }),
       [cluster(A, stays(B))],
       { kind: "resume" },
     ],
-    ["the other one is heard no more", cluster(B, yields(A)), [], { kind: "resume" }],
+    ["the other one is no longer visible", cluster(B, yields(A)), [], { kind: "resume" }],
     ["it has dissolved", cluster(B, dissolved(A)), [cluster(A)], { kind: "wait" }],
-    ["the other one asks a person", cluster(B), [cluster(A, { ...USED, ...ASKS })], { kind: "wait" }],
-    ["of two others one asks a person", cluster(C), [cluster(A, ASKS), cluster(B)], { kind: "yield", to: B }],
-    ["the other one asks a person by now", cluster(B, yields(A)), [cluster(A, ASKS)], { kind: "resume" }],
     [
-      "it asks a person, and the other one yields",
-      cluster(A, ASKS),
+      "the other one requires approval",
+      cluster(B),
+      [cluster(A, { ...USED, ...NEEDS_APPROVAL })],
+      { kind: "wait" },
+    ],
+    [
+      "one of two others requires approval",
+      cluster(C),
+      [cluster(A, NEEDS_APPROVAL), cluster(B)],
+      { kind: "yield", to: B },
+    ],
+    [
+      "the other one now requires approval",
+      cluster(B, yields(A)),
+      [cluster(A, NEEDS_APPROVAL)],
+      { kind: "resume" },
+    ],
+    [
+      "it requires approval, and the other one yields",
+      cluster(A, NEEDS_APPROVAL),
       [cluster(B, yields(A))],
       { kind: "stay", other: B, answers: id("1") },
     ],
@@ -102,9 +117,9 @@ describe("what a cluster does about another one that it meets", () => {
       expect(planMerger({ own, others, isSettled, isGivenUp: false })).to.deep.equal(step);
     });
 
-  it("a person gives it up for one that asks a person: yield", () => {
+  it("an administrator abandons it for a cluster that requires approval: yield", () => {
     const own = cluster(A, { nodes: 0 });
-    const step = planMerger({ own, others: [cluster(B, ASKS)], isSettled: true, isGivenUp: true });
+    const step = planMerger({ own, others: [cluster(B, NEEDS_APPROVAL)], isSettled: true, isGivenUp: true });
     expect(step).to.deep.equal({ kind: "yield", to: B });
   });
 
@@ -114,46 +129,53 @@ describe("what a cluster does about another one that it meets", () => {
     guest: StandingPayload,
     by?: string,
   ])[] = [
-    ["asks a person", cluster(A, ASKS), cluster(B), A],
-    ["asks nobody", cluster(A), cluster(B)],
+    ["requires approval", cluster(A, NEEDS_APPROVAL), cluster(B), A],
+    ["requires no approval", cluster(A), cluster(B)],
     [
-      "asks a person, and the other one stays for its users",
-      cluster(A, { ...USED, ...ASKS }),
+      "requires approval, and the other one is in use",
+      cluster(A, { ...USED, ...NEEDS_APPROVAL }),
       cluster(B, USED),
     ],
-    ["asks a person, and the other one goes elsewhere", cluster(A, ASKS), cluster(B, yields(C))],
+    [
+      "requires approval, and the other one yields to a third",
+      cluster(A, NEEDS_APPROVAL),
+      cluster(B, yields(C)),
+    ],
   ];
   for (const [what, host, guest, expected] of hosts)
-    it(`of two, the one that would stay ${what}: ${expected ? "barred" : "not barred"}`, () => {
+    it(`the cluster that would stay ${what}: ${expected ? "barred" : "not barred"}`, () => {
       expect([barredBy(host, guest), barredBy(guest, host)]).to.deep.equal([expected, expected]);
     });
 });
 
-/** Clusters, each with an etcd of its own, that know of each other what was once so. */
+/** Models clusters that each have their own etcd and possibly stale reports of the others. */
 class Model {
   readonly clusters: StandingPayload[];
-  readonly #heard: StandingPayload[][];
+  readonly #reports: StandingPayload[][];
   readonly #settled = new Set<string>();
   #ids = 0;
 
   constructor(given: readonly Partial<StandingPayload>[]) {
     this.clusters = given.map((standing, at) => cluster("abcd"[at]!.repeat(32), standing));
-    this.#heard = given.map(() => []);
+    this.#reports = given.map(() => []);
   }
 
-  /** `to` hears what `from` says; until the next time, that is what it knows. It may be in use no more by then, or only then. */
-  hear(to: number, from: number, isOutdated = false): void {
+  /**
+   * Delivers a report, which `to` keeps until the next one. With `isOutdated`, the report has the wrong
+   * `isInUse`.
+   */
+  deliverReport(to: number, from: number, isOutdated = false): void {
     if (to === from) return;
-    const told = this.clusters[from]!;
-    const known = this.#heard[to]!.filter(({ clusterId }) => clusterId !== told.clusterId);
-    this.#heard[to] = [...known, { ...told, isInUse: told.isInUse !== isOutdated }];
+    const report = this.clusters[from]!;
+    const known = this.#reports[to]!.filter(({ clusterId }) => clusterId !== report.clusterId);
+    this.#reports[to] = [...known, { ...report, isInUse: report.isInUse !== isOutdated }];
   }
 
   forget(to: number): void {
-    this.#heard[to] = [];
+    this.#reports[to] = [];
   }
 
-  /** Somebody makes an object, or deletes the last one. */
+  /** A user creates an object, or deletes the last one. */
   use(at: number, isInUse: boolean): void {
     const { decision } = this.clusters[at]!;
     const isRefused = decision?.kind === "dissolved" || this.#settled.has(decision?.id ?? "");
@@ -168,13 +190,13 @@ class Model {
   act(at: number): void {
     const own = this.clusters[at]!;
     const isSettled = this.#settled.has(own.decision?.id ?? "");
-    const step = planMerger({ own, others: this.#heard[at]!, isSettled, isGivenUp: false });
+    const step = planMerger({ own, others: this.#reports[at]!, isSettled, isGivenUp: false });
     const decision = this.#decisionOf(step);
     if (step.kind === "dissolve") expect(own.isInUse, "a cluster in use dissolves").to.equal(false);
     if (step.kind !== "wait") this.clusters[at] = { ...own, decision };
   }
 
-  /** Whether whoever follows the clusters that dissolved comes to one that lives. */
+  /** Whether every chain of dissolved clusters ends at a live one. */
   get endsSomewhere(): boolean {
     return this.clusters.every((first) => {
       let at: StandingPayload | undefined = first;
@@ -203,7 +225,7 @@ class Model {
   }
 }
 
-describe("clusters that know of each other what was once so", () => {
+describe("clusters with stale reports of each other", () => {
   const at = fc.nat({ max: 3 });
   const events = fc.array(
     fc.oneof(
@@ -218,17 +240,17 @@ describe("clusters that know of each other what was once so", () => {
   );
   const standing = fc.record({ nodes: fc.integer({ min: 1, max: 2 }), asks: fc.nat({ max: 3 }) });
   const standings = fc.array(
-    standing.map(({ nodes, asks }) => ({ nodes, ...(asks === 0 && ASKS) })),
+    standing.map(({ nodes, asks }) => ({ nodes, ...(asks === 0 && NEEDS_APPROVAL) })),
     { minLength: 2, maxLength: 3 },
   );
 
-  it("never dissolve in a circle, nor while in use; and once they hear each other, all that are not needed go", () => {
+  it("never dissolve in a cycle or while in use, and all unneeded ones dissolve once reports are current", () => {
     fc.assert(
       fc.property(standings, events, (given, happened) => {
         const model = new Model(given);
         const place = (number: number): number => number % given.length;
         for (const [what, one, other] of happened) {
-          if (what.startsWith("hear")) model.hear(place(one), place(other), what !== "hear");
+          if (what.startsWith("hear")) model.deliverReport(place(one), place(other), what !== "hear");
           else if (what === "act") model.act(place(one));
           else if (what === "settle") model.settle(place(one));
           else if (what === "use") model.use(place(one), other > 1);
@@ -237,7 +259,7 @@ describe("clusters that know of each other what was once so", () => {
         }
         for (let round = 0; round < 20; round += 1)
           for (const to of given.keys()) {
-            for (const from of given.keys()) model.hear(to, from);
+            for (const from of given.keys()) model.deliverReport(to, from);
             model.act(to);
             model.settle(to);
           }

@@ -33,7 +33,7 @@ describe("node protocol", () => {
     expect(nodes.map(({ protocol }) => protocol.status.index).sort()).to.deep.equal([1, 2, 3]);
   });
 
-  it("names the stages init, join, converge, serve and reconfigure", () => {
+  it("reports the stages init, join, converge, serve and reconfigure", () => {
     const lan = new Lan(1);
     const node = lan.add();
     const seen = [node.protocol.status.lifecycle];
@@ -48,13 +48,13 @@ describe("node protocol", () => {
     expect(seen).to.deep.equal(["init", "join", "converge", "converge", "serve", "reconfigure", "serve"]);
   });
 
-  it("persists before anything else in a step leaves", () => {
+  it("persists before any other effect of a step", () => {
     const { lan, nodes } = formed(3);
     expect(lan.latePersists).to.equal(0);
     expect(nodes.every((node) => node.effects[0]?.kind === "persist")).to.equal(true);
   });
 
-  it("is a member again after a restart, over remembered addresses alone", () => {
+  it("rejoins after a restart using only stored addresses", () => {
     const { lan, nodes } = formed(3);
     const [node] = nodes as [ProtocolNode];
     lan.run(2_000);
@@ -71,7 +71,7 @@ describe("node protocol", () => {
     expect(node.protocol.status).to.deep.include({ clusterId: before.clusterId, index: before.index });
   });
 
-  it("finds all others again after a common restart in two halves, over remembered addresses alone", () => {
+  it("reconnects two halves after a common restart using only stored addresses", () => {
     const { lan, nodes } = formed(4);
     lan.run(2_000);
     lan.hasMulticast = false;
@@ -79,14 +79,14 @@ describe("node protocol", () => {
     lan.isReached = (from, to) => sideOf(from) === sideOf(to);
     for (const node of nodes) node.start(lan.now);
     for (const node of nodes) lan.feed(node, { kind: "wake" });
-    // Long after everybody found the other one of its half.
+    // Wait until long after each node has found the other one in its half.
     lan.run(40_000);
     expect(nodes.map((node) => seesAll(node, 2))).to.deep.equal([true, true, true, true]);
     lan.isReached = () => true;
     lan.runUntil(() => nodes.every((node) => seesAll(node, 4)), 45_000);
   });
 
-  it("finds others by one address that was given, where groups are filtered from the start", () => {
+  it("finds other nodes through one seed if multicast is filtered from the start", () => {
     const lan = new Lan(3);
     lan.hasMulticast = false;
     const meeting = lan.add();
@@ -100,7 +100,7 @@ describe("node protocol", () => {
     lan.runUntil(() => lan.nodes.every((node) => seesAll(node, 4)), 20_000);
   });
 
-  it("knows the hosts of members, also before it has heard them again", () => {
+  it("knows the members' hosts immediately after a restart", () => {
     const { lan, nodes } = formed(2);
     const [node, other] = nodes as [ProtocolNode, ProtocolNode];
     lan.run(2_000);
@@ -112,11 +112,11 @@ describe("node protocol", () => {
     expect(isKnown()).to.deep.equal([true, false]);
   });
 
-  it("says by its first bytes what is no message to it", () => {
+  it("rejects irrelevant messages by their first bytes", () => {
     const { lan, nodes } = formed(2);
     const [node] = nodes as [ProtocolNode];
     const heard: Uint8Array[] = [];
-    lan.overhear = (bytes) => heard.push(bytes.subarray(0, 128));
+    lan.onSend = (bytes) => heard.push(bytes.subarray(0, 128));
     lan.run(10_000);
     const stranger = new Lan(3).add();
     lan.feed(stranger, { kind: "wake" });
@@ -128,7 +128,7 @@ describe("node protocol", () => {
       expect(node.protocol.refuses(start)).to.equal(true);
   });
 
-  it("never counts a start twice", () => {
+  it("never reuses a boot counter", () => {
     const lan = new Lan(2);
     const node = lan.add();
     const counters = [1, 2, 3].map(() => {
@@ -139,7 +139,7 @@ describe("node protocol", () => {
     expect(new Set(counters.map((disk) => Buffer.from(disk!).toString("hex"))).size).to.equal(3);
   });
 
-  it("refuses a damaged state rather than forget what it promised", () => {
+  it("rejects a damaged state instead of forgetting its promises", () => {
     const lan = new Lan(2);
     const node = lan.add();
     lan.feed(node, { kind: "wake" });
@@ -147,7 +147,7 @@ describe("node protocol", () => {
     expect(() => node.start(lan.now)).to.throw(NodeStateError, "damaged");
   });
 
-  it("admits a late machine, whom all then see under the index it was given", () => {
+  it("admits a late node, which all members then see under its index", () => {
     const { lan, nodes } = formed(2);
     const late = lan.add();
     const server = nodes.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
@@ -171,7 +171,7 @@ describe("node protocol", () => {
     expect(nodes[2]!.protocol.status.established?.epoch).to.equal(0);
   });
 
-  it("passes the app's messages and keeps formation's own", () => {
+  it("delivers the app's messages and hides formation's own", () => {
     const { lan, nodes } = formed(2);
     const [one, other] = nodes as [ProtocolNode, ProtocolNode];
     lan.feed(one, { kind: "send-message", to: other.nodeId, topic: "greeting", body: utf8("hello") });
@@ -181,7 +181,7 @@ describe("node protocol", () => {
     ]);
   });
 
-  it("takes the authority key only if it is the cluster's", () => {
+  it("accepts only the cluster's own authority key", () => {
     const { lan, nodes } = formed(2);
     const server = nodes.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
     const worker = nodes.find((node) => node !== server)!;
@@ -196,7 +196,7 @@ describe("node protocol", () => {
 
 describe("wall clocks", () => {
   const HOUR_MS = 3_600_000;
-  /** Three found a cluster, one comes later, one of them restarts; gives when each of that was done. */
+  /** Bootstraps three nodes, admits a fourth and restarts one. Returns the time at which each step finished. */
   function history(aheadMs: readonly [number, number, number, number]): readonly number[] {
     const lan = new Lan(3);
     const nodes = aheadMs.slice(0, 3).map((clockAheadMs) => lan.add({ clockAheadMs }));
@@ -215,20 +215,20 @@ describe("wall clocks", () => {
     return [formedAt, admittedAt, lan.now];
   }
 
-  it("decide nothing: an hour or fifty years apart, everything happens as if they agreed", () => {
+  it("affect nothing, even if they differ by an hour or by decades", () => {
     const inStep = history([0, 0, 0, 0]);
     expect(history([HOUR_MS, 0, -HOUR_MS, HOUR_MS])).to.deep.equal(inStep);
     expect(history([-1_699_999_990_000, 0, 40 * 365 * 24 * HOUR_MS, -HOUR_MS])).to.deep.equal(inStep);
   });
 });
 
-describe("what a machine tells of its search", () => {
-  it("refuses garbage and other clusters' messages before anything else, and counts them", () => {
+describe("discovery counters", () => {
+  it("count garbage and other clusters' messages, which are rejected first", () => {
     const { lan, nodes } = formed(2);
     const [node, other] = nodes as [ProtocolNode, ProtocolNode];
     const before = node.protocol.counters();
     let bytes: Uint8Array = new Uint8Array();
-    lan.overhear = (sent, from) => {
+    lan.onSend = (sent, from) => {
       if (from === other && sent[0] === 2) bytes = sent;
     };
     lan.run(2_000);
@@ -242,7 +242,7 @@ describe("what a machine tells of its search", () => {
     expect(after["membership.malformed"]).to.equal((before["membership.malformed"] ?? 0) + 1);
   });
 
-  it("counts what was heard and refused, by core", () => {
+  it("count received and rejected messages per component", () => {
     const { lan, nodes } = formed(2);
     const [node] = nodes as [ProtocolNode];
     const before = node.protocol.counters();
@@ -260,7 +260,7 @@ describe("what a machine tells of its search", () => {
   });
 });
 
-/** The first byte says for which core; the rest begins like a beacon and is none. */
+/** Returns a malformed beacon. The first byte selects formation or membership. */
 function garbage(kind: number): Uint8Array {
   return Uint8Array.of(kind, 0x85, 0x66, ...utf8("beacon"), 0xff);
 }

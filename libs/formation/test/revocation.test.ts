@@ -7,7 +7,7 @@ import { signNotice } from "../src/admission/notice.ts";
 import { frame } from "../src/records/frame.ts";
 import { signRingHanding, signRingRequest } from "../src/keyring/ring-message.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
-import { JOIN_KEY, Machine, World } from "./support/world.ts";
+import { JOIN_KEY, TestNode, World } from "./support/world.ts";
 
 const OLD_KEY = new JoinKey(JOIN_KEY).id;
 
@@ -30,7 +30,7 @@ describe("a revocation among members", () => {
   const isSilent = ({ effects }: ProtocolNode, since: number): boolean =>
     effects.slice(since).every(({ kind }) => kind !== "send" && kind !== "multicast");
 
-  it("takes the node out everywhere within seconds, and it falls silent for ever", () => {
+  it("removes the node everywhere within seconds, and the node stops sending permanently", () => {
     const { lan, nodes } = formed(3);
     const [server, gone, third] = nodes as [ProtocolNode, ProtocolNode, ProtocolNode];
     lan.feed(server, { kind: "revoke", nodeId: gone.nodeId });
@@ -43,12 +43,12 @@ describe("a revocation among members", () => {
     expect(isGoneFor(gone, [server, third])).to.equal(true);
   });
 
-  it("outlasts restarts of everything", () => {
+  it("survives a restart of all nodes", () => {
     const { lan, nodes } = formed(3);
     const [server, gone, third] = nodes as [ProtocolNode, ProtocolNode, ProtocolNode];
     lan.feed(server, { kind: "revoke", nodeId: gone.nodeId });
     lan.runUntil(() => isGoneFor(gone, [server, third]) && gone.protocol.status.isRevoked, 5_000);
-    // What may be on disk a moment later is.
+    // Wait for the lazy write.
     lan.run(2_000);
     const epochs = gone.of("epoch").length;
     for (const node of nodes) node.start(lan.now);
@@ -58,11 +58,11 @@ describe("a revocation among members", () => {
     expect(gone.protocol.status.isRevoked).to.equal(true);
     expect(isSilent(gone, since)).to.equal(true);
     expect(gone.of("diagnostic")).to.have.length(2);
-    expect(gone.of("epoch"), "a former server is told to begin nothing").to.have.length(epochs);
+    expect(gone.of("epoch"), "a former server gets no epoch effect").to.have.length(epochs);
     expect(server.protocol.members().filter(({ status }) => status === "alive")).to.have.length(2);
   });
 
-  it("reaches a node that was off when it was revoked", () => {
+  it("reaches a node that was offline when it was revoked", () => {
     const { lan, nodes } = formed(3);
     const [server, gone] = nodes as [ProtocolNode, ProtocolNode];
     lan.nodes.splice(lan.nodes.indexOf(gone), 1);
@@ -91,12 +91,12 @@ describe("a revocation among members", () => {
     });
   });
 
-  it("counts for the node itself only from a member: a revoked server cannot revoke the others", () => {
+  it("is accepted by the node only from a member, so a revoked server cannot revoke the others", () => {
     const { lan, nodes } = formed(3);
     const [server, gone, third] = nodes as [ProtocolNode, ProtocolNode, ProtocolNode];
     lan.feed(server, { kind: "revoke", nodeId: gone.nodeId });
     lan.runUntil(() => isGoneFor(gone, [server, third]), 5_000);
-    // With the authority key, which it still has, it signs what it likes.
+    // The revoked server still has the authority key, so it can sign anything.
     const { clusterId } = server.protocol.status;
     const authority = signingKeyFromSeed(server.protocol.authoritySeed!);
     const forged = signRevocation(
@@ -113,13 +113,13 @@ describe("a revocation among members", () => {
     expect(hearFrom(server)).to.equal(true);
   });
 
-  describe("of a server, which has the authority key still", () => {
-    /** What its thief can make: an identity that nobody knows, and the authority's word that it is a member. */
+  describe("of a server that still has the authority key", () => {
+    /** Returns what a thief of the key can create: an unknown identity and a valid admission record for it. */
     function stolen() {
       const { lan, nodes } = formed(3);
       const [server, gone, third] = nodes as [ProtocolNode, ProtocolNode, ProtocolNode];
       lan.feed(server, { kind: "revoke", nodeId: gone.nodeId });
-      // The others have a newer ring key by then.
+      // Wait until the others have a newer gossip key.
       const isRotated = (): boolean => (third.protocol.status.ringKey?.held ?? 0) > 1;
       lan.runUntil(() => isGoneFor(gone, [server, third]) && isRotated(), 60_000);
       const clusterId = server.protocol.status.clusterId!;
@@ -137,7 +137,7 @@ describe("a revocation among members", () => {
       };
     }
 
-    it("lets nobody in who asks for ring keys with such a word", () => {
+    it("does not let a forged admission request gossip keys", () => {
       const { lan, third, clusterId, thief, admission } = stolen();
       const sealing = generateAgreementKey(seededRng(667));
       const since = third.effects.length;
@@ -151,7 +151,7 @@ describe("a revocation among members", () => {
       expect(sent).to.deep.equal([]);
     });
 
-    it("revokes nobody by handing out keys", () => {
+    it("does not let a key transfer revoke another node", () => {
       const { lan, server, third, clusterId, authority, thief, admission } = stolen();
       const forged = signRevocation(
         { clusterId, nodeId: server.nodeId, revokedAt: 1, retiredJoinKeys: [] },
@@ -172,7 +172,7 @@ describe("a new join key", () => {
   const NEW_KEY = new Uint8Array(32).fill(6);
   const decision = { sequence: 1, key: NEW_KEY, retired: [OLD_KEY], createdAt: 5 };
 
-  it("is known to every member, also after restarts, and the newest counts", () => {
+  it("reaches every member and survives restarts, and the newest wins", () => {
     const { lan, nodes } = formed(3);
     const [server] = nodes as [ProtocolNode];
     const isKnown = (id: string): boolean => nodes.every(({ protocol }) => protocol.joinKeyIds.join() === id);
@@ -189,17 +189,17 @@ describe("a new join key", () => {
     expect(isKnown(new JoinKey(newer.key).id)).to.equal(true);
   });
 
-  const sticks = [
-    { name: "the new stick is let in unattended", joinKey: NEW_KEY, hasJoinKey: true },
-    { name: "the old stick waits for a person", joinKey: JOIN_KEY, hasJoinKey: false },
+  const keys = [
+    { name: "the new key is admitted automatically", joinKey: NEW_KEY, hasJoinKey: true },
+    { name: "the old key needs approval", joinKey: JOIN_KEY, hasJoinKey: false },
   ];
-  for (const { name, joinKey, hasJoinKey } of sticks) {
-    it(`${name}, and is answered under its own key`, () => {
+  for (const { name, joinKey, hasJoinKey } of keys) {
+    it(`${name}, and the response uses the node's own key`, () => {
       const world = new World();
       const server = world.add({ expect: 1 });
       world.runUntil(() => server.clusterId !== undefined, 10_000);
-      const { joinKey: book } = server.formation.ledger!;
-      book.learn(book.sign(decision)!);
+      const { joinKey: registry } = server.formation.ledger!;
+      registry.learn(registry.sign(decision)!);
       const newcomer = world.add({ joinKey });
       world.runUntil(() => server.of("application").length > 0, 20_000);
       expect(server.of("application")[0]!.applicant).to.deep.include({ nodeId: newcomer.nodeId, hasJoinKey });
@@ -209,14 +209,14 @@ describe("a new join key", () => {
   }
 });
 
-describe("an application after a revocation", () => {
-  function cluster(world: World): Machine {
+describe("a join request after a revocation", () => {
+  function cluster(world: World): TestNode {
     const server = world.add({ expect: 1 });
     world.runUntil(() => server.clusterId !== undefined, 10_000);
     return server;
   }
 
-  it("of the revoked key gets no answer, though its state was wiped", () => {
+  it("from the revoked identity gets no response, even with wiped state", () => {
     const world = new World();
     const server = cluster(world);
     const newcomer = world.add();
@@ -228,14 +228,14 @@ describe("an application after a revocation", () => {
   });
 
   const applicants = [
-    { name: "that was retired waits for a person", retiredJoinKeys: [OLD_KEY], hasJoinKey: false },
-    { name: "that nobody retired is as good as before", retiredJoinKeys: [], hasJoinKey: true },
+    { name: "that was retired needs approval", retiredJoinKeys: [OLD_KEY], hasJoinKey: false },
+    { name: "that was not retired is admitted automatically", retiredJoinKeys: [], hasJoinKey: true },
   ];
   for (const { name, retiredJoinKeys, hasJoinKey } of applicants) {
     it(`with a join key ${name}`, () => {
       const world = new World();
       const server = cluster(world);
-      const stranger = new Machine(99, {});
+      const stranger = new TestNode(99, {});
       world.feed(server, { kind: "revoke", nodeId: stranger.nodeId, retiredJoinKeys });
       const newcomer = world.add();
       world.runUntil(() => server.of("application").length > 0, 20_000);
@@ -243,7 +243,7 @@ describe("an application after a revocation", () => {
         nodeId: newcomer.nodeId,
         hasJoinKey,
       });
-      // Whoever approves it lets it in all the same.
+      // Approval admits it in either case.
       world.feed(server, { kind: "admit", nodeId: newcomer.nodeId, index: 10 });
       world.runUntil(() => newcomer.clusterId !== undefined, 20_000);
     });

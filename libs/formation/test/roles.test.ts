@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 
-/** Three founders that serve and see each other. */
+/** Returns three founding servers that see each other. */
 function cluster(): { lan: Lan; nodes: [ProtocolNode, ProtocolNode, ProtocolNode] } {
   const lan = new Lan(3);
   const nodes = [lan.add(), lan.add(), lan.add()] as [ProtocolNode, ProtocolNode, ProtocolNode];
@@ -14,7 +14,7 @@ function cluster(): { lan: Lan; nodes: [ProtocolNode, ProtocolNode, ProtocolNode
 const idOf = ({ protocol }: ProtocolNode) => protocol.status.nodeId;
 
 describe("roles after genesis", () => {
-  it("reach every node, and the higher epoch wins in every order", () => {
+  it("reach every node, and the higher epoch wins in any order", () => {
     const { lan, nodes } = cluster();
     const [first, second, third] = nodes;
     const late = { kind: "roles", epoch: 2, servers: [idOf(first), idOf(third)], decidedAt: 20 } as const;
@@ -29,7 +29,7 @@ describe("roles after genesis", () => {
     expect(third.of("fact-learned").map(({ key }) => key)).to.include("roles");
   });
 
-  it("are known again after a restart", () => {
+  it("survive a restart", () => {
     const { lan, nodes } = cluster();
     const [first, second] = nodes;
     lan.feed(first, { kind: "roles", epoch: 1, servers: [idOf(first)], decidedAt: 10 });
@@ -39,7 +39,7 @@ describe("roles after genesis", () => {
     expect(second.protocol.servers).to.deep.equal([idOf(first)]);
   });
 
-  it("are signed by nobody without the authority's key", () => {
+  it("cannot be signed without the authority key", () => {
     const { lan, nodes } = cluster();
     const [first] = nodes;
     lan.feed(first, { kind: "forget-authority" });
@@ -48,7 +48,7 @@ describe("roles after genesis", () => {
     expect(first.protocol.status.roles).to.equal(undefined);
   });
 
-  it("are not made of an epoch that is over", () => {
+  it("are not signed for a past epoch", () => {
     const { lan, nodes } = cluster();
     const [first, second] = nodes;
     lan.feed(first, { kind: "roles", epoch: 3, servers: [idOf(first)], decidedAt: 10 });

@@ -19,20 +19,20 @@ function aliveCount({ protocol }: ProtocolNode): number {
 const ring = ({ protocol }: ProtocolNode) => protocol.status.ringKey!;
 const sealing = (node: ProtocolNode): number => ring(node).sealing;
 
-/** All seal with a newer key than `before`, and it is the same. */
+/** Whether all nodes encrypt with the same key, and it is newer than `before`. */
 function haveRotated(nodes: readonly ProtocolNode[], before = 1): boolean {
   return nodes.every((node) => sealing(node) > before && sealing(node) === sealing(nodes[0]!));
 }
 
-/** Suspected members, as each node was told. */
+/** Counts the suspicions that the nodes reported. */
 function suspicions(nodes: readonly ProtocolNode[]): number {
   return nodes
     .flatMap((node) => node.of("member-changed"))
     .filter(({ member }) => member.status === "suspect").length;
 }
 
-describe("ring key rotation", () => {
-  it("gives every member a new key, then all seal with it, then the old one is forgotten", () => {
+describe("gossip key rotation", () => {
+  it("distributes a new key, activates it, and then deletes the old one", () => {
     const { lan, nodes, server } = formed(4);
     lan.feed(server, { kind: "rotate-ring-key" });
     expect(ring(server)).to.include({ stage: "staged", sealing: 1 });
@@ -46,7 +46,7 @@ describe("ring key rotation", () => {
     expect(lan.latePersists, "on disk before it is used").to.equal(0);
   });
 
-  it("writes nothing twice to a member's disk, however often it is told", () => {
+  it("never writes the same state twice, however often gossip repeats a record", () => {
     const { lan, nodes, server } = formed(8);
     lan.run(30_000);
     const before = nodes.map((node) => node.of("persist").length);
@@ -61,7 +61,7 @@ describe("ring key rotation", () => {
     }
   });
 
-  it("shows who holds the newest key", () => {
+  it("shows which members have the newest key", () => {
     const { lan, nodes, server } = formed(3);
     lan.feed(server, { kind: "rotate-ring-key" });
     lan.runUntil(() => haveRotated(nodes), 10_000);
@@ -72,7 +72,7 @@ describe("ring key rotation", () => {
     expect(held).to.deep.equal(Array(3).fill(Array(3).fill(sealing(server))));
   });
 
-  it("is a server's: on others nothing happens", () => {
+  it("is ignored on a worker", () => {
     const { lan, nodes } = formed(4);
     const worker = nodes.find(({ protocol }) => protocol.authoritySeed === undefined)!;
     lan.feed(worker, { kind: "rotate-ring-key" });
@@ -89,7 +89,7 @@ describe("ring key rotation", () => {
     expect(nodes.map(aliveCount)).to.deep.equal([3, 3, 3]);
   });
 
-  it("does not wait for ever for a member that cannot be handed the key", () => {
+  it("does not wait forever for a member that cannot receive the key", () => {
     const { lan, nodes, server } = formed(4);
     const silent = nodes.find((node) => node !== server)!;
     lan.isReached = (_from, to) => to !== silent;
@@ -98,7 +98,7 @@ describe("ring key rotation", () => {
   });
 
   for (const hasMulticast of [true, false]) {
-    it(`brings a member up to date that was away ${hasMulticast ? "" : "and hears no beacons"}`, () => {
+    it(`updates a member that was offline, ${hasMulticast ? "with" : "without"} multicast`, () => {
       const { lan, nodes, server } = formed(4);
       const away = nodes.find((node) => node !== server)!;
       const others = nodes.filter((node) => node !== away);
@@ -118,7 +118,7 @@ describe("ring key rotation", () => {
     });
   }
 
-  it("is caught up over seeds alone, after others forgot the member", () => {
+  it("lets a member catch up through stored addresses alone, after the others have restarted", () => {
     const { lan, nodes, server } = formed(3);
     const away = nodes.find((node) => node !== server)!;
     const others = nodes.filter((node) => node !== away);
@@ -128,7 +128,7 @@ describe("ring key rotation", () => {
     lan.run(RING_RETIRE_MS + 1_000);
     lan.hasMulticast = false;
     for (const node of others) {
-      // Who was not heard before a restart is remembered by nobody.
+      // After a restart, the others have no recent contact with the offline member.
       const state = decodeNodeState(node.disk);
       expect(state.ringKeys).to.have.length(1);
       node.start(lan.now);
@@ -141,7 +141,7 @@ describe("ring key rotation", () => {
     lan.runUntil(() => haveRotated(nodes) && nodes.every((node) => aliveCount(node) === 3), 60_000);
   });
 
-  it("hands the new key to a machine that is admitted while it goes on", () => {
+  it("gives the new key to a node that is admitted during the rotation", () => {
     const { lan, nodes, server } = formed(2);
     const late = lan.add();
     lan.runUntil(() => server.of("application").length > 0, 20_000);
@@ -153,7 +153,7 @@ describe("ring key rotation", () => {
   });
 });
 
-/** Opens what it overhears with every ring key that a node ever held. */
+/** Returns a check of whether a node's stored gossip keys include the key of a captured message. */
 function eavesdropper(node: ProtocolNode, member: ProtocolNode): (bytes: Uint8Array) => boolean {
   const { ringKeys } = decodeNodeState(node.disk);
   const membership = new Membership({
@@ -169,8 +169,8 @@ function eavesdropper(node: ProtocolNode, member: ProtocolNode): (bytes: Uint8Ar
   });
   return (bytes) => {
     if (bytes[0] !== MEMBERSHIP_KIND) return false;
-    // Addressed to others it does not open even for members; whoever holds the key could forge the address, so it is
-    // the key that is asked for.
+    // A message for another node does not decrypt even for a member, but a key holder could forge the
+    // audience. So check only for the key.
     const before = membership.counters().unknownKey;
     membership.step({ kind: "datagram", from: "10.0.0.1:8686", bytes }, 0);
     return membership.counters().unknownKey === before;
@@ -188,20 +188,20 @@ describe("a revoked node", () => {
     return { lan, revoked, others, server };
   }
 
-  it("brings about a rotation by itself, and never opens what comes after it", () => {
+  it("triggers a rotation automatically, and cannot decrypt later messages", () => {
     for (const seed of [1, 2, 3]) {
       const { lan, revoked, others } = revokedIn(0.05, seed);
       lan.runUntil(() => haveRotated(others), 30_000);
       let overheard = 0;
       let opened = 0;
       const canOpen = eavesdropper(revoked, others[0]!);
-      lan.overhear = (bytes, from) => {
+      lan.onSend = (bytes, from) => {
         if (from === revoked || bytes[0] !== MEMBERSHIP_KIND) return;
         overheard += 1;
         if (canOpen(bytes)) opened += 1;
       };
       lan.run(10_000);
-      // And it has asked: it hears messages that it cannot open. What it is told is why.
+      // After a restart it cannot decrypt gossip, requests the key, and is notified of its revocation.
       revoked.start(lan.now);
       lan.feed(revoked, { kind: "wake" });
       lan.run(20_000);
@@ -212,7 +212,7 @@ describe("a revoked node", () => {
     }
   });
 
-  it("costs nobody else a suspicion", () => {
+  it("causes no suspicion of other members", () => {
     const { lan, others } = revokedIn(0, 1);
     lan.runUntil(() => haveRotated(others), 30_000);
     lan.run(10_000);

@@ -6,13 +6,13 @@ import { unframe } from "../src/records/frame.ts";
 import { Lan } from "./support/protocols.ts";
 import { JOIN_KEY, World } from "./support/world.ts";
 
-/** The positions of the servers among the founders, the initializer first. */
+/** Returns the positions of the servers among the founders, the initializer first. */
 function serversOf(limits: readonly string[][]) {
   const world = new World();
-  const machines = limits.map((serverLimits) => world.add({ expect: limits.length, serverLimits }));
-  world.runUntil(() => machines.every(({ clusterId }) => clusterId !== undefined));
-  const { servers } = machines[0]!.formation.ledger!.genesis.payload;
-  return servers.map((server) => machines.findIndex(({ nodeId }) => nodeId === server));
+  const nodes = limits.map((serverLimits) => world.add({ expect: limits.length, serverLimits }));
+  world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined));
+  const { servers } = nodes[0]!.formation.ledger!.genesis.payload;
+  return servers.map((server) => nodes.findIndex(({ nodeId }) => nodeId === server));
 }
 
 describe("the servers of a new cluster", () => {
@@ -41,8 +41,8 @@ describe("the servers of a new cluster", () => {
   }
 
   it("are chosen from beacons whose MAC an older version can verify", () => {
-    const machine = new World().add({ serverLimits: ["wifi"] });
-    const record = unframe(machine.of("multicast")[0]!.bytes)!;
+    const node = new World().add({ serverLimits: ["wifi"] });
+    const record = unframe(node.of("multicast")[0]!.bytes)!;
     const type = { name: "beacon", version: 1, payload: Beacon.omit({ serverLimits: true }) };
     const {
       payload: { mac, ...known },

@@ -22,7 +22,7 @@ function beacon(release: Release | undefined, key = KEY): Uint8Array {
   return signBeacon({ ...keys, ...start, lanSubnets: [], ...(release && { release }) }, OTHER, key);
 }
 
-/** What a member reports some time after it has heard a beacon. */
+/** Returns a member's diagnostics some time after it received a beacon. */
 function reportsAfter(bytes: Uint8Array, ms = 0): string {
   const lan = new Lan(1);
   const { protocol } = lan.add();
@@ -40,14 +40,14 @@ describe("mixed versions", () => {
     expect(open(beacon(FUTURE)).mac).to.deep.equal(open(beacon(undefined)).mac);
   });
 
-  it("a node without a common gossip version is named while it runs", () => {
+  it("a node without a common gossip version is reported while it runs", () => {
     expect(reportsAfter(beacon(FUTURE)))
       .to.contain(nodeName(OTHER.nodeId))
       .and.contain("3.0.0");
     expect(reportsAfter(beacon(FUTURE), 70_000)).to.equal("");
   });
 
-  it("the previous release, the next one and unrelated nodes are not named", () => {
+  it("the previous release, the next one and unrelated nodes are not reported", () => {
     for (const bytes of [
       beacon(undefined),
       beacon({ version: "0.3.0", gossip: [4, 5] }),

@@ -17,7 +17,7 @@ import { frame } from "../records/frame.ts";
 import { admissionKey, revocationKey, type Ledger, type Statement } from "../records/ledger.ts";
 import { isUsableAgreementKey } from "../records/usable-key.ts";
 
-/** Where an answer goes: to the applicant's address as `via` sees it, or as this member does. */
+/** Where to send a response: the applicant's address as seen by `via`, or by this member if there is no relay. */
 interface ReplyTo {
   readonly address: Address;
   readonly via: NodeId | undefined;
@@ -32,48 +32,49 @@ interface PendingApplication {
 const Relayed = z.object({ applicant: Bytes, address: z.string().max(100) });
 const RelayedAnswer = z.object({ answer: Bytes, address: z.string().max(100) });
 
-/** Applications that wait for a decision; the oldest are forgotten, and applicants ask again. */
+/** The limit on pending join requests. The oldest are dropped, and their applicants retry. */
 const MAX_PENDING = 500;
-/** An application that is repeated is announced to the app again after this. */
+/** A repeated join request is reported to the app again after this time. */
 const ANNOUNCE_AGAIN_MS = 10_000;
 
 /**
- * A member's side of applications. Who is admitted already is answered by any member; the others' applications go to a
- * server, which announces them to its app and answers once `admit` says under which index. An answer takes the way back
- * that the application came, since a link-local address means something only to the member that heard it.
+ * Handles join requests on a member. Any member responds to a node that is already admitted. Other requests
+ * go to a server, which reports them to its app and responds once `admit` provides an index. A response takes
+ * the same path as its request, because a link-local address is valid only for the member that received from
+ * it.
  */
 export class Admitter {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
-  /** Remembers a statement that this server made, and spreads it. */
-  readonly #state: (statement: Statement) => void;
+  /** Stores and gossips a record that this server signed. */
+  readonly #publish: (statement: Statement) => void;
   readonly #pending = new Map<NodeId, PendingApplication>();
 
-  constructor(context: FormationContext, ledger: Ledger, state: (statement: Statement) => void) {
+  constructor(context: FormationContext, ledger: Ledger, publish: (statement: Statement) => void) {
     this.#context = context;
     this.#ledger = ledger;
-    this.#state = state;
+    this.#publish = publish;
   }
 
-  /** An application from the LAN. Throws a RecordError or SealError when it is not genuine. */
+  /** Handles a join request from the LAN. Throws a RecordError or SealError if it is invalid. */
   receive(bytes: Uint8Array, from: Address, now: Instant): void {
     const applicant = unsealApplication(bytes, this.#context.sealing);
     this.#consider(applicant, { address: from, via: undefined }, now);
   }
 
-  /** An application that another member passed on. */
+  /** Handles a join request that another member relayed. */
   receiveRelayed(via: NodeId, body: Uint8Array, now: Instant): void {
     const { applicant, address } = Relayed.parse(decodeCbor(body));
     this.#consider(applicant, { address, via }, now);
   }
 
-  /** An answer to be passed on to an applicant that this member heard. */
+  /** Forwards a response to an applicant whose request this member relayed. */
   passAnswer(body: Uint8Array): void {
     const { answer, address } = RelayedAnswer.parse(decodeCbor(body));
     this.#context.emit({ kind: "send", to: address, bytes: frame(answer) });
   }
 
-  /** On a server: signs the admission of a node under an index and answers it, if it is waiting. Idempotent. */
+  /** On a server: signs a node's admission under an index, and responds if the node is waiting. Idempotent. */
   admit(nodeId: NodeId, index: number): void {
     const { store, wallTime } = this.#context;
     const { genesis, roster } = this.#ledger;
@@ -81,14 +82,14 @@ export class Admitter {
     if (!seed || roster.isRevoked(nodeId)) return;
     if (!roster.isAdmitted(nodeId)) {
       const payload = { clusterId: genesis.clusterId, nodeId, index, admittedAt: wallTime() };
-      this.#state({ key: admissionKey(nodeId), bytes: signAdmission(payload, signingKeyFromSeed(seed)) });
+      this.#publish({ key: admissionKey(nodeId), bytes: signAdmission(payload, signingKeyFromSeed(seed)) });
     }
     const waiting = this.#pending.get(nodeId);
     this.#pending.delete(nodeId);
     if (waiting && this.#ledger.roster.isAdmitted(nodeId)) this.#answer(waiting.application, waiting.replyTo);
   }
 
-  /** On a server: this node is a member no longer. Idempotent. */
+  /** On a server: signs a node's revocation. Idempotent. */
   revoke({ nodeId, revokedAt = this.#context.wallTime(), retiredJoinKeys = [] }: RevocationDecision): void {
     const { store } = this.#context;
     const { genesis, roster } = this.#ledger;
@@ -101,7 +102,7 @@ export class Admitter {
       revokedAt,
       retiredJoinKeys: [...retiredJoinKeys],
     };
-    this.#state({ key: revocationKey(nodeId), bytes: signRevocation(payload, signingKeyFromSeed(seed)) });
+    this.#publish({ key: revocationKey(nodeId), bytes: signRevocation(payload, signingKeyFromSeed(seed)) });
   }
 
   #consider(bytes: Uint8Array, replyTo: ReplyTo, now: Instant): void {
@@ -112,7 +113,7 @@ export class Admitter {
     if (clusterId !== this.#ledger.genesis.clusterId || this.#ledger.roster.isRevoked(nodeId)) return;
     if (this.#ledger.roster.isAdmitted(nodeId)) return this.#answer(application, replyTo);
     if (this.#context.store.state.authoritySeed) return this.#announce(application, replyTo, now);
-    // Only one hop: what another member passed on goes no further.
+    // Relay only once: a request from another member is not forwarded again.
     if (replyTo.via === undefined) this.#relay(application, replyTo.address);
   }
 
@@ -139,7 +140,7 @@ export class Admitter {
     const server = servers[randomInteger(rng, servers.length)];
     if (!server) return;
     const body = encodeCbor({ applicant: application.bytes, address });
-    emit({ kind: "tell", to: server.nodeId, topic: "formation/application", body });
+    emit({ kind: "send-to-member", to: server.nodeId, topic: "formation/application", body });
   }
 
   #answer(application: OpenApplication, { address, via }: ReplyTo): void {
@@ -156,6 +157,12 @@ export class Admitter {
     const joinKey = application.joinKey ?? joinKeys.newest;
     const answer = sealAnswer(content, application, { identity, rng, joinKey });
     if (via === undefined) emit({ kind: "send", to: address, bytes: frame(answer) });
-    else emit({ kind: "tell", to: via, topic: "formation/answer", body: encodeCbor({ answer, address }) });
+    else
+      emit({
+        kind: "send-to-member",
+        to: via,
+        topic: "formation/answer",
+        body: encodeCbor({ answer, address }),
+      });
   }
 }

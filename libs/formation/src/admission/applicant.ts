@@ -15,29 +15,31 @@ import type { FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
 import type { Neighbour } from "../discovery/neighbours.ts";
 
-/** What an applicant was given. */
+/** The verified content of a join response. */
 export interface Admitted {
   readonly genesis: Genesis;
   readonly admission: Uint8Array | undefined;
   readonly ring: RingContents;
-  /** Genuine. */
   readonly revocations: readonly Uint8Array[];
-  /** Which address the answer came from: a member to begin with. */
+  /** The source address of the response, which is the first gossip seed. */
   readonly from: Address;
 }
 
-/** A member heard within this many of its beacon periods is asked. */
+/** Only members whose last beacon is within this many beacon periods get requests. */
 const MEMBER_BEACONS = 3;
-/** Of several clusters one is asked so often before the next one is: it may have no majority, or be no more than recordings. */
-const TRIES_IN_TURN = 3;
+/**
+ * The number of attempts per cluster before the next one is tried. A cluster may lack a quorum, or its
+ * beacons may be replays.
+ */
+const TRIES_PER_CLUSTER = 3;
 
-/** Asks members to be admitted, one after the other with growing pauses, until one answers. */
+/** Sends join requests to one member after another, with backoff, until one responds. */
 export class Applicant {
   readonly #context: FormationContext;
   #nonce: Uint8Array | undefined;
   #applyAt: Instant | undefined;
   #tries = 0;
-  #lastAsked: NodeId | undefined;
+  #lastTarget: NodeId | undefined;
 
   constructor(context: FormationContext) {
     this.#context = context;
@@ -47,7 +49,7 @@ export class Applicant {
     return this.#applyAt ?? Infinity;
   }
 
-  /** Whether there is a cluster to apply to. */
+  /** Whether a cluster was found and sent a request. */
   get isApplying(): boolean {
     return this.#tries > 0;
   }
@@ -55,13 +57,13 @@ export class Applicant {
   drive(now: Instant): void {
     const members = this.#members(now);
     const clusters = clustersBySize(members);
-    const cluster = clusters[Math.floor(this.#tries / TRIES_IN_TURN) % clusters.length];
+    const cluster = clusters[Math.floor(this.#tries / TRIES_PER_CLUSTER) % clusters.length];
     if (cluster === undefined) {
       this.#applyAt = undefined;
       this.#tries = 0;
       return;
     }
-    // Many machines hear a new cluster at the same moment: they do not all ask at once.
+    // Many nodes discover a new cluster at the same time, so spread their first requests.
     const { config, rng } = this.#context;
     this.#applyAt ??= now + config.applicationMs * 0.5 * rng.fraction();
     if (now < this.#applyAt) return;
@@ -71,7 +73,7 @@ export class Applicant {
     this.#applyAt = now + backoffMs(policy, Math.ceil(this.#tries / members.length), rng);
   }
 
-  /** The answer, if it is one to this machine and all in it is as it must be. Throws errors that name what is not. */
+  /** Verifies a join response. Returns undefined if it is not for this node, and throws if a record is invalid. */
   receive(bytes: Uint8Array, from: Address): Admitted | undefined {
     const { sealing, joinKey, identity, store } = this.#context;
     if (!this.#nonce) return undefined;
@@ -105,20 +107,20 @@ export class Applicant {
     emit({ kind: "send", to: member.address, bytes });
   }
 
-  /** Another member than the last one, at random, so that applicants do not all ask the same. */
+  /** Picks a random member other than the last one, so that applicants spread their requests. */
   #choose(members: readonly Neighbour[]): Neighbour {
-    const others = members.filter(({ beacon }) => beacon.nodeId !== this.#lastAsked);
+    const others = members.filter(({ beacon }) => beacon.nodeId !== this.#lastTarget);
     const choice = others.length > 0 ? others : members;
     const chosen = choice[randomInteger(this.#context.rng, choice.length)] as Neighbour;
-    this.#lastAsked = chosen.beacon.nodeId;
+    this.#lastTarget = chosen.beacon.nodeId;
     return chosen;
   }
 
-  /** Members of clusters that this machine may apply to. */
+  /** Lists the members of clusters that this node may join. */
   #members(now: Instant): readonly Neighbour[] {
     const { neighbours, joinKey, store, config, dissolutions } = this.#context;
     const wanted = store.state.genesis && clusterIdOf(store.state.genesis);
-    return neighbours.heardSince(now - MEMBER_BEACONS * config.memberBeaconMs, ({ standing, clusterId }) => {
+    return neighbours.seenSince(now - MEMBER_BEACONS * config.memberBeaconMs, ({ standing, clusterId }) => {
       if (clusterId === undefined || (wanted !== undefined && clusterId !== wanted)) return false;
       if (dissolutions.of(clusterId)) return false;
       return standing === "same-key" || !joinKey.isPresent;
@@ -126,7 +128,7 @@ export class Applicant {
   }
 }
 
-/** First the cluster with most members heard; of equals the one with the lowest ID. */
+/** Groups members by cluster, the largest first. The lowest cluster ID breaks ties. */
 function clustersBySize(members: readonly Neighbour[]): readonly (readonly Neighbour[])[] {
   const clusters = Map.groupBy(members, ({ beacon }) => beacon.clusterId ?? "");
   return [...clusters]

@@ -18,18 +18,18 @@ import { Bytes, bytesOf } from "../records/fields.ts";
 import type { JoinKey } from "./join-key.ts";
 import type { JoinKeys } from "./join-keys.ts";
 
-/** "I want to be a member of this cluster." Signed by the applicant; the MAC proves that it holds the join key. */
+/** A join request. The applicant signs it, and the MAC proves that it has the join key. */
 export const Application = z.object({
   clusterId: z.string().max(64),
   wireguardKey: bytesOf(32),
   sealingKey: bytesOf(32),
-  /** Random per application; the answer carries it back. */
+  /** A random value that the response repeats. */
   nonce: bytesOf(16),
   mac: bytesOf(32).optional(),
 });
 export type Application = z.infer<typeof Application>;
 
-/** Everything a new member needs, for it alone. */
+/** A join response: everything that a new member needs, encrypted for it alone. */
 export const Answer = z.object({
   nonce: Bytes,
   genesis: Bytes,
@@ -37,7 +37,7 @@ export const Answer = z.object({
   admission: Bytes.optional(),
   ringKeys: z.array(RingKey).min(1),
   ringRecords: z.array(Bytes),
-  /** Whom the newest ring key excludes: who holds it must know them. */
+  /** The revocations that the newest gossip key excludes. Every holder of the key must know them. */
   revocations: z.array(Bytes),
 });
 export type Answer = z.infer<typeof Answer>;
@@ -48,12 +48,12 @@ const APPLICATION: RecordType<{ box: Uint8Array }> = { name: "application", vers
 const ANSWER: RecordType<{ box: Uint8Array }> = { name: "answer", version: 1, payload: Box };
 const AnswerBox = z.object({ body: Bytes, mac: Bytes.optional() });
 
-/** An application whose signature was checked. */
+/** A join request with a verified signature. */
 export interface OpenApplication extends Application {
   readonly nodeId: NodeId;
-  /** The join key that it holds, of those that are known here, retired or not. */
+  /** The known join key that the applicant proved to have, even if it is retired. */
   readonly joinKey: JoinKey | undefined;
-  /** The applicant's signed record, to be forwarded to a server as it is. */
+  /** The applicant's signed record, which is forwarded to a server unchanged. */
   readonly bytes: Uint8Array;
 }
 
@@ -66,7 +66,7 @@ export function signApplication(
   return signRecord(APPLICANT, { ...application, ...(mac && { mac }) }, identity);
 }
 
-/** Throws a RecordError when it is not genuine. A MAC of another join key counts as none. */
+/** Throws a RecordError if the request is invalid. A MAC from an unknown join key counts as missing. */
 export function openApplication(bytes: Uint8Array, joinKeys: JoinKeys): OpenApplication {
   const { payload, signer } = openRecord(APPLICANT, bytes);
   const { mac, ...plain } = payload;
@@ -75,7 +75,7 @@ export function openApplication(bytes: Uint8Array, joinKeys: JoinKeys): OpenAppl
   return { ...payload, nodeId: nodeIdOf(signer), joinKey, bytes };
 }
 
-/** The application for one member's eyes: nobody else on the LAN sees which cluster is asked, nor the MAC. */
+/** Encrypts a join request for one member, which hides the cluster ID and the MAC from the rest of the LAN. */
 export function sealApplication(
   bytes: Uint8Array,
   memberSealingKey: Uint8Array,
@@ -85,12 +85,12 @@ export function sealApplication(
   return signRecord(APPLICATION, { box: sealTo(memberSealingKey, bytes, "application", rng) }, identity);
 }
 
-/** The applicant's record in an application to this member. Throws a RecordError or SealError. */
+/** Decrypts a join request to this member and returns the applicant's record. Throws a RecordError or SealError. */
 export function unsealApplication(bytes: Uint8Array, own: AgreementKey): Uint8Array {
   return openSealed(own, openRecord(APPLICATION, bytes).payload.box, "application");
 }
 
-/** The answer, sealed to the applicant; the MAC proves to it that a holder of the join key sent it. */
+/** Encrypts a response for the applicant. The MAC proves that the sender has the join key. */
 export function sealAnswer(
   answer: Answer,
   applicant: { readonly sealingKey: Uint8Array },
@@ -103,8 +103,8 @@ export function sealAnswer(
 }
 
 /**
- * The answer to the application with `nonce`; undefined when it is another's or, with a join key here, nobody's who
- * holds it. Throws a RecordError or SealError.
+ * Decrypts the response to the request with `nonce`. Returns undefined if the nonce differs, or if this node
+ * has a join key and the sender did not prove it. Throws a RecordError or SealError.
  */
 export function openAnswer(
   bytes: Uint8Array,
@@ -114,7 +114,7 @@ export function openAnswer(
 ): Answer | undefined {
   const { box } = openRecord(ANSWER, bytes).payload;
   const { body, mac } = AnswerBox.parse(decodeCbor(openSealed(own, box, "answer")));
-  // Without a join key this machine believes the first cluster that takes it: there is nothing to check it by.
+  // A node without a join key cannot verify the sender, so it trusts the first cluster that admits it.
   if (joinKey.isPresent && !joinKey.isMac(mac, "answer", body)) return undefined;
   const answer = Answer.parse(decodeCbor(body));
   return Buffer.compare(answer.nonce, concatBytes(nonce)) === 0 ? answer : undefined;

@@ -2,25 +2,25 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { deriveKey } from "@cluster-os/identity";
 import { concatBytes, invariant, toHex } from "@cluster-os/std";
 
-/** Of so many it is remembered that they hold the key; then all are to prove it again. */
+/** The limit on cached key holders. When it is reached, the cache is cleared and all must prove the key again. */
 const HOLDERS_LIMIT = 4_096;
 
-/** A beacon's tag where there is no join key. */
+/** The beacon tag of a node without a join key. */
 const NO_TAG = new Uint8Array(8);
 
 /**
- * What the join key is used for: a tag by which machines with the same key find each other, and message authentication
- * under sub-keys. The key itself never leaves the machine. Without a key nothing is authentic.
+ * Derives the uses of a join key: a tag by which nodes with the same key find each other, and MACs under
+ * subkeys. Neither reveals the key. Without a key, no MAC is valid.
  */
 export class JoinKey {
-  /** 8 bytes, the same for all machines with this key; zeros without one. Says nothing about the key. */
+  /** 8 bytes that identify the key without revealing it. All zeros if there is no key. */
   readonly tag: Uint8Array;
-  /** The tag in hexadecimal digits: the name by which this key is retired. */
+  /** The tag in hexadecimal. Records use it to retire the key. */
   readonly id: string;
   readonly isPresent: boolean;
   readonly #key: Uint8Array | undefined;
   readonly #macKeys = new Map<MacPurpose, Uint8Array>();
-  /** Public keys of those who proved that they hold this key. */
+  /** The public keys of nodes that proved that they have this key. */
   readonly #holders = new Set<string>();
 
   constructor(key: Uint8Array | undefined) {
@@ -31,13 +31,13 @@ export class JoinKey {
     this.id = toHex(this.tag);
   }
 
-  /** HMAC-SHA256 of `parts`, for one purpose; undefined without a key. */
+  /** Returns the HMAC-SHA256 of `parts` for one purpose, or undefined without a key. */
   mac(purpose: MacPurpose, ...parts: readonly Uint8Array[]): Uint8Array | undefined {
     if (!this.#key) return undefined;
     const known = this.#macKeys.get(purpose);
     const key = known ?? deriveKey(this.#key, new Uint8Array(0), `cluster-os/join-mac/${purpose}`);
     this.#macKeys.set(purpose, key);
-    // Each part goes in with its length, so that no two lists of parts are the same bytes.
+    // Prefix each part with its length, so that different lists never have the same encoding.
     const counted = parts.map((part) => concatBytes(lengthOf(part), part));
     return new Uint8Array(
       createHmac("sha256", key)
@@ -46,15 +46,16 @@ export class JoinKey {
     );
   }
 
-  /** Whether `mac` was made for these parts by a holder of the same key. Never without a key. */
+  /** Verifies a MAC of these parts. Always false without a key. */
   isMac(mac: Uint8Array | undefined, purpose: MacPurpose, ...parts: readonly Uint8Array[]): boolean {
     const expected = this.mac(purpose, ...parts);
     return expected !== undefined && mac?.length === expected.length && timingSafeEqual(mac, expected);
   }
 
   /**
-   * Whether a machine, whose beacon's signature was found to be its own, holds this key: its MAC of the beacon proves that, once
-   * and for all. Members beacon for as long as they live, and to encode one anew is most of the work of hearing it.
+   * Whether the sender of a correctly signed beacon has this key, as proven by the beacon's MAC. A positive
+   * result is cached, because members keep sending beacons and re-encoding one is most of the cost of
+   * processing it.
    */
   isHeldBy(publicKey: Uint8Array, mac: Uint8Array | undefined, encode: () => Uint8Array): boolean {
     const name = toHex(publicKey);
@@ -66,14 +67,14 @@ export class JoinKey {
   }
 }
 
-/** The ID of a join key: 16 hexadecimal digits that say nothing about it. */
+/** Returns a join key's ID: 16 hexadecimal digits that do not reveal the key. */
 export function joinKeyId(key: Uint8Array): string {
   return new JoinKey(key).id;
 }
 
 export type MacPurpose = "beacon" | "ballot" | "application" | "answer" | "meeting";
 
-/** Whether a tag says that its sender has no join key. */
+/** Whether a tag indicates that its sender has no join key. */
 export function isKeylessTag(tag: Uint8Array): boolean {
   return tag.every((byte) => byte === 0);
 }

@@ -2,49 +2,49 @@ import { equalBytes } from "@cluster-os/std";
 import { isKeylessTag, JoinKey } from "./join-key.ts";
 import type { NodeState } from "../state.ts";
 
-/** What a machine applies with: the key of its file, or the one that a cluster which dissolved had in place of that one. */
+/** Returns the key for join requests: the configured one, or its replacement inherited from a dissolved cluster. */
 export function ownJoinKey(
-  given: Uint8Array | undefined,
+  configured: Uint8Array | undefined,
   { inheritedJoinKey: inherited }: Pick<NodeState, "inheritedJoinKey">,
 ): JoinKey {
-  const own = new JoinKey(given);
+  const own = new JoinKey(configured);
   return inherited?.insteadOf === own.id ? new JoinKey(inherited.key) : own;
 }
 
-/** The join keys that this machine knows: its own, from the given file, and, of a member, the cluster's newest. */
+/** The join keys that this node knows: the configured one and, on a member, the cluster's newest. */
 export class JoinKeys {
-  /** What this machine founds and applies with. */
+  /** The key with which this node bootstraps or joins a cluster. */
   readonly own: JoinKey;
-  readonly #inForce: () => Uint8Array | undefined;
+  readonly #current: () => Uint8Array | undefined;
   #known: { readonly bytes: Uint8Array; readonly key: JoinKey } | undefined;
 
-  constructor(own: JoinKey, inForce: () => Uint8Array | undefined = () => undefined) {
+  constructor(own: JoinKey, current: () => Uint8Array | undefined = () => undefined) {
     this.own = own;
-    this.#inForce = inForce;
+    this.#current = current;
   }
 
-  /** What this machine's beacons are signed with. May be none at all. */
+  /** The key that authenticates this node's beacons. It may be absent. */
   get newest(): JoinKey {
-    const bytes = this.#inForce();
+    const bytes = this.#current();
     if (bytes === undefined) return this.own;
     if (!this.#known || !equalBytes(this.#known.bytes, bytes))
       this.#known = { bytes, key: new JoinKey(bytes) };
     return this.#known.key;
   }
 
-  /** Newest first; empty where there is none. */
+  /** All present keys, newest first. */
   get all(): readonly JoinKey[] {
     const { newest, own } = this;
     const keys = newest.id === own.id ? [own] : [newest, own];
     return keys.filter(({ isPresent }) => isPresent);
   }
 
-  /** The key that a beacon's tag is of. */
+  /** Returns the key with this beacon tag. */
   find(tag: Uint8Array): JoinKey | undefined {
     return this.all.find((key) => equalBytes(key.tag, tag));
   }
 
-  /** Whether a beacon's tag is of a key that this machine, which has one, does not know. */
+  /** Whether this node has a join key and the tag belongs to an unknown one. */
   isForeignTag(tag: Uint8Array): boolean {
     return this.newest.isPresent && !isKeylessTag(tag) && !this.find(tag);
   }

@@ -3,10 +3,10 @@ import { openFounderSecrets, openGenesis, type FounderSecrets, type Genesis } fr
 import type { Address } from "@cluster-os/membership";
 import { equalBytes, type Instant } from "@cluster-os/std";
 import { Applicant } from "./applicant.ts";
-import type { HeardBeacon } from "../discovery/beacon.ts";
+import type { ReceivedBeacon } from "../discovery/beacon.ts";
 import type { BeaconSender } from "../discovery/beacon-sender.ts";
 import { diagnose, type FormationContext } from "../context.ts";
-import { openOwnFarewell } from "../merge/farewell.ts";
+import { openOwnDissolutionNotice } from "../merge/dissolution.ts";
 import { recordName } from "../records/frame.ts";
 import { GenesisBallot } from "../paxos/genesis.ts";
 import type { JoinStage } from "../node-protocol/node-protocol-interface.ts";
@@ -14,13 +14,13 @@ import type { JoinStage } from "../node-protocol/node-protocol-interface.ts";
 export interface JoinerOptions {
   readonly beacons: BeaconSender;
   readonly now: Instant;
-  /** This machine is a member of this cluster, whose other members were heard at `seeds`. */
+  /** Called when this node becomes a member. `seeds` are addresses of other members. */
   readonly joined: (genesis: Genesis, seeds: readonly Address[], now: Instant) => void;
 }
 
-/** What a machine without a cluster does to become a member of one: founds it with others, or applies to it. */
+/** The behavior of a node without a cluster: it bootstraps one with other nodes, or requests to join one. */
 export class Joiner {
-  /** Members tell by it what was decided. */
+  /** Members also use it, to announce the decision. */
   readonly genesisBallot: GenesisBallot;
   readonly #context: FormationContext;
   readonly #options: JoinerOptions;
@@ -45,7 +45,7 @@ export class Joiner {
     return this.genesisBallot.isUnderWay ? "founding" : "searching";
   }
 
-  /** A member again after a restart, if it was one. */
+  /** Restores the stored membership after a restart, if there is one. */
   resume(now: Instant): void {
     const { genesis, ringKeys } = this.#context.store.state;
     if (genesis && ringKeys.length > 0) this.#join(openGenesis(genesis), [], now);
@@ -56,36 +56,36 @@ export class Joiner {
     if (!this.#hasJoined) this.#applicant.drive(now);
   }
 
-  /** A record from the network. Throws errors that name what is not genuine. */
+  /** Handles a record from the network. Throws if it is invalid. */
   receive(record: Uint8Array, from: Address, now: Instant): void {
     switch (recordName(record)) {
       case "answer":
         return this.#receiveAnswer(record, from, now);
       case "farewell":
-        return this.#receiveFarewell(record, now);
+        return this.#onDissolutionNotice(record, now);
       default:
         return;
     }
   }
 
-  /** Somebody else's beacon. */
-  hear(beacon: HeardBeacon, from: Address, now: Instant): void {
+  /** Handles another node's beacon. */
+  onBeacon(beacon: ReceivedBeacon, from: Address, now: Instant): void {
     const { beacons } = this.#options;
     if (!this.#context.joinKey.isPresent) diagnose(this.#context, { kind: "no-join-key" }, now);
     if (beacon.isDirect && beacons.mayAnswer(beacon, 0, now)) beacons.answer(from, beacon.tag);
   }
 
-  /** A decided genesis record: this machine's own ballot's, or by a holder of the join key. */
+  /** Handles a decided genesis record, from this node's own ballot or from a holder of the join key. */
   #learnGenesis(bytes: Uint8Array, now: Instant): void {
     const { store, identity, dissolutions } = this.#context;
     const genesis = openGenesis(bytes);
-    // Who has not heard yet that it dissolved still tells its founders of it.
+    // A member that has missed the dissolution still announces the cluster to its founders.
     if (dissolutions.of(genesis.clusterId)) return;
     if (store.state.genesis && !equalBytes(store.state.genesis, bytes)) {
       return diagnose(this.#context, { kind: "other-cluster", clusterId: genesis.clusterId }, now);
     }
     if (this.#hasJoined) return;
-    // Known from here on, founder or not: this machine founds no other cluster.
+    // Store it even if this node is not a founder, so that it never bootstraps another cluster.
     if (!store.state.genesis) store.change({ genesis: bytes });
     if (!genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId)) return;
     const secrets = this.#openSecrets(genesis, now);
@@ -104,7 +104,7 @@ export class Joiner {
     const admitted = this.#applicant.receive(record, from);
     if (!admitted) return;
     const { genesis, admission, ring, revocations } = admitted;
-    // A founder that learns of genesis by an answer is handed its part of the genesis record all the same.
+    // A founder that gets the genesis record in a join response still receives its secrets from it.
     const authoritySeed = admission ? undefined : this.#openSecrets(genesis, now)?.authoritySeed;
     this.#context.store.change({
       ...(authoritySeed && { authoritySeed }),
@@ -117,16 +117,19 @@ export class Joiner {
     this.#join(genesis, [from], now);
   }
 
-  /** The cluster that this machine waited for is no more. It was never admitted there, and has nothing to end. */
-  #receiveFarewell(record: Uint8Array, now: Instant): void {
+  /**
+   * Handles the dissolution of the cluster that this node was waiting for. It was never admitted, so it has
+   * nothing to stop.
+   */
+  #onDissolutionNotice(record: Uint8Array, now: Instant): void {
     const { store, dissolutions } = this.#context;
-    const farewell = openOwnFarewell(this.#context, undefined, record);
-    if (!farewell) return;
-    dissolutions.learn(farewell.clusterId, farewell.bytes, { isOwn: true, persistBy: now });
+    const notice = openOwnDissolutionNotice(this.#context, undefined, record);
+    if (!notice) return;
+    dissolutions.learn(notice.clusterId, notice.bytes, { isOwn: true, persistBy: now });
     store.forgetCluster();
   }
 
-  /** This founder's part of the genesis record; undefined when its sealing key is another than it was. */
+  /** Decrypts this founder's secrets. Returns undefined if its sealing key has changed. */
   #openSecrets(genesis: Genesis, now: Instant): FounderSecrets | undefined {
     const { identity, sealing } = this.#context;
     try {

@@ -10,8 +10,9 @@ import { z } from "zod";
 import { Bytes } from "../records/fields.ts";
 
 /**
- * "You are a member no longer": a revocation record, by a member to the revoked node itself. Nobody gossips with a revoked
- * node, and it may have been off or away when it was revoked. In clear, since it has no ring key that others still use.
+ * A member's notice to a node that it was revoked. Members do not gossip with a revoked node, and it may have
+ * been offline at the time. The notice is not encrypted, because the node has no gossip key that is still in
+ * use.
  */
 const Notice = z.object({ revocation: Bytes });
 type Notice = z.infer<typeof Notice>;
@@ -23,25 +24,32 @@ export function signNotice(revocation: Uint8Array, identity: Identity): Uint8Arr
 }
 
 /**
- * "Your cluster is no more": by who was in it, to a member that was off or away when it dissolved. In clear, too; whoever hears both
- * clusters knows of it.
+ * A former member's notice to one that missed the dissolution of their cluster. It is not encrypted either,
+ * because the merge is visible in the beacons of both clusters anyway.
  */
-const Farewell = z.object({ dissolution: Bytes });
-type Farewell = z.infer<typeof Farewell>;
+const DissolutionNotice = z.object({ dissolution: Bytes });
+type DissolutionNotice = z.infer<typeof DissolutionNotice>;
 
-const FAREWELL: RecordType<Farewell> = { name: "farewell", version: 1, payload: Farewell };
+const DISSOLUTION_NOTICE: RecordType<DissolutionNotice> = {
+  name: "farewell",
+  version: 1,
+  payload: DissolutionNotice,
+};
 
-export function signFarewell(dissolution: Uint8Array, identity: Identity): Uint8Array {
-  return signRecord(FAREWELL, { dissolution }, identity);
+export function signDissolutionNotice(dissolution: Uint8Array, identity: Identity): Uint8Array {
+  return signRecord(DISSOLUTION_NOTICE, { dissolution }, identity);
 }
 
-/** The dissolution, unverified, and who passed it on. Throws a RecordError when the farewell is not genuine. */
-export function openFarewell(bytes: Uint8Array): { readonly dissolution: Uint8Array; readonly from: NodeId } {
-  const { payload, signer } = openRecord(FAREWELL, bytes);
+/** Returns the unverified dissolution and its sender. Throws a RecordError if the notice is invalid. */
+export function openDissolutionNotice(bytes: Uint8Array): {
+  readonly dissolution: Uint8Array;
+  readonly from: NodeId;
+} {
+  const { payload, signer } = openRecord(DISSOLUTION_NOTICE, bytes);
   return { dissolution: payload.dissolution, from: nodeIdOf(signer) };
 }
 
-/** The revocation, unverified, and who passed it on. Throws a RecordError when the notice is not genuine. */
+/** Returns the unverified revocation and its sender. Throws a RecordError if the notice is invalid. */
 export function openNotice(bytes: Uint8Array): { readonly revocation: Uint8Array; readonly from: NodeId } {
   const { payload, signer } = openRecord(NOTICE, bytes);
   return { revocation: payload.revocation, from: nodeIdOf(signer) };

@@ -2,22 +2,22 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import { decisiveSubnets } from "@cluster-os/mesh";
 import type { Instant } from "@cluster-os/std";
-import { MAX_LAN_SUBNETS, signBeacon, type Beacon, type HeardBeacon } from "./beacon.ts";
+import { MAX_LAN_SUBNETS, signBeacon, type Beacon, type ReceivedBeacon } from "./beacon.ts";
 import type { FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
 import type { Ledger } from "../records/ledger.ts";
 
-/** So many members answer an unformed machine's beacon, whatever the size of the cluster. */
-const ANSWERERS = 3;
-/** One machine is answered at most this often. */
+/** About this many members respond to a non-member's beacon, regardless of the cluster size. */
+const RESPONDERS = 3;
+/** The minimum interval between responses to one node. */
 const ANSWER_AGAIN_MS = 1_500;
 const MAX_ANSWERED = 5_000;
-/** Less than conditions hold, and more than neighbours remember takeovers. */
-const SELDOM_MS = 45_000;
+/** Shorter than the lifetime of a diagnostic, and longer than neighbors remember a contested identity. */
+const YIELDED_BEACON_MS = 45_000;
 
-/** Says "I am here" now and then to all, and soon to those who look for a cluster. */
+/** Multicasts this node's beacon periodically, and responds quickly to nodes that are searching for a cluster. */
 export class BeaconSender {
-  /** Random per start of the process. */
+  /** A random ID for this start of the process. */
   readonly instance: Uint8Array;
   readonly #context: FormationContext;
   readonly #answered = new Map<NodeId, Instant>();
@@ -31,7 +31,7 @@ export class BeaconSender {
     this.#sendAt = now;
   }
 
-  /** How many beacons left this machine, answers included. */
+  /** The number of beacons sent, including responses. */
   get sent(): number {
     return this.#sequence;
   }
@@ -42,48 +42,52 @@ export class BeaconSender {
 
   drive(now: Instant, ledger: Ledger | undefined): void {
     const { config, rng, emit } = this.#context;
-    // A new member says so at once: those who still look for it have somewhere to apply.
+    // A new member sends a beacon immediately, so that searching nodes can request to join.
     if (ledger !== this.#ledger) this.#sendAt = now;
     this.#ledger = ledger;
     if (now < this.#sendAt) return;
     const period = ledger === undefined ? config.beaconMs : config.memberBeaconMs;
     this.#sendAt = now + period * (0.75 + 0.5 * rng.fraction());
     emit({ kind: "multicast", bytes: this.#beacon() });
-    this.#askSeeds();
+    this.#sendToSeeds();
   }
 
-  /** So seldom that the other machine with this identity hears it, and nobody takes the two of them for candidates. */
-  driveSeldom(now: Instant): void {
+  /**
+   * Sends beacons often enough for the clone to notice, but too rarely for other nodes to count both as
+   * candidates.
+   */
+  driveYielded(now: Instant): void {
     if (now < this.#sendAt) return;
-    this.#sendAt = now + SELDOM_MS;
+    this.#sendAt = now + YIELDED_BEACON_MS;
     this.#context.emit({ kind: "multicast", bytes: this.#beacon() });
   }
 
-  /** Whether this machine is one of the few that answer this beacon. */
-  mayAnswer({ nodeId, isDirect }: HeardBeacon, otherMembers: number, now: Instant): boolean {
-    if (!isDirect && this.#context.rng.fraction() >= ANSWERERS / (otherMembers + 1)) return false;
+  /** Whether this node is one of the few that respond to this beacon. */
+  mayAnswer({ nodeId, isDirect }: ReceivedBeacon, otherMembers: number, now: Instant): boolean {
+    if (!isDirect && this.#context.rng.fraction() >= RESPONDERS / (otherMembers + 1)) return false;
     if (now - (this.#answered.get(nodeId) ?? -Infinity) < ANSWER_AGAIN_MS) return false;
     if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
     this.#answered.set(nodeId, now);
     return true;
   }
 
-  /** Under the join key of the machine that is answered, if it is known here: it believes no other. */
+  /** Responds with the searching node's join key, if it is known, because that node trusts no other. */
   answer(address: Address, tag: Uint8Array): void {
     const { joinKeys, emit } = this.#context;
     emit({ kind: "send", to: address, bytes: this.#beacon(joinKeys.find(tag)) });
   }
 
-  /** To another member. */
-  tell(address: Address): void {
+  /** Sends a beacon to another member. */
+  sendTo(address: Address): void {
     this.#context.emit({ kind: "send", to: address, bytes: this.#beacon() });
   }
 
   /**
-   * Where groups are filtered nobody hears this machine but who is asked by address. A member asks, too, where no other member is: a seed
-   * that was off when this cluster was founded may be in another one by now.
+   * Sends direct beacons to the seeds, which is the only way to be discovered if multicast is filtered. A
+   * member also does this for seeds that are not members: one that was offline during bootstrap may be in
+   * another cluster by now.
    */
-  #askSeeds(): void {
+  #sendToSeeds(): void {
     const { seeds, joinKeys, peers, emit } = this.#context;
     const known = new Set(seeds.length > 0 ? peers().map(({ address }) => address) : []);
     const others = seeds.filter((seed) => !known.has(seed));

@@ -16,28 +16,28 @@ import { isKeylessTag, type JoinKey } from "../admission/join-key.ts";
 import type { JoinKeys } from "../admission/join-keys.ts";
 import { Release } from "./release.ts";
 
-/** More networks than this are left out: a beacon must fit a datagram. */
+/** Further subnets are omitted, because a beacon must fit in a datagram. */
 export const MAX_LAN_SUBNETS = 12;
 
 /**
- * "I am here", in clear and signed, to everyone on the LAN: who, by which keys, with which join key (its tag), in which
- * cluster. Nothing in it is secret.
+ * A node's signed, unencrypted announcement to the LAN: its identity, public keys, join key tag and cluster.
+ * It contains no secrets.
  */
 export const Beacon = z.object({
-  /** 8 bytes that follow from the join key; zeros without one. */
+  /** 8 bytes derived from the join key, or zeros without one. */
   tag: bytesOf(8),
-  /** The cluster whose member the sender is. */
+  /** The sender's cluster, if it is a member. */
   clusterId: z
     .string()
     .regex(/^[0-9a-f]{32}$/)
     .optional(),
-  /** The newest ring key that a member holds, by its ID: who holds an older one learns that it is behind. */
+  /** The ID of a member's newest gossip key. It shows other members that they are behind. */
   ringKeyId: RingKeyId.optional(),
   wireguardKey: bytesOf(32),
   sealingKey: bytesOf(32),
   /** How many founders the sender waits for. */
   expect: z.int().min(1).optional(),
-  /** Where the sender stands, if its file says so: founders that serve are spread over zones. */
+  /** The sender's zone, if configured. The initial servers are spread over zones. */
   zone: z.string().max(63).optional(),
   /** IPv4 CIDRs of the sender's networks. */
   lanSubnets: z.array(z.string().max(18)).max(MAX_LAN_SUBNETS),
@@ -47,35 +47,38 @@ export const Beacon = z.object({
   addressPlan: AddressPlan.optional(),
   /** What makes the sender a worse control-plane server than an ordinary PC. Not sent by members. */
   serverLimits: z.array(z.string().max(64)).max(16).optional(),
-  /** Random per start of the process: two of them alternating under one node ID are two machines. */
+  /** Random for each start of the process. Two values that alternate under one node ID indicate two hosts. */
   instance: bytesOf(8),
   bootCounter: z.int().min(1),
   sequence: z.int().min(1),
-  /** The most unformed machines the sender ever saw at once, itself included. */
+  /** The largest number of candidates that the sender ever saw at once, including itself. */
   seenCount: z.int().min(1),
-  /** Sent to the receiver alone, whose address was given to the sender: an answer is wanted, for nobody else may hear it. */
+  /** Sent by unicast to a configured address. The receiver must respond, because it may be the only one. */
   isDirect: z.literal(true).optional(),
-  /** The sender was in a cluster that dissolved: it joins one, and has no part in founding any. */
+  /** The sender was in a cluster that dissolved. It may join a cluster, but never bootstraps one. */
   joinsOnly: z.literal(true).optional(),
   release: Release.optional(),
-  /** Proves that the sender holds the join key: the tag alone could be copied. */
+  /** Proves that the sender has the join key. The tag alone could be copied. */
   mac: bytesOf(32).optional(),
 });
 export type Beacon = z.infer<typeof Beacon>;
 
 const BEACON: RecordType<Beacon> = { name: "beacon", version: 1, payload: Beacon };
 
-/** What a beacon's sender has in common with this machine. */
+/** How the sender's join key relates to this node's. */
 export type Standing = "same-key" | "other-key" | "keyless";
 
-export interface HeardBeacon extends Beacon {
+export interface ReceivedBeacon extends Beacon {
   readonly nodeId: NodeId;
   readonly standing: Standing;
 }
 
 type Start = Pick<Beacon, "bootCounter" | "instance">;
 
-/** Whether a process under one node ID began after another one: a copied disk may count as far as the first. */
+/**
+ * Orders two process starts under one node ID. The instance breaks ties, because a clone can have the same
+ * boot counter.
+ */
 export function isLaterStart(left: Start, right: Start): boolean {
   const difference = left.bootCounter - right.bootCounter;
   return (difference || compareBytes(left.instance, right.instance)) > 0;
@@ -91,20 +94,23 @@ export function signBeacon(
   return signRecord(BEACON, { ...plain, ...(mac && { mac }) }, identity);
 }
 
-/** Throws a RecordError when it is not a genuine beacon. */
-export function openBeacon(bytes: Uint8Array, joinKeys: JoinKeys): HeardBeacon {
+/** Throws a RecordError if the beacon is invalid. */
+export function openBeacon(bytes: Uint8Array, joinKeys: JoinKeys): ReceivedBeacon {
   return opened.of(bytes, () => open(bytes, joinKeys), joinKeys.all.map(({ id }) => id).join(" "));
 }
 
-// On several interfaces, over IPv6 and IPv4, the same beacon comes as often.
-const opened = new ByteMemo<HeardBeacon>(512);
+// The same beacon arrives once per interface and address family.
+const opened = new ByteMemo<ReceivedBeacon>(512);
 
-function open(bytes: Uint8Array, joinKeys: JoinKeys): HeardBeacon {
+function open(bytes: Uint8Array, joinKeys: JoinKeys): ReceivedBeacon {
   const { payload, signer } = openRecord(BEACON, bytes);
   return { ...payload, nodeId: nodeIdOf(signer), standing: standingOf(payload, signer, joinKeys) };
 }
 
-/** What the join key vouches for. Not what machines of an older version do not know: the signature does that. */
+/**
+ * Returns the bytes that the MAC covers. Fields that older versions do not know are covered only by the
+ * signature.
+ */
 function sharedBytes({
   zone: _zone,
   isDirect: _isDirect,

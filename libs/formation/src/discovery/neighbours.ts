@@ -1,78 +1,82 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import { compareText, equalBytes, toHex, type Instant } from "@cluster-os/std";
-import { isLaterStart, type HeardBeacon } from "./beacon.ts";
+import { isLaterStart, type ReceivedBeacon } from "./beacon.ts";
 
-/** A machine that was heard on the LAN, by its newest beacon. */
+/** A node discovered on the LAN, with its newest beacon. */
 export interface Neighbour {
-  readonly beacon: HeardBeacon;
+  readonly beacon: ReceivedBeacon;
   readonly address: Address;
-  readonly heardAt: Instant;
+  readonly seenAt: Instant;
 }
 
-/** What hearing a beacon amounts to. Only what is "new" or "known" is of the machine that counts under its node ID. */
-export type Hearing = "new" | "known" | "stale" | "duplicate-identity";
+/** The result of processing a beacon. Only "new" and "known" come from the host that currently owns the node ID. */
+export type BeaconResult = "new" | "known" | "stale" | "duplicate-identity";
 
 /** One start of a process under a node ID. */
 interface Start {
   readonly bootCounter: number;
-  /** The highest that was heard: no beacon counts twice, however long it was kept. */
+  /** The highest sequence number received, so that a replayed beacon never counts, however old it is. */
   readonly sequence: number;
-  readonly heardAt: Instant;
-  /** How many of its beacons came while a later start was there, without a long silence between them. */
-  readonly besides: number;
+  readonly seenAt: Instant;
+  /** How many of its beacons arrived while a later start was active, without a long gap between them. */
+  readonly overlaps: number;
 }
 
 interface Entry extends Neighbour {
-  readonly firstHeardAt: Instant;
+  readonly firstSeenAt: Instant;
   /** By instance. */
   readonly starts: Map<string, Start>;
-  /** See {@link Neighbours.isContested}: kept, since it is asked of every neighbour at every step, and changes only with a beacon. */
+  /** The cached result of {@link Neighbours.isContested}. It is read for every neighbor in every step. */
   isContested: boolean;
 }
 
-/** A start that was silent for so long is over: then an earlier one counts, too, as after a disk was put back to an older copy. */
-const SILENCE_MS = 20_000;
-/** A process that ended may be heard once more; whoever goes on talking is another machine. */
-const MOST_BESIDES = 1;
-const MOST_STARTS = 64;
-/** A flood of made-up identities does not fill the memory; the oldest are forgotten. */
+/**
+ * A start expires after this long without a beacon. Then an earlier one is accepted too, as after a disk
+ * restore.
+ */
+const START_EXPIRY_MS = 20_000;
+/** One late beacon can come from a process that has exited. More than that indicate a second host. */
+const MAX_OVERLAPS = 1;
+const MAX_STARTS = 64;
+/** Keeps a flood of invented identities from exhausting memory. The oldest are dropped. */
 const MAX_NEIGHBOURS = 5_000;
-/** So many beacons long, one of this machine's would have got through. */
-const DEAF_AFTER_MS = 5_000;
+/** Long enough for one of this node's beacons to have arrived. */
+const UNREACHED_AFTER_MS = 5_000;
 
-/** Who is on the LAN: unformed candidates and members of clusters, by their beacons. */
+/** The nodes on the LAN according to their beacons: candidates and members of clusters. */
 export class Neighbours {
   readonly #entries = new Map<NodeId, Entry>();
   #version = 0;
 
-  /** Changes whenever somebody was heard or forgotten. */
+  /** Changes whenever a neighbor is updated or dropped. */
   get version(): number {
     return this.#version;
   }
 
   /**
-   * Anybody can record a beacon and send it again from elsewhere. So the latest start counts, and what comes of an earlier one
-   * changes nothing while that is there; if it goes on, it is named.
+   * Processes a beacon. Beacons can be recorded and replayed from anywhere, so the latest start wins. Beacons
+   * of an earlier start are ignored while the latest is active, and are reported as a duplicate identity if
+   * they continue.
    */
-  hear(beacon: HeardBeacon, address: Address, now: Instant): Hearing {
+  onBeacon(beacon: ReceivedBeacon, address: Address, now: Instant): BeaconResult {
     const known = this.#entries.get(beacon.nodeId);
     const starts = known?.starts ?? new Map<string, Start>();
     const instance = toHex(beacon.instance);
     const start = starts.get(instance);
     if (start && beacon.sequence <= start.sequence) return "stale";
     this.#version += 1;
-    const isBeside = known !== undefined && !isSuccessor(beacon, known, now);
-    const before = start && now - start.heardAt <= SILENCE_MS ? start.besides : 0;
-    const besides = isBeside ? before + 1 : 0;
+    const isOverlapping = known !== undefined && !isSuccessor(beacon, known, now);
+    const before = start && now - start.seenAt <= START_EXPIRY_MS ? start.overlaps : 0;
+    const overlaps = isOverlapping ? before + 1 : 0;
     const { bootCounter, sequence } = beacon;
-    putLast(starts, instance, { bootCounter, sequence, heardAt: now, besides }, MOST_STARTS);
-    if (isBeside) {
+    putLast(starts, instance, { bootCounter, sequence, seenAt: now, overlaps }, MAX_STARTS);
+    if (isOverlapping) {
       known.isContested = isContested(known);
-      return besides > MOST_BESIDES ? "duplicate-identity" : "stale";
+      return overlaps > MAX_OVERLAPS ? "duplicate-identity" : "stale";
     }
-    const firstHeardAt = known?.firstHeardAt ?? now;
-    const entry: Entry = { beacon, address, heardAt: now, firstHeardAt, starts, isContested: false };
+    const firstSeenAt = known?.firstSeenAt ?? now;
+    const entry: Entry = { beacon, address, seenAt: now, firstSeenAt, starts, isContested: false };
     entry.isContested = isContested(entry);
     putLast(this.#entries, beacon.nodeId, entry, MAX_NEIGHBOURS);
     return known ? "known" : "new";
@@ -83,52 +87,52 @@ export class Neighbours {
   }
 
   /**
-   * Whether two machines talk under one node ID that started equally often: from one machine no such beacons exist, so nobody else
-   * can bring this about. They must not both vote.
+   * Whether two hosts with the same boot counter send beacons under one node ID. They must not both vote. A
+   * single host never produces such beacons, so a replay cannot cause this.
    */
   isContested(nodeId: NodeId): boolean {
     return this.#entries.get(nodeId)?.isContested ?? false;
   }
 
   /**
-   * How many machines without a cluster are heard, and have been for a while, that say they never heard another one:
-   * what this machine sends does not reach them.
+   * Counts the non-members that have been visible for a while but report that they never saw another node.
+   * This node's beacons do not reach them.
    */
-  deafCount(now: Instant): number {
+  unreachedCount(now: Instant): number {
     return [...this.#entries.values()].filter(
-      ({ beacon, heardAt, firstHeardAt }) =>
+      ({ beacon, seenAt, firstSeenAt }) =>
         beacon.clusterId === undefined &&
         !beacon.joinsOnly &&
         beacon.seenCount === 1 &&
-        now - heardAt < DEAF_AFTER_MS &&
-        now - firstHeardAt > DEAF_AFTER_MS,
+        now - seenAt < UNREACHED_AFTER_MS &&
+        now - firstSeenAt > UNREACHED_AFTER_MS,
     ).length;
   }
 
-  /** Those heard since `since` that `isWanted`, by node ID; contested ones are left out. */
-  heardSince(since: Instant, isWanted: (beacon: HeardBeacon) => boolean): readonly Neighbour[] {
+  /** Lists the wanted neighbors seen since `since`, sorted by node ID. Contested ones are omitted. */
+  seenSince(since: Instant, isWanted: (beacon: ReceivedBeacon) => boolean): readonly Neighbour[] {
     return [...this.#entries.values()]
-      .filter((entry) => entry.heardAt >= since && isWanted(entry.beacon) && !entry.isContested)
+      .filter((entry) => entry.seenAt >= since && isWanted(entry.beacon) && !entry.isContested)
       .sort((left, right) => compareText(left.beacon.nodeId, right.beacon.nodeId));
   }
 }
 
-/** Whether a beacon is of the start that counts, of a later one, or of the only one that is left. */
-function isSuccessor(beacon: HeardBeacon, known: Entry, now: Instant): boolean {
+/** Whether a beacon is from the current start, from a later one, or from the only one that is still active. */
+function isSuccessor(beacon: ReceivedBeacon, known: Entry, now: Instant): boolean {
   const isSame = equalBytes(beacon.instance, known.beacon.instance);
-  return isSame || isLaterStart(beacon, known.beacon) || now - known.heardAt > SILENCE_MS;
+  return isSame || isLaterStart(beacon, known.beacon) || now - known.seenAt > START_EXPIRY_MS;
 }
 
-function isContested({ beacon, heardAt, starts }: Omit<Entry, "isContested">): boolean {
+function isContested({ beacon, seenAt, starts }: Omit<Entry, "isContested">): boolean {
   return [...starts.values()].some(
     (start) =>
-      start.besides > MOST_BESIDES &&
+      start.overlaps > MAX_OVERLAPS &&
       start.bootCounter === beacon.bootCounter &&
-      heardAt - start.heardAt <= SILENCE_MS,
+      seenAt - start.seenAt <= START_EXPIRY_MS,
   );
 }
 
-/** The map's order is by when they were put; the first are forgotten. */
+/** Inserts or moves a key to the end of the map, and evicts the first one if the map is full. */
 function putLast<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most: number): void {
   map.delete(key);
   map.set(key, value);

@@ -1,10 +1,13 @@
 import { WIRE_VERSION } from "@cluster-os/membership";
 import { z } from "zod";
 
-/** What a node runs. It is in the beacon, whose format is fixed, so that nodes that cannot gossip can still say why. */
+/**
+ * The release that a node runs. It is in the beacon, whose format is fixed, so that nodes that cannot gossip
+ * can report why.
+ */
 export const Release = z.object({
   version: z.string().max(64),
-  /** The gossip versions that it speaks. A release that adds one must keep its predecessor's. */
+  /** The gossip versions that it supports. A release that adds one must keep its predecessor's. */
   gossip: z.array(z.int().min(1)).max(8),
 });
 export type Release = z.infer<typeof Release>;

@@ -11,18 +11,19 @@ import { z } from "zod";
 import { Bytes, bytesOf } from "../records/fields.ts";
 
 /**
- * "I am a member, and lack a ring key." In clear, since what seals messages is what is lacking; signed by the member, so
- * that the admission it shows is its own. A copy of it gains nobody anything: the answer opens for that member alone.
+ * A member's request for a missing gossip key. It is not encrypted, because the key is missing. It is signed,
+ * so the admission record must be the sender's own. A replay gains nothing, because only that member can
+ * decrypt the response.
  */
 export const RingRequest = z.object({
   clusterId: z.string().max(64),
-  /** Whom it is for: nobody else answers it. */
+  /** The only member that may respond. */
   to: NodeId,
-  /** The answer is sealed to this key. */
+  /** The response is encrypted to this key. */
   sealingKey: bytesOf(32),
-  /** The newest key that the sender holds. */
+  /** The sender's newest key. */
   newest: RingKeyId,
-  /** The sender's admission record; absent for a founder. */
+  /** The sender's admission record. Absent for a founder. */
   admission: Bytes.optional(),
 });
 export type RingRequest = z.infer<typeof RingRequest>;
@@ -44,12 +45,12 @@ export function openRingRequest(bytes: Uint8Array): RingRequest & { readonly nod
   return { ...payload, nodeId: nodeIdOf(signer) };
 }
 
-/** A box of `handRingKeys`, on its way. */
+/** Signs a box from `handRingKeys` for sending. */
 export function signRingHanding(box: Uint8Array, identity: Identity): Uint8Array {
   return signRecord(HANDING, { box }, identity);
 }
 
-/** Throws a RecordError. The keys are believed for the authority's records, not for who handed them. */
+/** Throws a RecordError. The keys are trusted because of the authority's records, not because of their sender. */
 export function openRingHanding(bytes: Uint8Array): { readonly box: Uint8Array; readonly from: NodeId } {
   const { payload, signer } = openRecord(HANDING, bytes);
   return { box: payload.box, from: nodeIdOf(signer) };

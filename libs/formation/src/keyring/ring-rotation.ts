@@ -4,33 +4,36 @@ import { compareText, type Instant } from "@cluster-os/std";
 import type { FormationContext } from "../context.ts";
 import { RING_KEY_KEY, type Ledger, type Statement } from "../records/ledger.ts";
 
-/** How often a server looks whether all have the staged key, in milliseconds. */
-const LOOK_MS = 100;
-/** Of several servers one rotates after a revocation; the next in order does if it did not, so much later. */
+/** How often a server checks whether all members have the staged key, in milliseconds. */
+const CHECK_MS = 100;
+/**
+ * After a revocation, the first server in order rotates. Each further one waits this much longer before it
+ * takes over.
+ */
 const TURN_MS = 3_000;
 
-/** A server's part in rotations: makes new keys, and says when all seal with them. It does nothing on other machines. */
+/** Creates and activates gossip keys on a server. It does nothing on other nodes. */
 export class RingRotation {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
-  /** Remembers a statement that this server made, and spreads it. */
-  readonly #state: (statement: Statement) => void;
-  /** The newest staged key, and when this server heard of it. */
+  /** Stores and gossips a record that this server signed. */
+  readonly #publish: (statement: Statement) => void;
+  /** The newest staged key, and when this server learned of it. */
   #staged: { readonly id: number; readonly at: Instant } | undefined;
-  #lookAt: Instant = Infinity;
+  #checkAt: Instant = Infinity;
   #dueAt: Instant | undefined;
 
-  constructor(context: FormationContext, ledger: Ledger, state: (statement: Statement) => void) {
+  constructor(context: FormationContext, ledger: Ledger, publish: (statement: Statement) => void) {
     this.#context = context;
     this.#ledger = ledger;
-    this.#state = state;
+    this.#publish = publish;
   }
 
   get wakeAt(): Instant {
-    return Math.min(this.#lookAt, this.#dueAt ?? Infinity);
+    return Math.min(this.#checkAt, this.#dueAt ?? Infinity);
   }
 
-  /** Says when all seal with a new key; returns whether one is to be made. */
+  /** Activates a staged key when it is ready. Returns whether a new rotation is due. */
   drive(now: Instant): boolean {
     if (!this.#context.store.state.authoritySeed) return false;
     this.#followStaged(now);
@@ -40,17 +43,20 @@ export class RingRotation {
   #followStaged(now: Instant): void {
     const newest = this.#newest;
     if (newest?.stage !== "staged") {
-      this.#lookAt = Infinity;
+      this.#checkAt = Infinity;
       return;
     }
     if (this.#staged?.id !== newest.id) this.#staged = { id: newest.id, at: now };
-    else if (now < this.#lookAt) return;
-    this.#lookAt = now + LOOK_MS;
+    else if (now < this.#checkAt) return;
+    this.#checkAt = now + CHECK_MS;
     if (this.#isEverywhere(newest.id) || now - this.#staged.at >= this.#context.config.ringActivateMs)
       this.#activate(newest);
   }
 
-  /** Makes a key, staged; says whether it did. A key that is being handed out and excludes all it should is enough. */
+  /**
+   * Creates a staged key and returns whether it did. It does not if a staged key already excludes all revoked
+   * nodes.
+   */
   begin(now: Instant): boolean {
     const { store, rng, wallTime } = this.#context;
     const seed = store.state.authoritySeed;
@@ -70,22 +76,22 @@ export class RingRotation {
     };
     const record = signRingKey(payload, signingKeyFromSeed(seed));
     ring.take({ keys: [key], records: [record] });
-    this.#state({ key: RING_KEY_KEY, bytes: record });
+    this.#publish({ key: RING_KEY_KEY, bytes: record });
     this.#staged = { id: key.id, at: now };
-    this.#lookAt = now + LOOK_MS;
+    this.#checkAt = now + CHECK_MS;
     return true;
   }
 
-  /** The same bytes on every server, so it matters to nobody which of them come first. */
+  /** Every server signs identical bytes, so it does not matter which one is first. */
   #activate(staged: RingKeyPayload): void {
     const seed = this.#context.store.state.authoritySeed;
     if (!seed) return;
     const record = signRingKey({ ...staged, stage: "active" }, signingKeyFromSeed(seed));
-    this.#state({ key: RING_KEY_KEY, bytes: record });
-    this.#lookAt = Infinity;
+    this.#publish({ key: RING_KEY_KEY, bytes: record });
+    this.#checkAt = Infinity;
   }
 
-  /** A revoked node holds the ring key of its time: whoever is first among the living servers makes another. */
+  /** Whether this server must rotate now, because a revoked node still has the current key. */
   #isDue(now: Instant): boolean {
     if (!this.#isUncovered) {
       this.#dueAt = undefined;

@@ -4,7 +4,7 @@ import { backoffMs, randomInteger, type Instant } from "@cluster-os/std";
 import type { FormationContext } from "../context.ts";
 import type { Ledger } from "../records/ledger.ts";
 
-/** Someone who may hold a key that is lacking here. */
+/** A member that may have a key that this node lacks. */
 export interface Holder {
   readonly nodeId: NodeId;
   readonly address: Address;
@@ -12,10 +12,10 @@ export interface Holder {
 }
 
 const MAX_HOLDERS = 64;
-/** One who does not answer so often does not hold it, or is not there; true holders say so again. */
+/** A holder is dropped after this many requests without a response. A real one announces its key again. */
 const TRIES_PER_HOLDER = 3;
 
-/** Whom to ask for a ring key that this member lacks, and when. */
+/** Decides when to request a missing gossip key, and from which member. */
 export class RingSearch {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
@@ -33,7 +33,7 @@ export class RingSearch {
     return this.#askAt;
   }
 
-  /** Someone holds, or says so, a key that this member lacks: it is asked soon. */
+  /** Schedules a request to a member that claims to have a missing key. */
   want(holder: Holder, now: Instant): void {
     if (this.#holders.size >= MAX_HOLDERS && !this.#holders.has(holder.nodeId)) return;
     if (!this.#holders.has(holder.nodeId)) this.#tries = 0;
@@ -49,11 +49,11 @@ export class RingSearch {
     if (this.#holders.size === 0) this.#askAt = Infinity;
   }
 
-  /** Whom to ask now, if anyone. */
+  /** Returns the member to send a request to now, if any. */
   drive(now: Instant): Pick<Holder, "nodeId" | "address"> | undefined {
     const { config, rng } = this.#context;
     const { isBehind } = this.#ledger.ring.ring;
-    // What was announced is on its way here by itself, as a rule.
+    // An announced key usually arrives without a request, so wait first.
     if (isBehind && this.#askAt === Infinity) this.#askAt = now + config.ringAskMs * (1 + rng.fraction());
     if (!isBehind && this.#holders.size === 0) this.#askAt = Infinity;
     if (now < this.#askAt) return undefined;

@@ -3,13 +3,13 @@ import { z } from "zod";
 import { Bytes, bytesOf } from "../records/fields.ts";
 import type { JoinKey } from "../admission/join-key.ts";
 
-/** A cluster's standing, to a member of another one; the MAC proves that who sends it holds the join key. */
+/** A cluster's status report to a member of another cluster. The MAC proves that the sender has the join key. */
 const Meeting = z.object({ standing: Bytes, mac: bytesOf(32) });
 type Meeting = z.infer<typeof Meeting>;
 
 const MEETING: RecordType<Meeting> = { name: "meeting", version: 1, payload: Meeting };
 
-/** Undefined without a join key: nobody would believe it. */
+/** Returns undefined without a join key, because the receiver would reject the report. */
 export function signMeeting(
   standing: Uint8Array,
   identity: Identity,
@@ -19,7 +19,10 @@ export function signMeeting(
   return mac && signRecord(MEETING, { standing, mac }, identity);
 }
 
-/** The standing, unverified; undefined unless who sent it holds one of these keys. Throws a RecordError if it is not genuine. */
+/**
+ * Returns the unverified report, or undefined unless the sender has one of these keys. Throws a RecordError
+ * if it is invalid.
+ */
 export function openMeeting(bytes: Uint8Array, joinKeys: readonly JoinKey[]): Uint8Array | undefined {
   const { payload, signer } = openRecord(MEETING, bytes);
   const { standing, mac } = payload;

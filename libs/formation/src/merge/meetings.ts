@@ -7,29 +7,29 @@ import type { Ledger } from "../records/ledger.ts";
 import { openMeeting, signMeeting } from "./meeting-record.ts";
 import type { Neighbour } from "../discovery/neighbours.ts";
 
-/** How this cluster stands, by the server that leads. */
+/** This cluster's status, as the leading server reports it. */
 export type OwnStanding = Omit<StandingPayload, "clusterId">;
 
-/** Another cluster under the same join key that is heard. */
+/** Another visible cluster that uses the same join key. */
 export interface OtherCluster {
   readonly clusterId: string;
-  /** What it said of itself lately; undefined while it says nothing, which it does only if its etcd answers. */
+  /** Its recent status report, if any. A cluster reports only while its etcd responds. */
   readonly standing?: StandingPayload;
 }
 
-/** A member heard within this many of its beacon periods is near. */
+/** A member is visible if its last beacon is within this many beacon periods. */
 const MEMBER_BEACONS = 3;
-/** More clusters than this are not on one network by accident. */
+/** More clusters than this on one network are not an accident. */
 const MAX_STANDINGS = 16;
 
 /**
- * What clusters that hear each other say of themselves. The server that leads tells a member of the other cluster, at random; that
- * one hands it to its own servers.
+ * Exchanges status reports between clusters that see each other. The leading server sends its report to a
+ * random member of the other cluster, which forwards it to its own servers.
  */
 export class Meetings {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
-  readonly #heard = new Map<string, { readonly standing: StandingPayload; readonly at: Instant }>();
+  readonly #reports = new Map<string, { readonly standing: StandingPayload; readonly at: Instant }>();
 
   constructor(context: FormationContext, ledger: Ledger) {
     this.#context = context;
@@ -39,13 +39,13 @@ export class Meetings {
   others(now: Instant): readonly OtherCluster[] {
     const fresh = now - this.#context.config.standingFreshMs;
     return [...this.#near(now).keys()].map((clusterId) => {
-      const heard = this.#heard.get(clusterId);
+      const heard = this.#reports.get(clusterId);
       return { clusterId, ...(heard && heard.at >= fresh && { standing: heard.standing }) };
     });
   }
 
-  /** On the server that leads: this is how things stand here. */
-  tell(standing: OwnStanding, now: Instant): void {
+  /** On the leading server: sends this cluster's status to the other clusters. */
+  report(standing: OwnStanding, now: Instant): void {
     const { store, identity, joinKeys, rng, emit } = this.#context;
     const seed = store.state.authoritySeed;
     if (!seed) return;
@@ -58,17 +58,18 @@ export class Meetings {
     }
   }
 
-  /** From a member of another cluster. Throws errors that name what is not genuine. */
+  /** Handles a report from a member of another cluster. Throws if it is invalid. */
   receive(bytes: Uint8Array, now: Instant): void {
     const { joinKeys, peers, emit } = this.#context;
     const accepted = joinKeys.all.filter(({ id }) => !this.#ledger.isRetired(id));
     const record = openMeeting(bytes, accepted);
     if (!record || !this.#note(record, now)) return;
     for (const { nodeId, isAlive, isServer } of peers())
-      if (isAlive && isServer) emit({ kind: "tell", to: nodeId, topic: "formation/standing", body: record });
+      if (isAlive && isServer)
+        emit({ kind: "send-to-member", to: nodeId, topic: "formation/standing", body: record });
   }
 
-  /** What another member of this cluster was told. */
+  /** Handles a report that another member of this cluster relayed. */
   receiveRelayed(record: Uint8Array, now: Instant): void {
     this.#note(record, now);
   }
@@ -77,17 +78,17 @@ export class Meetings {
     const standing = openStanding(record);
     const { clusterId } = standing;
     if (clusterId === this.#ledger.genesis.clusterId) return false;
-    this.#heard.delete(clusterId);
-    this.#heard.set(clusterId, { standing, at: now });
-    const oldest = this.#heard.keys().next().value;
-    if (this.#heard.size > MAX_STANDINGS && oldest !== undefined) this.#heard.delete(oldest);
+    this.#reports.delete(clusterId);
+    this.#reports.set(clusterId, { standing, at: now });
+    const oldest = this.#reports.keys().next().value;
+    if (this.#reports.size > MAX_STANDINGS && oldest !== undefined) this.#reports.delete(oldest);
     return true;
   }
 
-  /** Members of other clusters that hold a join key which lets machines in here, by their cluster. */
+  /** Groups by cluster the members of other clusters whose join key is valid for this one. */
   #near(now: Instant): ReadonlyMap<string, readonly Neighbour[]> {
     const { neighbours, joinKeys, config } = this.#context;
-    const members = neighbours.heardSince(
+    const members = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,
       ({ standing, clusterId, tag }) => {
         if (standing !== "same-key" || clusterId === undefined) return false;

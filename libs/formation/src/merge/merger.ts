@@ -2,39 +2,40 @@ import type { MergerDecision, StandingPayload } from "@cluster-os/admission";
 import { compareText } from "@cluster-os/std";
 
 /*
- * Two clusters that were founded while they did not hear each other, and meet. One that nobody uses dissolves into the other. Each
- * decides in its own etcd, and neither can ask the other's; so the one that is to go says that it yields, under an ID, and goes only
- * when the other one's etcd holds an answer to this very ID.
+ * Merges two clusters that formed while they could not reach each other. An unused cluster dissolves into the
+ * other. Each decides in its own etcd and cannot query the other's. So the dissolving cluster first yields
+ * under a decision ID, and dissolves only when the other cluster's etcd stores a response to that ID.
  *
- * Why clusters never dissolve in a circle, two into each other included: a cluster's etcd holds one decision. Whoever dissolves has
- * yielded last, and its answer was written after that. Whoever gave the answer and dissolves itself has yielded after it, or the
- * answer would have taken the place of its yielding. So along a chain of clusters that dissolved, each yielded later than the one
- * before it; in a circle one would have yielded later than itself.
+ * Clusters never dissolve in a cycle, including two into each other, because each etcd stores only one
+ * decision. A cluster that dissolves has yielded as its last decision, and the response was written after
+ * that. If the responding cluster also dissolves, it yielded after responding, or the response would have
+ * replaced its own yield. So along a chain of dissolved clusters, each yielded later than the previous one.
+ * In a cycle, one would have yielded later than itself.
  */
 
 export interface MergerObserved {
   readonly own: StandingPayload;
-  /** What other clusters under the same join key said lately. One that said nothing is not in it, and nothing is done about it. */
+  /** The recent reports of other clusters with the same join key. A cluster without a report is ignored. */
   readonly others: readonly StandingPayload[];
-  /** Whether what this cluster decided last has been in force for long enough that its API servers refuse new objects. */
+  /** Whether this cluster's last decision is old enough that its API servers reject new objects. */
   readonly isSettled: boolean;
-  /** Whether a person gives this cluster up: then its machines may go where they have to wait for approval. */
+  /** Whether an administrator abandoned this cluster. Its nodes may then move to one that requires approval. */
   readonly isGivenUp: boolean;
 }
 
 export type MergerStep =
   | { readonly kind: "wait" }
-  /** Take in nothing new, and ask that cluster to stay. */
+  /** Stop accepting new objects, and request that the other cluster stays. */
   | { readonly kind: "yield"; readonly to: string }
-  /** Promise it that this one stays. */
+  /** Promise the other cluster that this one stays. */
   | { readonly kind: "stay"; readonly other: string; readonly answers: MergerDecision["id"] }
   | { readonly kind: "dissolve"; readonly into: string }
-  /** There is no reason any more to take in nothing new. */
+  /** Accept new objects again. */
   | { readonly kind: "resume" };
 
 const WAIT = { kind: "wait" } as const;
 
-/** The next thing to be decided about other clusters that were met. */
+/** Plans the next step of a merge with other clusters. */
 export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved): MergerStep {
   const { decision } = own;
   if (decision?.kind === "dissolved") return WAIT;
@@ -66,7 +67,7 @@ function planYielding(
   return isAgreed && isSettled ? { kind: "dissolve", into: clusterId } : WAIT;
 }
 
-/** Which of two clusters stays comes first: one that is in use, then the larger one, then the one with the lower ID. */
+/** Sorts the cluster that stays first: the one in use, then the larger one, then the one with the lower ID. */
 export function compareStandings(left: StandingPayload, right: StandingPayload): number {
   return (
     Number(right.isInUse) - Number(left.isInUse) ||
@@ -76,8 +77,8 @@ export function compareStandings(left: StandingPayload, right: StandingPayload):
 }
 
 /**
- * Of two clusters the one that would stay, if a person has to let the other one's machines in there, one by one. Then neither goes by
- * itself, since they would be in no cluster meanwhile.
+ * Returns the ID of the cluster that would stay, if it requires approval for each of the other's nodes. Then
+ * there is no automatic merge, because those nodes would have no cluster while they wait.
  */
 export function barredBy(left: StandingPayload, right: StandingPayload): string | undefined {
   const [host, guest] = compareStandings(left, right) < 0 ? [left, right] : [right, left];

@@ -26,8 +26,8 @@ import type { FormationRules } from "../rules.ts";
 import type { Epoch } from "../state.ts";
 
 /**
- * What the app knows of its machine and its work. The protocol adds the keys and the lifecycle before it tells others.
- * `kubernetes.state` is the app's own word; "ready" means that this machine's Kubernetes part works.
+ * The app's part of the node description. The protocol adds the keys and the lifecycle before it gossips it.
+ * The app defines the values of `kubernetes.state`, and "ready" means that Kubernetes works on this node.
  */
 export type OwnDescription = Omit<
   NodeDescription,
@@ -39,43 +39,43 @@ export type OwnDescription = Omit<
   | "ringKeyId"
   | "lifecycle"
 > & {
-  /** The key that took the place of the one which the protocol was made with. */
+  /** Replaces the key that the protocol was created with. */
   readonly wireguardKey?: Uint8Array;
-  /** The one that will take its place soon. */
+  /** The key that will replace it soon. */
   readonly nextWireguardKey?: Uint8Array;
-  /** That the two are this machine's own. */
+  /** Proofs that this node has the two private keys. */
   readonly wireguardProof?: Uint8Array;
   readonly nextWireguardProof?: Uint8Array;
 };
 
 export interface NodeProtocolOptions {
   readonly identity: Identity;
-  /** Raw 32-byte X25519 public key of this machine's WireGuard interface. */
+  /** Raw 32-byte X25519 public key of this node's WireGuard interface. */
   readonly wireguardKey: Uint8Array;
   readonly sealing: AgreementKey;
-  /** 32 bytes from the stick or image. Without it this machine joins others only when someone approves it. */
+  /** The 32-byte join key from the USB or disk image. Without it, this node joins a cluster only with approval. */
   readonly joinKey?: Uint8Array;
-  /** How many machines found the cluster together. Without it: those seen once the view is stable. */
+  /** How many nodes bootstrap the cluster together. By default, all that are visible once the set is stable. */
   readonly expect?: number;
   readonly description: OwnDescription;
-  /** IPv4 CIDRs of the networks this machine is on, so that the address plan avoids them. */
+  /** IPv4 CIDRs of this node's networks, which the address plan avoids. */
   readonly lanSubnets: readonly string[];
   /** IPv4 CIDRs of other networks, routes and name servers. The address plan avoids them if it can. */
   readonly routedSubnets?: readonly string[];
-  /** The address plan for a cluster that this node founds. It has no effect on joining a cluster. */
+  /** The address plan for a cluster that this node bootstraps. It has no effect on joining a cluster. */
   readonly addressPlan?: AddressPlan;
-  /** Addresses to try besides what is heard on the LAN; may be empty. */
+  /** Addresses to try in addition to those discovered on the LAN. */
   readonly seeds?: readonly Address[];
-  /** What the last `persist` effect of this machine held; undefined on first boot. */
+  /** The state from this node's last `persist` effect. Undefined on first boot. */
   readonly state?: Uint8Array;
   readonly rng: Rng;
-  /** Unix milliseconds, written into records for people to read; nothing is decided by it. */
+  /** Returns Unix milliseconds for timestamps in records. No decision depends on it. */
   readonly wallTime: () => number;
-  /** Judges facts that the app publishes under keys of its own, as membership's option of that name does. */
+  /** Verifies the facts that the app publishes under its own keys, like membership's option of the same name. */
   readonly verifyFact?: (key: string, bytes: Uint8Array) => { readonly version: number } | undefined;
   readonly config?: Partial<FormationConfig>;
   readonly membershipConfig?: Partial<MembershipConfig>;
-  /** Only tests replace these: to show that breaking one is noticed. */
+  /** Only tests override these, to verify that a broken rule is detected. */
   readonly rules?: Partial<FormationRules>;
   readonly membershipRules?: Partial<MembershipRules>;
   readonly now: Instant;
@@ -91,42 +91,45 @@ export type NodeProtocolInput =
       readonly lanSubnets: readonly string[];
       readonly routedSubnets?: readonly string[];
     }
-  /** On a server: this node was given this index (in the Kubernetes API, where creation is atomic). */
+  /** On a server: a node was allocated this index in the Kubernetes API, where creation is atomic. */
   | { readonly kind: "admit"; readonly nodeId: NodeId; readonly index: number }
-  /** On a server: this node is a member no longer (as the Kubernetes API has it). */
+  /** On a server: the Kubernetes API has stored a node's revocation. */
   | ({ readonly kind: "revoke" } & RevocationDecision)
-  /** On a server: a new ring key for all who are members now. Nothing happens while one is being handed out. */
+  /** On a server: creates a gossip key for all current members. Ignored while a rotation is in progress. */
   | { readonly kind: "rotate-ring-key" }
-  /** The authority key's seed, from the cluster's Secret, on a server that was not one at genesis. */
+  /** The authority key's seed from the cluster's Secret, on a server that was promoted after genesis. */
   | { readonly kind: "authority"; readonly seed: Uint8Array }
-  /** This machine serves no more: it forgets the authority key's seed. */
+  /** This node is no longer a server, and deletes the authority key's seed. */
   | { readonly kind: "forget-authority" }
-  /** On a server: who runs the control plane from now on, as etcd has it. */
+  /** On a server: etcd has stored a new set of control-plane servers. */
   | ({ readonly kind: "roles" } & RolesDecision)
-  /** On a server: which join key new sticks have from now on, as etcd has it. */
+  /** On a server: etcd has stored the join key for new USB images. */
   | ({ readonly kind: "join-key" } & JoinKeyDecision)
-  /** On the server that leads: how this cluster stands, for other ones under the same join key that are heard. */
+  /** On the leading server: this cluster's status, for other visible clusters with the same join key. */
   | { readonly kind: "standing"; readonly standing: OwnStanding }
-  /** On a server: this cluster has dissolved into that one, as etcd has it. */
+  /** On a server: etcd has stored that this cluster dissolved into another. */
   | { readonly kind: "dissolve"; readonly into: string }
   /**
-   * All work for a cluster that has dissolved is over here: forgets it. Afterwards this object does nothing any more; one that is made
-   * of what it persisted joins another cluster.
+   * Deletes the state of a dissolved cluster, after this node has stopped all work for it. This instance does
+   * nothing afterwards. A new one that is created from the persisted state joins another cluster.
    */
   | { readonly kind: "forget-cluster" }
-  /** On a serving founder: this machine's etcd is a voter of the cluster that was begun under this epoch. */
+  /** On a founding server: this node's etcd is a voter of the cluster that was initialized in this epoch. */
   | { readonly kind: "joined"; readonly epoch: number }
   | { readonly kind: "send-message"; readonly to: NodeId; readonly topic: string; readonly body: Uint8Array }
   | { readonly kind: "publish-fact"; readonly key: string; readonly bytes: Uint8Array }
   | { readonly kind: "leave" };
 
 export type NodeProtocolEffect =
-  /** To be on disk before any later effect is carried out. Replaces what was there. Holds secrets: 0600. */
+  /**
+   * Replaces the stored state. It must be on disk before any later effect is executed. It contains secrets,
+   * so use mode 0600.
+   */
   | { readonly kind: "persist"; readonly state: Uint8Array }
-  /** `byStream`: over TCP, however small it is. */
+  /** `byStream` forces TCP even for a small message. */
   | { readonly kind: "send"; readonly to: Address; readonly bytes: Uint8Array; readonly byStream?: true }
   | { readonly kind: "multicast"; readonly bytes: Uint8Array }
-  /** This machine is a member: once per process, also after a restart as a member. */
+  /** This node is a member. Emitted once per process, including after a restart. */
   | {
       readonly kind: "admitted";
       readonly clusterId: string;
@@ -134,16 +137,16 @@ export type NodeProtocolEffect =
       readonly index: number;
       readonly isFounder: boolean;
     }
-  /** Someone asks to be admitted: to a server. Answer with an `admit` input, at once, later or never. */
+  /** On a server: a node requests to join. Respond with an `admit` input immediately, later or never. */
   | { readonly kind: "application"; readonly applicant: ApplicantView }
   /**
-   * On a serving founder: Kubernetes is to be begun by `initialiser` under `epoch`. A higher epoch than before means:
-   * wipe what was begun. Given again after a restart, until the cluster is established.
+   * On a founding server: `initialiser` must initialize Kubernetes in `epoch`. Wipe anything from a lower
+   * epoch. Emitted again after a restart, until the cluster is established.
    */
   | { readonly kind: "epoch"; readonly epoch: number; readonly initialiser: NodeId }
-  /** A majority of the servers joined under this epoch: it is the cluster, for ever. Again after a restart. */
+  /** A majority of the servers joined in this epoch, which makes it final. Emitted again after a restart. */
   | { readonly kind: "established"; readonly established: EstablishedPayload }
-  /** Another ring key is held, or seals. */
+  /** This node received a gossip key, or encrypts with a different one. */
   | { readonly kind: "ring-key"; readonly ringKey: RingKeyStatus }
   | { readonly kind: "member-changed"; readonly member: Member; readonly previous?: Member["status"] }
   | {
@@ -156,24 +159,24 @@ export type NodeProtocolEffect =
   | { readonly kind: "message"; readonly from: NodeId; readonly topic: string; readonly body: Uint8Array }
   | { readonly kind: "diagnostic"; readonly diagnostic: Diagnostic };
 
-/** Ring keys by their IDs. */
+/** The state of the gossip keys, by ID. */
 export interface RingKeyStatus {
-  /** The newest the authority announced. */
+  /** The newest key that the authority announced. */
   readonly newest: number;
-  /** `staged` while it is handed out, `active` when members seal with it. */
+  /** `staged` while the key is being distributed, and `active` once members encrypt with it. */
   readonly stage: "staged" | "active";
-  /** The newest this machine holds. */
+  /** The newest key that this node has. */
   readonly held: number;
-  /** What this machine seals with. */
+  /** The key with which this node encrypts. */
   readonly sealing: number;
-  /** When the newest was made, Unix milliseconds; undefined for that of genesis. */
+  /** When the newest key was created, in Unix milliseconds. Undefined for the initial key. */
   readonly madeAt?: number;
 }
 
-/** The mission's names for a node's stages. */
+/** The stages of a node's lifecycle. */
 export type Lifecycle = "init" | "join" | "converge" | "serve" | "reconfigure";
 
-/** What the node does within the lifecycle stage "join". */
+/** The substages of the lifecycle stage "join". */
 export type JoinStage = "searching" | "founding" | "applying" | "pending";
 
 export interface NodeProtocolStatus {
@@ -181,24 +184,24 @@ export interface NodeProtocolStatus {
   readonly lifecycle: Lifecycle;
   /** Only while the lifecycle is "join". */
   readonly stage?: JoinStage;
-  /** Unformed machines with the same join key heard lately, this one included. */
+  /** The recently seen non-members with the same join key, including this node. */
   readonly candidateCount: number;
   readonly discovery: Discovery;
   readonly expect?: number;
   readonly clusterId?: string;
   readonly index?: number;
   readonly isFounder: boolean;
-  /** Was a member, and never will be again: everything that it does for the cluster has to end. */
+  /** Whether this node was permanently removed. It must stop all work for the cluster. */
   readonly isRevoked: boolean;
-  /** Whether it is to run the control plane. */
+  /** Whether this node should run the control plane. */
   readonly isServer: boolean;
   readonly hasAuthorityKey: boolean;
   readonly epoch?: Epoch;
   readonly established?: EstablishedPayload;
-  /** Who runs the control plane, once that was changed after genesis. */
+  /** The control-plane servers, if they changed after genesis. */
   readonly roles?: RolesPayload;
-  /** Once it is a member. */
+  /** Set once this node is a member. */
   readonly ringKey?: RingKeyStatus;
-  /** Conditions that hold now and that a person may want to know. */
+  /** The active conditions to report to the administrator. */
   readonly diagnostics: readonly Diagnostic[];
 }

@@ -17,7 +17,7 @@ import type { FormationInput } from "../formation-interface.ts";
 import { recordName, unframe } from "../records/frame.ts";
 import { JoinKey } from "../admission/join-key.ts";
 import { ownJoinKey } from "../admission/join-keys.ts";
-import { JOIN_KEY_KEY } from "../admission/join-key-book.ts";
+import { JOIN_KEY_KEY } from "../admission/join-key-store.ts";
 import type { OtherCluster } from "../merge/meetings.ts";
 import type {
   NodeProtocolEffect,
@@ -26,9 +26,9 @@ import type {
   NodeProtocolStatus,
 } from "./node-protocol-interface.ts";
 import { openMembership } from "./open-membership.ts";
-import { PeerBook } from "../discovery/peer-book.ts";
+import { PeerRegistry } from "../discovery/peer-registry.ts";
 import { ownRelease } from "../discovery/release.ts";
-import { ROLES_KEY } from "../records/roles-book.ts";
+import { ROLES_KEY } from "../records/roles-store.ts";
 import { SAFE_RULES } from "../rules.ts";
 import { SelfDescription } from "./self-description.ts";
 import { openNodeStore, type NodeStore } from "../state.ts";
@@ -36,16 +36,16 @@ import { nodeStatus, ringKeyStatus } from "./status.ts";
 import { isFormationTopic } from "../topic.ts";
 
 /**
- * One node's whole protocol before Kubernetes: formation until it is a member, then membership, with admission facts
- * between them. Sans-I/O: `step(input, now)` returns the effects, in the order in which they are to be carried out;
- * call it with `wake` at construction and when the time is `wakeAt`.
+ * One node's whole protocol before Kubernetes, without I/O: formation until it is a member, then membership,
+ * linked by admission facts. `step(input, now)` returns the effects in the order in which to execute them.
+ * Call it with `wake` after construction and at `wakeAt`.
  */
 export class NodeProtocol {
   readonly #options: NodeProtocolOptions;
   readonly #config: FormationConfig;
   readonly #store: NodeStore;
   readonly #formation: Formation;
-  readonly #peers: PeerBook;
+  readonly #peers: PeerRegistry;
   readonly #self: SelfDescription;
   #membership: Membership | undefined;
   #lanSubnets: readonly string[];
@@ -53,10 +53,10 @@ export class NodeProtocol {
   #effects: NodeProtocolEffect[] = [];
   #now: Instant;
   #isStarted = false;
-  /** The cluster is forgotten: nothing that is heard may bring it back. */
-  #isOver = false;
+  /** Set after `forget-cluster`, so that no later message can restore the cluster. */
+  #isForgotten = false;
 
-  /** Throws a NodeStateError when `state` is damaged. */
+  /** Throws a NodeStateError if `state` is damaged. */
   constructor(options: NodeProtocolOptions) {
     this.#options = options;
     this.#now = options.now;
@@ -70,7 +70,7 @@ export class NodeProtocol {
     this.#routedSubnets = options.routedSubnets ?? [];
     this.#store = openNodeStore(options.state, options.wallTime);
     const { lazyPersistMs } = this.#config;
-    this.#peers = new PeerBook({
+    this.#peers = new PeerRegistry({
       self: options.identity.nodeId,
       store: this.#store,
       lazyPersistMs,
@@ -100,38 +100,39 @@ export class NodeProtocol {
   }
 
   step(input: NodeProtocolInput, now: Instant): readonly NodeProtocolEffect[] {
-    // Before anything else is looked at: garbage may come by the ten thousand a second.
+    // Check this first, because garbage can arrive at tens of thousands of messages per second.
     const isGossip = input.kind === "datagram" && input.bytes[0] === MEMBERSHIP_KIND;
-    if (this.#isOver || (isGossip && this.#membership?.refuses(input.bytes))) return [];
+    if (this.#isForgotten || (isGossip && this.#membership?.refuses(input.bytes))) return [];
     this.#now = now;
     this.#effects = [];
     this.#isStarted = true;
     this.#take(input);
-    if (!this.#isOver) this.#runFormation({ kind: "wake" });
-    // Nobody is told: those who may know do, and the others are no longer this machine's business.
-    if (this.#isOver || this.#formation.isRevoked || this.#formation.hasYielded) this.#membership = undefined;
+    if (!this.#isForgotten) this.#runFormation({ kind: "wake" });
+    // Stop without announcing it. The members that need to know already do.
+    if (this.#isForgotten || this.#formation.isRevoked || this.#formation.hasYielded)
+      this.#membership = undefined;
     if (this.#membership && now >= this.#membership.wakeAt) this.#runMembership({ kind: "wake" });
     if (this.#self.followLifecycle()) this.#describe();
     const state = this.#store.takeDue(now);
-    // Promises first: nothing of this step leaves before they are on disk.
+    // Persist first, so that no message leaves before its Paxos promises are on disk.
     return state ? [{ kind: "persist", state }, ...this.#effects] : this.#effects;
   }
 
-  /** Whether nothing comes of a message that begins so (with its first 128 bytes, if it has as many): then it need not be read. */
+  /** Whether a message can be dropped unread, judging by up to 128 of its first bytes. */
   refuses(start: Uint8Array): boolean {
     if (start[0] === MEMBERSHIP_KIND) return this.#membership?.refuses(start) ?? true;
     const record = unframe(start);
     return record === undefined || recordName(record) === undefined;
   }
 
-  /** Whether a member is at this host (an address without its port), or was when it was last heard. */
+  /** Whether this host (an address without a port) is a member's current or last known address. */
   isMemberAt(host: string): boolean {
     return this.#peers.isAnyAt(host, this.members());
   }
 
   get wakeAt(): Instant {
     if (!this.#isStarted) return this.#now;
-    if (this.#isOver) return Infinity;
+    if (this.#isForgotten) return Infinity;
     return Math.min(this.#formation.wakeAt, this.#membership?.wakeAt ?? Infinity, this.#store.wakeAt);
   }
 
@@ -146,8 +147,8 @@ export class NodeProtocol {
   }
 
   /**
-   * Counts since the start, by the name of the core and of what is counted: "membership.replayed". Those of membership
-   * are absent until this machine is a member.
+   * Returns the counters since the process started, with names such as "membership.replayed". Membership's
+   * counters are absent until this node is a member.
    */
   counters(): Readonly<Record<string, number>> {
     const named = (core: string, counts: object | undefined): [string, number][] =>
@@ -158,17 +159,17 @@ export class NodeProtocol {
     ]);
   }
 
-  /** Undefined until this machine is a member. */
+  /** Undefined until this node is a member. */
   get genesis(): Genesis | undefined {
     return this.#formation.ledger?.genesis;
   }
 
-  /** Who is to run the control plane, as far as this machine knows; empty until it is a member. */
+  /** The control-plane servers as far as this node knows. Empty until it is a member. */
   get servers(): readonly NodeId[] {
     return this.#formation.ledger?.servers ?? [];
   }
 
-  /** Who is admitted, under which index; undefined until this machine is a member. */
+  /** The admitted nodes and their indexes. Undefined until this node is a member. */
   get roster(): Roster | undefined {
     return this.#formation.ledger?.roster;
   }
@@ -178,32 +179,32 @@ export class NodeProtocol {
     return this.#store.state.authoritySeed;
   }
 
-  /** The join key in force, if there was a rotation. */
+  /** The current join key, if there was a rotation. */
   get joinKeyInForce(): JoinKeyPayload | undefined {
-    return this.#formation.ledger?.joinKey.inForce;
+    return this.#formation.ledger?.joinKey.current;
   }
 
-  /** Other clusters under the same join key that are heard, with what they last said of themselves. */
+  /** The other visible clusters with the same join key, with their latest status reports. */
   get otherClusters(): readonly OtherCluster[] {
     return this.#formation.otherClusters(this.#now);
   }
 
-  /** The clusters that dissolved, as far as this machine knows. */
+  /** The known dissolved clusters. */
   get dissolutions(): readonly DissolutionPayload[] {
     return this.#formation.ledger?.dissolutions.all ?? [];
   }
 
-  /** Whether a join key admits nobody unattended any more. */
+  /** Whether a join key no longer admits nodes without approval. */
   isRetired(joinKeyId: string): boolean {
     return this.#formation.ledger?.isRetired(joinKeyId) ?? false;
   }
 
-  /** IDs of the join keys by which a machine is admitted unattended, as far as this one knows. */
+  /** The IDs of the known join keys that admit a node without approval. */
   get joinKeyIds(): readonly string[] {
     return this.#formation.joinKeyIds;
   }
 
-  /** Empty until this machine is a member; then with this machine itself. */
+  /** Lists the members, including this node. Empty until this node is a member. */
   members(): readonly Member[] {
     return this.#membership?.members() ?? [];
   }
@@ -251,7 +252,7 @@ export class NodeProtocol {
     if (!this.#formation.ledger?.isDissolved) return;
     const key = this.joinKeyInForce?.key;
     this.#store.forgetCluster(key && { insteadOf: new JoinKey(this.#options.joinKey).id, key });
-    this.#isOver = true;
+    this.#isForgotten = true;
   }
 
   #runFormation(input: FormationInput): void {
@@ -262,7 +263,7 @@ export class NodeProtocol {
     switch (effect.kind) {
       case "admitted":
         return this.#becomeMember(effect.genesis, effect.seeds);
-      case "tell":
+      case "send-to-member":
         return this.#runMembership({ ...effect, kind: "send-message" });
       case "meet":
         return this.#runMembership(effect);
@@ -299,10 +300,10 @@ export class NodeProtocol {
   }
 
   #becomeMember(genesis: Genesis, seeds: readonly Address[]): void {
-    const { identity, seeds: given = [] } = this.#options;
+    const { identity, seeds: configured = [] } = this.#options;
     const { bootCounter, peers } = this.#store.state;
     const ledger = this.#formation.ledger;
-    invariant(ledger, "formation holds the ledger of the cluster that it says this machine is a member of");
+    invariant(ledger, "formation has a ledger once it reports that this node is admitted");
     this.#membership = openMembership({
       node: this.#options,
       ledger,
@@ -314,7 +315,7 @@ export class NodeProtocol {
     for (const { key, bytes } of ledger.statements())
       this.#runMembership({ kind: "publish-fact", key, bytes });
     this.#peers.found(seeds);
-    this.#runMembership({ kind: "join", seeds: [...seeds, ...given], peers });
+    this.#runMembership({ kind: "join", seeds: [...seeds, ...configured], peers });
     this.#effects.push({
       kind: "admitted",
       clusterId: genesis.clusterId,
@@ -339,6 +340,6 @@ export class NodeProtocol {
   }
 
   #describe(): void {
-    this.#runMembership({ kind: "describe", description: this.#self.say() });
+    this.#runMembership({ kind: "describe", description: this.#self.publish() });
   }
 }

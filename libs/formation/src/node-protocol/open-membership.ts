@@ -2,7 +2,7 @@ import { Membership, type NodeDescription } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import type { Ledger } from "../records/ledger.ts";
 import type { NodeProtocolOptions } from "./node-protocol-interface.ts";
-import { isRefusal } from "../records/refusal.ts";
+import { isValidationError } from "../records/validation-error.ts";
 
 export interface MembershipSources {
   readonly node: NodeProtocolOptions;
@@ -10,11 +10,14 @@ export interface MembershipSources {
   readonly bootCounter: number;
   readonly description: NodeDescription;
   readonly now: Instant;
-  /** By when statements that are learnt now are to be on disk. */
+  /** Returns the deadline for storing records that are received now. */
   readonly persistBy: () => Instant;
 }
 
-/** Membership among those whom the ledger admits; the ledger learns the statements that they spread. */
+/**
+ * Creates the membership protocol for the nodes that the ledger admits. Gossiped records are added to the
+ * ledger.
+ */
 export function openMembership(options: MembershipSources): Membership {
   const { node, ledger, bootCounter, description, now } = options;
   const { identity, rng, membershipConfig, membershipRules } = node;
@@ -34,7 +37,7 @@ export function openMembership(options: MembershipSources): Membership {
   });
 }
 
-/** Facts that are no statements of the authority are judged by the app's own verifier. */
+/** Verifies a fact with the ledger. Facts that it does not know go to the app's verifier. */
 function verifyFact(
   { node, ledger, persistBy }: MembershipSources,
   key: string,
@@ -44,7 +47,7 @@ function verifyFact(
     const version = ledger.learn({ key, bytes }, persistBy());
     return version === undefined ? node.verifyFact?.(key, bytes) : { version };
   } catch (error) {
-    if (!isRefusal(error)) throw error;
+    if (!isValidationError(error)) throw error;
     return undefined;
   }
 }

@@ -9,54 +9,54 @@ export interface SelfDescriptionOptions extends Pick<
   NodeProtocolOptions,
   "wireguardKey" | "sealing" | "description"
 > {
-  /** Undefined until this machine is a member. */
+  /** Undefined until this node is a member. */
   readonly ledger: () => Ledger | undefined;
   readonly replacesUnfitServers: () => boolean;
 }
 
-/** What this node says of itself: what the app told it to say, its keys, and where it is in its lifecycle. */
+/** Builds this node's description from the app's fields, its keys and its lifecycle stage. */
 export class SelfDescription {
   readonly #options: SelfDescriptionOptions;
-  #told: OwnDescription;
+  #appFields: OwnDescription;
   #wasServing = false;
-  #saidLifecycle: Lifecycle | undefined;
+  #publishedLifecycle: Lifecycle | undefined;
 
   constructor(options: SelfDescriptionOptions) {
     this.#options = options;
-    this.#told = options.description;
+    this.#appFields = options.description;
   }
 
   get lifecycle(): Lifecycle {
     if (!this.#options.ledger()) return "join";
-    if (this.#told.kubernetes.state === READY_STATE) return "serve";
+    if (this.#appFields.kubernetes.state === READY_STATE) return "serve";
     return this.#wasServing ? "reconfigure" : "converge";
   }
 
   get serverLimits(): OwnDescription["serverLimits"] {
-    return this.#told.serverLimits;
+    return this.#appFields.serverLimits;
   }
 
-  /** The app has something else to say. */
-  change(told: OwnDescription): void {
-    this.#told = told;
+  /** Replaces the app's fields. */
+  change(appFields: OwnDescription): void {
+    this.#appFields = appFields;
   }
 
-  /** Follows the lifecycle at the end of a step; gives whether it has changed since it was said. */
+  /** Updates the lifecycle at the end of a step. Returns whether it differs from the last published one. */
   followLifecycle(): boolean {
     const { lifecycle } = this;
     if (lifecycle === "serve") this.#wasServing = true;
-    return lifecycle !== this.#saidLifecycle;
+    return lifecycle !== this.#publishedLifecycle;
   }
 
-  /** What is said from now on. */
-  say(): NodeDescription {
-    this.#saidLifecycle = this.lifecycle;
+  /** Returns the description and marks its lifecycle as published. */
+  publish(): NodeDescription {
+    this.#publishedLifecycle = this.lifecycle;
     return this.whole;
   }
 
   get whole(): NodeDescription {
     const { wireguardKey, sealing, ledger, replacesUnfitServers } = this.#options;
-    const { nextWireguardKey, wireguardProof, nextWireguardProof, ...description } = this.#told;
+    const { nextWireguardKey, wireguardProof, nextWireguardProof, ...description } = this.#appFields;
     return {
       ...description,
       wireguardKey: new Uint8Array(description.wireguardKey ?? wireguardKey),

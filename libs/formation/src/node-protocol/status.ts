@@ -15,7 +15,7 @@ export interface StatusSources extends Pick<NodeProtocolOptions, "identity" | "e
   readonly now: Instant;
 }
 
-/** What the status of a node says, gathered from its parts. */
+/** Builds a node's status from its components. */
 export function nodeStatus({ formation, now, ...sources }: StatusSources): NodeProtocolStatus {
   const { identity, expect, lifecycle, hasAuthorityKey } = sources;
   const { ledger, epoch } = formation;
@@ -36,7 +36,7 @@ export function nodeStatus({ formation, now, ...sources }: StatusSources): NodeP
     hasAuthorityKey,
     ...(epoch && { epoch }),
     ...(ledger?.established && { established: ledger.established }),
-    ...(ledger?.roles.inForce && { roles: ledger.roles.inForce }),
+    ...(ledger?.roles.current && { roles: ledger.roles.current }),
     ...(ledger && { ringKey: ringKeyStatus(ledger.ring.ring) }),
     diagnostics: formation.diagnostics(now),
   };

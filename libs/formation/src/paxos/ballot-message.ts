@@ -2,7 +2,7 @@ import { NodeId } from "@cluster-os/identity";
 import { z } from "zod";
 import { Bytes } from "../records/fields.ts";
 
-/** A numbered attempt to decide. The proposer's ID makes the numbers of two proposers differ. */
+/** A Paxos proposal number. The proposer's ID makes it unique. */
 export const Ballot = z.object({ round: z.int().min(1), proposer: NodeId });
 export type Ballot = z.infer<typeof Ballot>;
 
@@ -10,11 +10,11 @@ export type Ballot = z.infer<typeof Ballot>;
 export const Accepted = z.object({ ballot: Ballot, value: Bytes });
 export type Accepted = z.infer<typeof Accepted>;
 
-/** All that an acceptor must never forget. */
+/** The state that an acceptor must persist. */
 export const AcceptorState = z.object({ promised: Ballot.optional(), accepted: Accepted.optional() });
 export type AcceptorState = z.infer<typeof AcceptorState>;
 
-/** `electorate` is how many machines the sender knows of that may vote: the largest number counts. */
+/** `electorate` is the number of voters that the sender knows of. The largest number applies. */
 export const BallotMessage = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("prepare"), ballot: Ballot, isCompletion: z.boolean() }),
   z.object({

@@ -5,37 +5,37 @@ import type { AcceptorState, Ballot, BallotMessage } from "./ballot-message.ts";
 import type { FormationConfig } from "../config.ts";
 import { compareBallots, type FormationRules } from "../rules.ts";
 
-/** How one decision is embedded: where its state is kept, whom it may ask, what it may propose. */
+/** Connects one Paxos instance to its storage, its peers and its choice of value. */
 export interface BallotRunnerOptions {
   readonly self: NodeId;
   readonly rng: Rng;
   readonly config: FormationConfig;
   readonly rules: FormationRules;
   readonly load: () => AcceptorState;
-  /** Marks the state as changed; it must be on disk before anything that is sent in the same step. */
+  /** Marks the state as changed. It must be on disk before any message of the same step is sent. */
   readonly save: (state: AcceptorState) => void;
-  /** The other machines to ask. */
+  /** Lists the other voters. */
   readonly targets: () => readonly NodeId[];
-  /** How many machines may vote, as far as this one knows, itself included. */
+  /** Returns the number of known voters, including this node. */
   readonly electorate: () => number;
   readonly send: (to: NodeId, message: BallotMessage) => void;
-  /** Whether this machine may vote at all at this moment; it neither answers nor proposes otherwise. */
+  /** Whether this node may vote now. If not, it neither responds nor proposes. */
   readonly mayVote: () => boolean;
-  /** The value to propose when the choice is free; undefined gives the ballot up. */
+  /** Returns the value to propose if the choice is free. Undefined abandons the ballot. */
   readonly chooseValue: (promisers: readonly NodeId[]) => Uint8Array | undefined;
   readonly decided: (value: Uint8Array) => void;
 }
 
-/** Whether this machine is to propose: first in order, after the first had its chance, or not at all. */
+/** When this node proposes: immediately, after the first node in order had its chance, or not at all. */
 export type ProposerTurn = "first" | "later" | "none";
 
 /**
- * After each failure a machine waits up to twice as long before it proposes again, so many times: where groups are filtered, dozens
- * that know of few others all take their own turn to be the first.
+ * How often the backoff between proposals doubles. If multicast is filtered, dozens of nodes that each know
+ * only a few others can all consider themselves first.
  */
 const BACKOFF_DOUBLINGS = 5;
 
-/** Acceptor and proposer of one decision: answers, asks, asks again, gives up and pauses. */
+/** The acceptor and proposer of one Paxos instance, with retransmission, timeouts and backoff. */
 export class BallotRunner {
   readonly #options: BallotRunnerOptions;
   #proposal: Proposal | undefined;
@@ -53,12 +53,12 @@ export class BallotRunner {
     if (!this.#proposal) return this.#proposeAt ?? Infinity;
     return Math.min(
       this.#resendAt,
-      this.#patienceEnd,
+      this.#quorumWaitUntil,
       this.#startedAt + this.#options.config.ballotTimeoutMs,
     );
   }
 
-  /** Whether this machine accepted a value that may have to be carried to its decision. */
+  /** Whether this node accepted a value that it may have to drive to a decision. */
   get hasAccepted(): boolean {
     return this.#options.load().accepted !== undefined;
   }
@@ -78,7 +78,7 @@ export class BallotRunner {
       case "reject":
         this.#noteRound(message.promised);
         if (this.#isCurrent(message.ballot) && compareBallots(message.promised, message.ballot) > 0)
-          this.#giveUp(now);
+          this.#abandon(now);
         return;
       default:
         message satisfies never;
@@ -88,8 +88,8 @@ export class BallotRunner {
   drive(now: Instant, turn: ProposerTurn): void {
     if (!this.#options.mayVote()) return this.stop();
     if (this.#proposal) {
-      if (now >= this.#startedAt + this.#options.config.ballotTimeoutMs) return this.#giveUp(now);
-      if (now >= this.#resendAt) this.#ask(now);
+      if (now >= this.#startedAt + this.#options.config.ballotTimeoutMs) return this.#abandon(now);
+      if (now >= this.#resendAt) this.#sendRequests(now);
       return this.#advance(now);
     }
     if (turn === "none") {
@@ -101,7 +101,7 @@ export class BallotRunner {
     if (now >= this.#proposeAt) this.#start(now);
   }
 
-  /** Forgets what this machine was about to propose: the matter is settled. */
+  /** Cancels any current or scheduled proposal. */
   stop(): void {
     this.#proposal = undefined;
     this.#proposeAt = undefined;
@@ -116,12 +116,12 @@ export class BallotRunner {
     this.#proposeAt = undefined;
     this.#proposal = new Proposal({ ballot, electorate: electorate(), rules });
     this.#startedAt = now;
-    this.#ask(now);
+    this.#sendRequests(now);
     this.#advance(now);
   }
 
-  /** Asks all who have not answered, this machine's own acceptor included. */
-  #ask(now: Instant): void {
+  /** Sends the request to all acceptors that have not responded, including this node's own. */
+  #sendRequests(now: Instant): void {
     const { self, targets, send, config } = this.#options;
     const proposal = this.#proposal;
     if (!proposal) return;
@@ -129,7 +129,7 @@ export class BallotRunner {
     const request = proposal.request(this.hasAccepted);
     if (!proposal.isAnsweredBy(self)) {
       const answer = this.#vote(request);
-      if (answer.kind === "reject") return this.#giveUp(now);
+      if (answer.kind === "reject") return this.#abandon(now);
       proposal.count(self, answer);
     }
     for (const target of targets()) if (!proposal.isAnsweredBy(target)) send(target, request);
@@ -139,12 +139,12 @@ export class BallotRunner {
     const proposal = this.#proposal;
     if (!proposal || !this.#options.mayVote()) return;
     if (proposal.value === undefined) {
-      if (!proposal.hasPromises || !(this.#isAnsweredByAll(proposal) || now >= this.#patienceEnd)) return;
+      if (!proposal.hasPromises || !(this.#isAnsweredByAll(proposal) || now >= this.#quorumWaitUntil)) return;
       const value = proposal.valueToKeep ?? this.#options.chooseValue(proposal.promisers);
-      if (value === undefined) return this.#giveUp(now);
+      if (value === undefined) return this.#abandon(now);
       proposal.put(value);
-      this.#ask(now);
-      // The own acceptor may have refused, or its vote alone may decide.
+      this.#sendRequests(now);
+      // This node's own acceptor may have rejected the value, or its vote alone may decide.
       return this.#advance(now);
     }
     if (!proposal.isDecided) return;
@@ -152,17 +152,17 @@ export class BallotRunner {
     this.#options.decided(proposal.value);
   }
 
-  /** Whether everyone who could be asked has promised: what more machines know makes the decision safer. */
+  /** Whether every known voter has promised. More responses give a safer estimate of the electorate. */
   #isAnsweredByAll(proposal: Proposal): boolean {
     return this.#options.targets().every((target) => proposal.isAnsweredBy(target));
   }
 
-  get #patienceEnd(): Instant {
+  get #quorumWaitUntil(): Instant {
     if (!this.#proposal || this.#proposal.value !== undefined || !this.#proposal.hasPromises) return Infinity;
     return this.#startedAt + this.#options.config.quorumPatienceMs;
   }
 
-  #giveUp(now: Instant): void {
+  #abandon(now: Instant): void {
     const { config, rng } = this.#options;
     this.#proposal = undefined;
     const longest = config.ballotBackoffMs * 2 ** Math.min(BACKOFF_DOUBLINGS, this.#failures);
@@ -182,10 +182,10 @@ export class BallotRunner {
     return answer;
   }
 
-  /** Someone else is at it under a higher ballot: leave it the time to finish. */
+  /** Backs off so that another proposer with a higher ballot has time to finish. */
   #yieldTo({ ballot }: Request, now: Instant): void {
     const { config, rng } = this.#options;
-    if (this.#proposal && compareBallots(ballot, this.#proposal.ballot) > 0) this.#giveUp(now);
+    if (this.#proposal && compareBallots(ballot, this.#proposal.ballot) > 0) this.#abandon(now);
     if (!this.#proposal && this.#proposeAt !== undefined) {
       const later = now + config.ballotTimeoutMs * (0.5 + 0.5 * rng.fraction());
       this.#proposeAt = Math.max(this.#proposeAt, later);

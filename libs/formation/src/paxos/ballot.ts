@@ -3,19 +3,21 @@ import type { Accepted, AcceptorState, Ballot, BallotMessage } from "./ballot-me
 import type { FormationRules } from "../rules.ts";
 
 /*
- * Single-decree Paxos (Lamport, "Paxos Made Simple"), over opaque values.
+ * Single-decree Paxos (Lamport, "Paxos Made Simple") over opaque values.
  *
- * A value is decided once a quorum accepted it under one ballot. A proposer first has a quorum promise to ignore lower
- * ballots, and learns what its members had accepted; it must propose the value of the highest such ballot. Two quorums
- * share a machine, so no later ballot can miss a decided value. That holds across crashes because an acceptor's state is
- * on disk before its answer leaves (the `persist` effect comes before every `send` of a step), and because a proposer
- * promises its own ballot first, so that it never uses a ballot twice.
+ * A value is decided once a quorum has accepted it under one ballot. A proposer first gets a quorum to
+ * promise to ignore lower ballots, and learns what they have accepted. It must then propose the value of the
+ * highest such ballot. Any two quorums share a node, so no later ballot can miss a decided value.
+ *
+ * This also holds across crashes. An acceptor's state is on disk before its response is sent, because
+ * `persist` precedes every `send` of a step. A proposer promises its own ballot first, so it never reuses
+ * one.
  */
 
 export type Request = Extract<BallotMessage, { kind: "prepare" | "accept" }>;
 export type Answer = Extract<BallotMessage, { kind: "promise" | "accepted" | "reject" }>;
 
-/** What an acceptor remembers and answers. `electorate` is how many machines it knows of that may vote. */
+/** Returns an acceptor's next state and its response. `electorate` is the number of voters that it knows of. */
 export function answerRequest(
   state: AcceptorState,
   request: Request,
@@ -50,7 +52,7 @@ function rejection(ballot: Ballot, promised: Ballot): Answer {
   return { kind: "reject", ballot, promised };
 }
 
-/** One ballot, as its proposer sees it: who promised, what must be kept, who accepted. */
+/** The proposer's state for one ballot: the promises, the value that it must keep, and the accepts. */
 export class Proposal {
   readonly ballot: Ballot;
   readonly #rules: FormationRules;
@@ -65,7 +67,7 @@ export class Proposal {
     this.#rules = options.rules;
   }
 
-  /** The value under vote; undefined while promises are gathered. */
+  /** The proposed value. Undefined while promises are being collected. */
   get value(): Uint8Array | undefined {
     return this.#value;
   }
@@ -82,30 +84,30 @@ export class Proposal {
     return [...this.#promises.keys()];
   }
 
-  /** The value that this ballot must propose, if those who promised leave it no choice. */
+  /** The value that this ballot must propose, if a promise reported an accepted one. */
   get valueToKeep(): Uint8Array | undefined {
     return this.#rules.valueToKeep([...this.#promises.values()].filter((accepted) => accepted !== undefined))
       ?.value;
   }
 
-  /** Whether `nodeId` answered the request that is out now. */
+  /** Whether `nodeId` has responded to the current request. */
   isAnsweredBy(nodeId: NodeId): boolean {
     return this.#value === undefined ? this.#promises.has(nodeId) : this.#accepts.has(nodeId);
   }
 
   count(from: NodeId, answer: Extract<Answer, { kind: "promise" | "accepted" }>): void {
-    // More machines than were known widen the electorate, and so the quorum, of both phases.
+    // A larger reported electorate raises the quorum of both phases.
     this.#electorate = Math.max(this.#electorate, answer.electorate);
     if (answer.kind === "accepted") this.#accepts.add(from);
     else if (this.#value === undefined) this.#promises.set(from, answer.accepted);
   }
 
-  /** From now on the ballot is for `value`. */
+  /** Sets the value and starts the accept phase. */
   put(value: Uint8Array): void {
     this.#value = value;
   }
 
-  /** What is to be asked of those who have not answered. */
+  /** Returns the request of the current phase. */
   request(isCompletion: boolean): Request {
     return this.#value === undefined
       ? { kind: "prepare", ballot: this.ballot, isCompletion }

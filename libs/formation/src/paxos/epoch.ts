@@ -10,19 +10,26 @@ import type { Ledger } from "../records/ledger.ts";
 import { Epoch } from "../state.ts";
 
 /*
- * Who begins Kubernetes. The genesis record says who does in epoch 0. If that server is lost before a majority of the
- * servers joined it, the others decide on another under epoch 1, and so on: one Paxos instance per epoch among the serving founders.
+ * Chooses the server that initializes Kubernetes. The genesis record names the one for bootstrap epoch 0. If
+ * it fails before a majority of the servers has joined it, the others choose another for epoch 1, and so on.
+ * Each epoch is one Paxos instance among the founding servers.
  *
- * Why at most one epoch is ever established:
- *   (1) A server that has joined epoch e votes for no later epoch, and one that has voted for a later epoch does not count
- *       as having joined e. Both are on disk before anyone is told. So a server never both joined e and voted for e' > e,
- *       unless it learnt before that some e'' > e was decided.
- *   (2) e is established when a majority joined e; e' > e is decided when a majority voted for it. Consider the first
- *       decided e' > e: the two majorities would share a server that did both, against (1). So if e is established, no later
- *       epoch ever is decided, hence none is established; and if a later epoch is decided, e never is established.
- *   (3) Therefore a server that learns of a decided later epoch may forget that it joined, and wipes what it began.
- * The limit: when the initialiser is lost for good after exactly those servers joined that keep the rest from a majority, no
- * vote is possible. Whether the epoch was established cannot be known then, and a person must say so.
+ * At most one epoch is ever established:
+ *
+ * (1) A server that has joined epoch e votes for no later epoch, and one that has voted for a later epoch
+ * does not count as having joined e. Both facts are on disk before they are reported. So a server never both
+ * joins e and votes for e' > e, unless it first learned that some e'' > e was decided.
+ *
+ * (2) e is established when a majority has joined e, and e' > e is decided when a majority has voted for it.
+ * For the first decided e' > e, the two majorities would share a server that did both, which contradicts (1).
+ * So if e is established, no later epoch is ever decided or established. If a later epoch is decided, e is
+ * never established.
+ *
+ * (3) A server that learns of a decided later epoch may therefore forget that it joined, and wipes its data.
+ *
+ * Limit: if the initializer fails permanently after so many servers have joined that the rest are not a
+ * majority, no vote is possible. It is then unknown whether the epoch was established, and an administrator
+ * must decide.
  */
 
 const Report = z.object({
@@ -41,9 +48,9 @@ export class EpochBallot {
   readonly #ledger: Ledger;
   readonly #servers: readonly NodeId[];
   readonly #clusterId: string;
-  /** Signs and spreads the record once the cluster is established. */
+  /** Stores and gossips the established record. */
   readonly #established: (record: Uint8Array) => void;
-  /** Each server's word on which epoch it joined. */
+  /** The epoch that each server reported having joined. */
   readonly #joined = new Map<NodeId, number>();
   readonly #runners = new Map<number, BallotRunner>();
   readonly #seenAliveAt = new Map<NodeId, Instant>();
@@ -64,7 +71,7 @@ export class EpochBallot {
     this.#now = now;
     for (const server of this.#servers) this.#seenAliveAt.set(server, now);
     if (!this.#state.current) this.#adopt({ epoch: 0, initialiser: this.#servers[0] as NodeId });
-    // Who slept through the established epoch still has an older one on its disk.
+    // Not once established: a server that missed the final epoch still has an older one on disk.
     else if (this.#isServer && !this.#isSettled) context.emit({ kind: "epoch", ...this.#state.current });
   }
 
@@ -77,7 +84,10 @@ export class EpochBallot {
     return Math.min(this.#reportAt, this.#runner?.wakeAt ?? Infinity);
   }
 
-  /** This server's etcd is a voter of the cluster begun under `epoch`. Refused when it voted against that epoch. */
+  /**
+   * Records that this server's etcd is a voter of the cluster of `epoch`. Ignored if it voted for a later
+   * epoch.
+   */
   join(epoch: number, now: Instant): void {
     this.#now = now;
     const { current, voted } = this.#state;
@@ -88,7 +98,7 @@ export class EpochBallot {
     this.#count();
   }
 
-  /** A message of another serving founder, authenticated by membership. */
+  /** Handles a message from another founding server, authenticated by membership. */
   receive(from: NodeId, body: Uint8Array, now: Instant): void {
     this.#now = now;
     const parsed = EpochMessage.safeParse(decodeCbor(body));
@@ -117,11 +127,11 @@ export class EpochBallot {
 
   #receiveBallot(from: NodeId, epoch: number, message: BallotMessage): void {
     const { current } = this.#state;
-    if (!current || epoch <= current.epoch) return this.#tell(from, this.#ownReport());
+    if (!current || epoch <= current.epoch) return this.#send(from, this.#ownReport());
     if (message.kind === "decided") return this.#decided(epoch, message.value);
     const isRequest = message.kind === "prepare" || message.kind === "accept";
-    if (isRequest && !this.#mayVote(epoch)) return this.#tell(from, this.#ownReport());
-    // Someone who cannot hear the initialiser does not unseat it while this server does.
+    if (isRequest && !this.#mayVote(epoch)) return this.#send(from, this.#ownReport());
+    // A server that cannot reach the initializer must not replace it while this server still can.
     if (message.kind === "prepare" && !message.isCompletion && !this.#isInitialiserLost) return;
     this.#runnerOf(epoch).receive(from, message, this.#now);
   }
@@ -138,7 +148,7 @@ export class EpochBallot {
       if (this.#isInitialiserLost) this.#warnOfLoss(current, joined, now);
       return "none";
     }
-    // Having voted, this server may not join the current epoch: the vote has to be carried through.
+    // After voting, this server may not join the current epoch, so it must complete the vote.
     const hasVoted = ballots.some(([epoch, { accepted }]) => epoch === next && accepted !== undefined);
     if (hasVoted) return "later";
     if (!this.#isInitialiserLost) return "none";
@@ -146,7 +156,7 @@ export class EpochBallot {
     return alive[0] !== undefined && this.#isSelf(alive[0]) ? "first" : "later";
   }
 
-  /** The promisers are up and may vote; the first of them in order begins anew. */
+  /** Picks the first server in order that promised, which shows that it is up and may vote. */
   #chooseInitialiser(promisers: readonly NodeId[]): NodeId | undefined {
     return this.#servers.find((server) => promisers.includes(server));
   }
@@ -157,7 +167,7 @@ export class EpochBallot {
     this.#report(this.#now);
   }
 
-  /** A decided epoch, by a server's word. */
+  /** Adopts a decided epoch that a server reported. */
   #learn(epoch: Epoch): void {
     const { current } = this.#state;
     if (current && epoch.epoch <= current.epoch) return;
@@ -173,13 +183,13 @@ export class EpochBallot {
       joined: joined === epoch.epoch ? joined : undefined,
       ballots: ballots.filter(([number]) => number > epoch.epoch),
     });
-    // The new initialiser has as long as the former one had.
+    // Give the new initializer a full grace period.
     this.#seenAliveAt.set(epoch.initialiser, this.#now);
     this.#reportAt = this.#now;
     if (this.#isServer) emit({ kind: "epoch", ...epoch });
   }
 
-  /** Establishes the current epoch when a majority of the servers joined it. */
+  /** Establishes the current epoch once a majority of the servers has joined it. */
   #count(): void {
     const { current, joined } = this.#state;
     const { store, rules } = this.#context;
@@ -201,7 +211,7 @@ export class EpochBallot {
   #report(now: Instant): void {
     const { config } = this.#context;
     this.#reportAt = now + config.epochReportMs;
-    for (const server of this.#servers) if (!this.#isSelf(server)) this.#tell(server, this.#ownReport());
+    for (const server of this.#servers) if (!this.#isSelf(server)) this.#send(server, this.#ownReport());
   }
 
   #ownReport(): EpochMessage {
@@ -209,8 +219,8 @@ export class EpochBallot {
     return { kind: "report", current: current as Epoch, ...(joined !== undefined && { joined }) };
   }
 
-  #tell(to: NodeId, message: EpochMessage): void {
-    this.#context.emit({ kind: "tell", to, topic: "formation/epoch", body: encodeCbor(message) });
+  #send(to: NodeId, message: EpochMessage): void {
+    this.#context.emit({ kind: "send-to-member", to, topic: "formation/epoch", body: encodeCbor(message) });
   }
 
   #noteAlive(now: Instant): void {
@@ -232,7 +242,7 @@ export class EpochBallot {
     if (joined === current.epoch) diagnose(this.#context, { kind: "initialiser-lost", ...current }, now);
   }
 
-  /** The ballot on the epoch after the current one. */
+  /** The ballot on the next epoch. */
   get #runner(): BallotRunner | undefined {
     const { current } = this.#state;
     return current && this.#runnerOf(current.epoch + 1);
@@ -242,7 +252,7 @@ export class EpochBallot {
     const known = this.#runners.get(epoch);
     if (known) return known;
     const { identity, rng, config, rules } = this.#context;
-    const made = new BallotRunner({
+    const runner = new BallotRunner({
       self: identity.nodeId,
       rng,
       config,
@@ -255,7 +265,7 @@ export class EpochBallot {
       },
       targets: () => this.#servers.filter((server) => !this.#isSelf(server)),
       electorate: () => this.#servers.length,
-      send: (to, message) => this.#tell(to, { kind: "ballot", epoch, message }),
+      send: (to, message) => this.#send(to, { kind: "ballot", epoch, message }),
       mayVote: () => this.#mayVote(epoch),
       chooseValue: (promisers) => {
         const initialiser = this.#chooseInitialiser(promisers);
@@ -263,15 +273,15 @@ export class EpochBallot {
       },
       decided: (value) => this.#decided(epoch, value),
     });
-    this.#runners.set(epoch, made);
-    return made;
+    this.#runners.set(epoch, runner);
+    return runner;
   }
 
   #isSelf(nodeId: NodeId): boolean {
     return nodeId === this.#context.identity.nodeId;
   }
 
-  /** Whoever was revoked, or whose cluster is no more, has nothing to begin or to join. */
+  /** False for a revoked node and in a dissolved cluster, where there is nothing to initialize or join. */
   get #isServer(): boolean {
     const { nodeId } = this.#context.identity;
     const { roster, isDissolved } = this.#ledger;

@@ -26,24 +26,27 @@ import type { Neighbour } from "../discovery/neighbours.ts";
 import { isUsableAgreementKey } from "../records/usable-key.ts";
 
 /*
- * Genesis: the one decision that makes a cluster. Single-decree Paxos (ballot.ts) among the machines that hold the join
- * key; the value is the signed genesis record itself.
+ * Genesis: the decision that creates a cluster. It is single-decree Paxos (ballot.ts) among the nodes that
+ * have the join key, and the value is the signed genesis record.
  *
- * The electorate is not known for certain. It is the largest of: `expect` of any machine heard, and the most machines that
- * anyone in the quorum ever saw at once. So any two quorums intersect as long as no more machines exist than that. With
- * `expect: N` and an odd N exactly N machines are safe unconditionally; surplus machines widen the electorate of everyone who
- * hears them. The limit: machines that never heard of each other, N of them on each side, found two clusters; so may fewer, when
- * surplus machines appear just as a part of the others dies. A ballot therefore waits a moment for everyone it hears, not for a quorum alone.
+ * The electorate is not known for certain. It is the largest of any visible node's `expect` and the most
+ * nodes that any member of the quorum ever saw at once. Any two quorums therefore intersect as long as no
+ * more nodes exist than that. With `expect: N` and an odd N, exactly N nodes are always safe. Extra nodes
+ * enlarge the electorate of every node that sees them.
+ *
+ * Limit: two groups of N nodes that never saw each other create two clusters. Fewer can too, if extra nodes
+ * appear just as some of the others fail. A ballot therefore waits briefly for every visible node, not only
+ * for a quorum.
  */
 
-/** A ballot message with the proof that its sender holds the join key. */
+/** A ballot message with a MAC that proves that its sender has the join key. */
 const BALLOT: RecordType<{ body: Uint8Array; mac: Uint8Array }> = {
   name: "ballot",
   version: 1,
   payload: z.object({ body: Bytes, mac: Bytes }),
 };
 
-/** A member's beacon keeps others from founding for this many of its beacon periods. */
+/** A member's beacon prevents other nodes from bootstrapping for this many of its beacon periods. */
 const MEMBER_BEACONS = 3;
 
 export class GenesisBallot {
@@ -51,16 +54,16 @@ export class GenesisBallot {
   readonly #runner: BallotRunner;
   readonly #decided: (record: Uint8Array, now: Instant) => void;
   readonly #addresses = new Map<NodeId, Address>();
-  /** This node proposes no cluster before then, because it may still hear from an existing one. */
+  /** This node proposes no cluster before this time, because it may still discover an existing one. */
   #listenUntil: Instant;
   /** When the wait for a DHCP lease ends. It restarts once, when the first candidate shows that the link is up. */
   #leaseWaitUntil: Instant;
-  #hasHeardCandidate = false;
+  #hasSeenCandidate = false;
   #now: Instant;
-  /** The last answer of `candidates`: a step asks several times. */
+  /** The cached result of `candidates`, which a step needs several times. */
   #found:
     { readonly at: Instant; readonly version: number; readonly candidates: readonly Neighbour[] } | undefined;
-  /** The candidates of the last look, by node ID; undefined before the first. */
+  /** The node IDs of the candidates at the last check. Undefined before the first. */
   #view: readonly NodeId[] | undefined;
   #viewSince: Instant = 0;
 
@@ -81,8 +84,8 @@ export class GenesisBallot {
       targets: () => this.candidates(this.#now).map(({ beacon }) => beacon.nodeId),
       electorate: () => this.#electorate(),
       send: (to, message) => this.#send(to, message),
-      mayVote: () => store.mayFound,
-      chooseValue: () => this.#makeGenesis(),
+      mayVote: () => store.mayBootstrap,
+      chooseValue: () => this.#buildGenesis(),
       decided: (record) => {
         const targets = this.candidates(this.#now);
         decided(record, this.#now);
@@ -92,18 +95,18 @@ export class GenesisBallot {
   }
 
   get wakeAt(): Instant {
-    if (!this.#context.store.mayFound) return Infinity;
+    if (!this.#context.store.mayBootstrap) return Infinity;
     // The wait for a lease needs no timer: the next beacon wakes this node.
     const waits = [this.#listenUntil, this.#stableAt].filter((at) => at > this.#now);
     return Math.min(this.#runner.wakeAt, ...waits);
   }
 
-  /** Unformed machines with the same join key heard lately, without this one, by node ID. */
+  /** Lists the other recently seen non-members with the same join key, sorted by node ID. */
   candidates(now: Instant): readonly Neighbour[] {
     const { neighbours, config } = this.#context;
     const { version } = neighbours;
     if (this.#found?.at !== now || this.#found.version !== version) {
-      const candidates = neighbours.heardSince(
+      const candidates = neighbours.seenSince(
         now - config.candidateFreshMs,
         ({ standing, clusterId, joinsOnly }) =>
           standing === "same-key" && clusterId === undefined && !joinsOnly,
@@ -113,12 +116,12 @@ export class GenesisBallot {
     return this.#found.candidates;
   }
 
-  /** Whether a ballot on a genesis is under way here. */
+  /** Whether this node participates in a genesis ballot. */
   get isUnderWay(): boolean {
     return this.#runner.hasAccepted || this.#context.store.state.genesisBallot.promised !== undefined;
   }
 
-  /** A ballot record from the network. Throws a RecordError when it is not genuine. */
+  /** Handles a ballot record from the network. Throws a RecordError if it is invalid. */
   receive(bytes: Uint8Array, from: Address, now: Instant): void {
     this.#now = now;
     const { payload, signer } = openRecord(BALLOT, bytes);
@@ -129,7 +132,8 @@ export class GenesisBallot {
     const nodeId = nodeIdOf(signer);
     if (neighbours.isContested(nodeId)) return;
     const { genesis } = store.state;
-    // Whoever asks after the decision is told of it: a founder that was away, or a machine that came too late.
+    // After the decision, respond with its result. The sender is a founder that was offline, or a node that
+    // came too late.
     if (genesis)
       return message.kind === "prepare" || message.kind === "accept"
         ? this.announce(from, genesis)
@@ -140,25 +144,25 @@ export class GenesisBallot {
 
   drive(now: Instant): void {
     this.#now = now;
-    if (!this.#context.store.mayFound) return this.#runner.stop();
+    if (!this.#context.store.mayBootstrap) return this.#runner.stop();
     this.#noteView(now);
     this.#noteNetworks(now);
     this.#runner.drive(now, this.#turn(now));
   }
 
-  /** Tells a machine what was decided. */
+  /** Sends the decided genesis record to a node. */
   announce(address: Address, record: Uint8Array): void {
     this.#sendTo(address, { kind: "decided", value: record });
   }
 
   #turn(now: Instant): ProposerTurn {
     const { identity, neighbours, config, store } = this.#context;
-    const isMemberNear = neighbours.heardSince(
+    const isMemberNear = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,
       ({ standing, clusterId }) => standing === "same-key" && clusterId !== undefined,
     );
     if (isMemberNear.length > 0) this.#listenUntil = now + config.silentClusterMs;
-    // Members answer whoever looks for them: after a few unanswered beacons there are none.
+    // Members respond to beacons, so a few without a response mean that there is no cluster.
     if (now < this.#listenUntil) return "none";
     const candidates = this.candidates(now);
     if (!this.#hasEligibleServer(now)) {
@@ -169,7 +173,8 @@ export class GenesisBallot {
       diagnose(this.#context, diagnostic, now);
     }
     if (!this.#isComplete(now)) {
-      // What was accepted may be decided, and its proposer may be gone: a quorum is enough to carry it through.
+      // An accepted value may already be decided, and its proposer may be down. A quorum is enough to
+      // complete it.
       const isQuorum = candidates.length + 1 >= this.#context.rules.quorum(this.#electorate());
       return store.state.genesisBallot.accepted && isQuorum ? "later" : "none";
     }
@@ -184,7 +189,7 @@ export class GenesisBallot {
     );
   }
 
-  /** Whether all who are waited for are here. */
+  /** Whether all expected founders are present. */
   #isComplete(now: Instant): boolean {
     if (!this.#hasEligibleServer(now)) return false;
     const count = this.candidates(now).length + 1;
@@ -194,7 +199,7 @@ export class GenesisBallot {
     return now >= this.#stableAt && (count > 1 || !this.#isOtherKeylessNear(now));
   }
 
-  /** The largest number of founders that anyone here waits for; undefined when nobody was told a number. */
+  /** Returns the largest `expect` of this node and the candidates, or undefined if none is configured. */
   #threshold(): number | undefined {
     const heard = this.candidates(this.#now).map(({ beacon }) => beacon.expect);
     const numbers = [this.#context.expect, ...heard].filter((number) => number !== undefined);
@@ -205,17 +210,17 @@ export class GenesisBallot {
     return Math.max(this.#threshold() ?? 1, this.#context.store.state.seenCount);
   }
 
-  /** Without a number to wait for: when the view will have been unchanged for long enough. */
+  /** Without `expect`: when the set of candidates will have been stable for long enough. */
   get #stableAt(): Instant {
     const { config } = this.#context;
     return this.#viewSince + (this.#view?.length === 0 ? config.aloneMs : config.stableViewMs);
   }
 
-  /** Machines without a join key cannot vote together, so none of them founds while it sees another. */
+  /** Nodes without a join key cannot vote together, so none of them bootstraps while it sees another node. */
   #isOtherKeylessNear(now: Instant): boolean {
     const { joinKey, neighbours, config } = this.#context;
     if (joinKey.isPresent) return false;
-    return neighbours.heardSince(now - MEMBER_BEACONS * config.memberBeaconMs, () => true).length > 0;
+    return neighbours.seenSince(now - MEMBER_BEACONS * config.memberBeaconMs, () => true).length > 0;
   }
 
   #noteView(now: Instant): void {
@@ -238,16 +243,16 @@ export class GenesisBallot {
 
   #noteNetworks(now: Instant): void {
     const candidates = this.candidates(now);
-    if (candidates.length > 0 && !this.#hasHeardCandidate) {
-      this.#hasHeardCandidate = true;
+    if (candidates.length > 0 && !this.#hasSeenCandidate) {
+      this.#hasSeenCandidate = true;
       this.#leaseWaitUntil = now + this.#context.config.leaseWaitMs;
     }
     const plans = configuredPlans(this.#networks(candidates)).map(describeAddressPlan);
     if (plans.length > 1) diagnose(this.#context, { kind: "address-plan-conflict", plans }, now);
   }
 
-  /** The genesis record of those who are here; undefined when some have gone since. */
-  #makeGenesis(): Uint8Array | undefined {
+  /** Builds the genesis record for the current candidates. Returns undefined if some have disappeared. */
+  #buildGenesis(): Uint8Array | undefined {
     const { identity, wireguardKey, sealing, rng, wallTime } = this.#context;
     if (!this.#isComplete(this.#now)) return undefined;
     const candidates = this.candidates(this.#now);
@@ -319,13 +324,13 @@ export class GenesisBallot {
     const { identity, joinKey, emit } = this.#context;
     const body = encodeCbor(message);
     const mac = joinKey.mac("ballot", identity.publicKey, body);
-    // Without a join key nobody would believe it.
+    // Without a join key, no node would accept the message.
     if (mac) emit({ kind: "send", to: address, bytes: frame(signRecord(BALLOT, { body, mac }, identity)) });
   }
 }
 
-/** Whether secrets can be sealed to a machine, and its signatures mean anything. */
-function isUsable(machine: { nodeId: NodeId; sealingKey: Uint8Array; wireguardKey: Uint8Array }): boolean {
-  const { nodeId, sealingKey, wireguardKey } = machine;
+/** Whether a node's keys are safe for encryption and signatures. */
+function isUsable(node: { nodeId: NodeId; sealingKey: Uint8Array; wireguardKey: Uint8Array }): boolean {
+  const { nodeId, sealingKey, wireguardKey } = node;
   return [sealingKey, wireguardKey].every(isUsableAgreementKey) && isSafePublicKey(publicKeyOf(nodeId));
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 
 export const Bytes: z.ZodType<Uint8Array> = z.instanceof(Uint8Array);
 
-/** Exactly so many bytes. */
+/** A byte string of exactly this length. */
 export function bytesOf(length: number): z.ZodType<Uint8Array> {
   return Bytes.refine((bytes) => bytes.length === length, `${length} bytes`);
 }

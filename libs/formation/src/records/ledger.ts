@@ -10,60 +10,64 @@ import {
   type Genesis,
 } from "@cluster-os/admission";
 import { equalBytes, type Instant } from "@cluster-os/std";
-import type { DissolutionBook } from "../merge/dissolution-book.ts";
-import { RolesBook, ROLES_KEY } from "./roles-book.ts";
-import { JOIN_KEY_KEY, JoinKeyBook } from "../admission/join-key-book.ts";
-import { RingBook } from "../keyring/ring-book.ts";
+import type { DissolutionStore } from "../merge/dissolution-store.ts";
+import { RolesStore, ROLES_KEY } from "./roles-store.ts";
+import { JOIN_KEY_KEY, JoinKeyStore } from "../admission/join-key-store.ts";
+import { KeyRingStore } from "../keyring/keyring-store.ts";
 import type { NodeStore } from "../state.ts";
 
-/** A signed statement of the cluster under the key by which it is gossiped. */
+/** A signed cluster record and the key under which it is gossiped. */
 export interface Statement {
   readonly key: string;
   readonly bytes: Uint8Array;
 }
 
-/** Of statements that never have a second version. */
+/** The version of records that are never updated. */
 const ONLY_VERSION = 1;
 
-/** The cluster's signed statements: verified as they come in, remembered, and gathered into the roster. */
+/** Verifies and stores the cluster's signed records, and derives the roster from them. */
 export class Ledger {
   readonly genesis: Genesis;
   readonly roster: Roster;
-  readonly roles: RolesBook;
-  readonly joinKey: JoinKeyBook;
-  readonly ring: RingBook;
-  readonly dissolutions: DissolutionBook;
+  readonly roles: RolesStore;
+  readonly joinKey: JoinKeyStore;
+  readonly ring: KeyRingStore;
+  readonly dissolutions: DissolutionStore;
   readonly #authority: Authority;
   readonly #store: NodeStore;
-  /** What was found genuine, so that gossip that repeats it costs no signature check. */
+  /** The verified records, so that repeats in gossip need no signature check. */
   readonly #learnt = new Map<string, { readonly bytes: Uint8Array; readonly version: number }>();
   #established: EstablishedPayload | undefined;
 
-  constructor(genesis: Genesis, store: NodeStore, dissolutions: DissolutionBook) {
+  constructor(genesis: Genesis, store: NodeStore, dissolutions: DissolutionStore) {
     this.genesis = genesis;
     this.roster = new Roster(genesis);
     this.#authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
     this.#store = store;
     this.dissolutions = dissolutions;
-    this.roles = new RolesBook(this.#authority, store);
-    this.joinKey = new JoinKeyBook(this.#authority, store);
-    this.ring = new RingBook(this.#authority, store);
+    this.roles = new RolesStore(this.#authority, store);
+    this.joinKey = new JoinKeyStore(this.#authority, store);
+    this.ring = new KeyRingStore(this.#authority, store);
     for (const record of store.state.admissions) this.roster.learnAdmission(record);
     for (const record of store.state.revocations) this.roster.learnRevocation(record);
   }
 
   /**
-   * Whether an admission counts that its own node shows. Who was revoked may have had the authority key and could admit itself anew, so
-   * from the first revocation on members alone tell who is one. Before that a machine finds back although everybody whom it knew was
-   * replaced while it was away.
+   * Whether to accept an admission record from the node that it admits. A revoked node may have had the
+   * authority key and could admit itself under a new identity, so after the first revocation only members may
+   * deliver admissions. Before that, a node can rejoin even if all members that it knew were replaced while
+   * it was offline.
    */
   get believesNewcomers(): boolean {
     return this.roster.revocationCount === 0;
   }
 
-  /** Whether this join key admits nobody unattended any more: a revoked node knew it, or a newer one took its place. */
+  /**
+   * Whether a join key no longer admits nodes without approval, because a revoked node knew it or it was
+   * rotated.
+   */
   isRetired(joinKeyId: string): boolean {
-    return this.roster.isRetired(joinKeyId) || (this.joinKey.inForce?.retired.includes(joinKeyId) ?? false);
+    return this.roster.isRetired(joinKeyId) || (this.joinKey.current?.retired.includes(joinKeyId) ?? false);
   }
 
   get established(): EstablishedPayload | undefined {
@@ -72,19 +76,19 @@ export class Ledger {
     return this.#established;
   }
 
-  /** Who is to run the control plane. */
+  /** The current control-plane servers. */
   get servers(): readonly NodeId[] {
-    return this.roles.inForce?.servers ?? this.genesis.payload.servers;
+    return this.roles.current?.servers ?? this.genesis.payload.servers;
   }
 
-  /** Whether this very cluster is no more. */
+  /** Whether this cluster has dissolved. */
   get isDissolved(): boolean {
     return this.dissolutions.of(this.genesis.clusterId) !== undefined;
   }
 
   /**
-   * Takes a statement to heart and gives its version; undefined for keys it does not know. Throws a RecordError,
-   * CodecError or AdmissionError for one that is not genuine. What is learnt from gossip is on disk by `persistBy`.
+   * Adds a record and returns its version, or undefined for an unknown key. Throws a RecordError, CodecError
+   * or AdmissionError if it is invalid. Records from gossip are on disk by `persistBy`.
    */
   learn(statement: Statement, persistBy: Instant): number | undefined {
     const learnt = this.#learnt.get(statement.key);
@@ -94,18 +98,18 @@ export class Ledger {
     return version;
   }
 
-  /** Whether a seed is that of the authority key, which the genesis record names. */
+  /** Whether a seed belongs to the authority key in the genesis record. */
   isAuthoritySeed(seed: Uint8Array): boolean {
     return equalBytes(signingKeyFromSeed(seed).publicKey, this.#authority.authorityKey);
   }
 
-  /** {@link learn} for a revocation whose node is not known yet. */
+  /** Like {@link learn}, for a revocation that comes without its gossip key. */
   learnRevocation(bytes: Uint8Array, persistBy: Instant): void {
     const { nodeId } = openRevocation(bytes, this.#authority).payload;
     this.learn({ key: revocationKey(nodeId), bytes }, persistBy);
   }
 
-  /** Everything known, to be spread. */
+  /** Lists all known records, for gossip. */
   statements(): readonly Statement[] {
     const { established, roles, joinKey, auditHead } = this.#store.state;
     const { admissions, revocations } = this.roster.records();
@@ -177,10 +181,10 @@ export class Ledger {
 }
 
 export const ESTABLISHED_KEY = "established";
-/** The newest ring key's record; the key itself is not gossiped. */
+/** The record of the newest gossip key. The key itself is not gossiped. */
 export const RING_KEY_KEY = "ring-key";
 
-/** The newest entry of the audit log: who cuts off its end in the API is found out by any member. */
+/** The newest entry of the audit log. It lets any member detect that the log in the API was truncated. */
 export const AUDIT_HEAD_KEY = "audit-head";
 
 export function admissionKey(nodeId: NodeId): string {
@@ -191,7 +195,7 @@ export function revocationKey(nodeId: NodeId): string {
   return `revocation/${nodeId}`;
 }
 
-/** Of any cluster that dissolved: members whose cluster took its machines tell those that return late. */
+/** The cluster that absorbed a dissolved one also gossips its record, to notify members that return late. */
 export function dissolutionKey(clusterId: string): string {
   return `dissolution/${clusterId}`;
 }

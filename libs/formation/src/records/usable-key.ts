@@ -3,9 +3,9 @@ import { seededRng } from "@cluster-os/std";
 
 let probe: AgreementKey | undefined;
 
-/** Whether something can be agreed with a raw X25519 key: those of small order (RFC 7748 section 6.1) are useless. */
+/** Whether a raw X25519 key can be used for key agreement. Keys of small order cannot (RFC 7748 section 6.1). */
 export function isUsableAgreementKey(publicKey: Uint8Array): boolean {
-  // Any key does for the probe, and nothing is kept secret by it.
+  // Any key works for the probe, because it protects nothing.
   probe ??= generateAgreementKey(seededRng(1));
   try {
     agree(probe, publicKey);

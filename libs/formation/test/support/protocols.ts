@@ -13,7 +13,7 @@ import {
   type OwnDescription,
 } from "../../src/index.ts";
 
-/** Shorter than usual: most of what matters comes after it. */
+/** Shorter than the default, because most tests check the state after it. */
 export const RING_RETIRE_MS = 8_000;
 
 export function description(state = "none"): OwnDescription {
@@ -30,15 +30,15 @@ export function description(state = "none"): OwnDescription {
 interface NodeOptions {
   /** How far its wall clock is ahead of the others', in milliseconds. */
   readonly clockAheadMs?: number;
-  /** Whose disk it has a copy of. */
+  /** The node whose disk was cloned for this one. */
   readonly copied?: ProtocolNode;
   readonly seeds?: readonly string[];
   readonly lanSubnets?: readonly string[];
-  /** That of its file; the usual one by default. */
+  /** The configured join key. By default, the one that all test nodes share. */
   readonly joinKey?: Uint8Array;
 }
 
-/** A node's protocol with its disk; restarts from what it persisted. */
+/** A node's protocol and its disk. It restarts from what it persisted. */
 export class ProtocolNode {
   readonly identity: Identity;
   readonly sealing: AgreementKey;
@@ -94,18 +94,18 @@ export class ProtocolNode {
   }
 }
 
-/** Nodes on one LAN, each datagram a millisecond on its way. */
+/** Nodes on one LAN with a latency of 1 ms. */
 export class Lan {
   readonly nodes: ProtocolNode[] = [];
   readonly expect: number;
   now: Instant = 0;
-  /** Whether multicast works; unicast always does. */
+  /** Whether multicast works. Unicast always does. */
   hasMulticast = true;
   /** Whether a datagram arrives. */
   isReached: (from: ProtocolNode, to: ProtocolNode) => boolean = () => true;
-  /** Sees everything that is sent, whether it arrives or not. */
-  overhear: (bytes: Uint8Array, from: ProtocolNode) => void = () => {};
-  /** How often something else came before a `persist` in a step. */
+  /** Called for every message that is sent, even if it is dropped. */
+  onSend: (bytes: Uint8Array, from: ProtocolNode) => void = () => {};
+  /** How often another effect preceded a `persist` in a step. */
   latePersists = 0;
   #queue: { readonly at: Instant; readonly act: () => void }[] = [];
 
@@ -119,7 +119,7 @@ export class Lan {
     return node;
   }
 
-  /** A machine that was started from a copy of another's disk. */
+  /** Adds a host that starts from a copy of another node's disk. */
   addCopy(copied: ProtocolNode): ProtocolNode {
     return this.add({ copied });
   }
@@ -138,10 +138,10 @@ export class Lan {
     return effects;
   }
 
-  runUntil(isSo: () => boolean, limitMs = 60_000): void {
+  runUntil(isDone: () => boolean, limitMs = 60_000): void {
     const end = this.now + limitMs;
-    while (!isSo()) {
-      if (this.now > end) throw new Error(`it was not so after ${limitMs} ms`);
+    while (!isDone()) {
+      if (this.now > end) throw new Error(`the condition was still false after ${limitMs} ms`);
       this.now = Math.max(this.now + 1, Math.min(end + 1, Math.ceil(this.#nextAt())));
       const due = this.#queue.filter(({ at }) => at <= this.now);
       this.#queue = this.#queue.filter(({ at }) => at > this.now);
@@ -156,14 +156,14 @@ export class Lan {
     this.runUntil(() => this.now >= end, ms);
   }
 
-  /** When something happens next: nothing changes before. */
+  /** Returns the time of the next event. */
   #nextAt(): Instant {
     const wakes = this.nodes.map(({ protocol }) => protocol.wakeAt);
     return Math.min(...wakes, ...this.#queue.map(({ at }) => at));
   }
 
   #deliver(from: ProtocolNode, bytes: Uint8Array, isRecipient: (node: ProtocolNode) => boolean): void {
-    this.overhear(bytes, from);
+    this.onSend(bytes, from);
     for (const to of this.nodes.filter(isRecipient)) {
       if (!this.isReached(from, to)) continue;
       this.#queue.push({

@@ -18,32 +18,32 @@ import { decodeNodeState, encodeNodeState, NodeStore } from "../../src/state.ts"
 
 export const JOIN_KEY = new Uint8Array(32).fill(5);
 
-export interface MachineOptions {
+export interface TestNodeOptions {
   readonly expect?: number;
   readonly zone?: string;
   readonly serverLimits?: readonly string[];
-  /** Undefined is the usual one; "none" is none at all. */
+  /** Undefined selects the shared test key, and "none" selects no key. */
   readonly joinKey?: Uint8Array | "none";
   readonly lanSubnets?: readonly string[];
   readonly routedSubnets?: readonly string[];
   readonly addressPlan?: AddressPlan;
-  /** The number whose keys it has; its own by default. */
+  /** The number of the node whose keys it uses. By default, its own. */
   readonly keysOf?: number;
 }
 
-/** One machine of a world: a Formation, the disk it wrote, and every effect it had. */
-export class Machine {
+/** One node of a {@link World}: a Formation, its disk and all its effects. */
+export class TestNode {
   readonly address: string;
   readonly identity: Identity;
   readonly sealing: AgreementKey;
   readonly effects: FormationEffect[] = [];
-  readonly options: MachineOptions;
+  readonly options: TestNodeOptions;
   formation!: Formation;
   store!: NodeStore;
   disk: Uint8Array | undefined;
   isUp = false;
 
-  constructor(number: number, options: MachineOptions) {
+  constructor(number: number, options: TestNodeOptions) {
     const rng = seededRng(100 + (options.keysOf ?? number));
     this.address = `10.0.0.${number}:8686`;
     this.options = options;
@@ -67,30 +67,30 @@ export class Machine {
 }
 
 /**
- * Machines on one perfect LAN, with virtual time: what membership does between members is done by hand here (whoever is
- * up is alive, messages and statements arrive), so that formation is tested alone. libs/simulator tests the whole.
+ * Nodes on one perfect LAN in virtual time, for testing formation alone. It stands in for membership: running
+ * nodes are alive, and messages and records always arrive. libs/simulator tests the combination.
  */
 export class World {
-  readonly machines: Machine[] = [];
+  readonly nodes: TestNode[] = [];
   readonly config: FormationConfig;
   now: Instant = 0;
-  /** Whether what one machine sends reaches the other. */
-  isLinked: (from: Machine, to: Machine) => boolean = () => true;
+  /** Whether one node's messages reach another. */
+  isLinked: (from: TestNode, to: TestNode) => boolean = () => true;
   #queue: { readonly at: Instant; readonly act: () => void }[] = [];
 
   constructor(config: Partial<FormationConfig> = {}) {
     this.config = { ...DEFAULT_FORMATION_CONFIG, ...config };
   }
 
-  add(options: MachineOptions = {}): Machine {
-    const machine = new Machine(this.machines.length + 1, options);
-    this.machines.push(machine);
-    this.start(machine);
-    return machine;
+  add(options: TestNodeOptions = {}): TestNode {
+    const node = new TestNode(this.nodes.length + 1, options);
+    this.nodes.push(node);
+    this.start(node);
+    return node;
   }
 
-  start(machine: Machine): void {
-    const number = this.machines.indexOf(machine) + 1;
+  start(node: TestNode): void {
+    const number = this.nodes.indexOf(node) + 1;
     const {
       joinKey,
       expect,
@@ -98,51 +98,51 @@ export class World {
       lanSubnets = ["10.0.0.0/24"],
       routedSubnets = [],
       addressPlan,
-    } = machine.options;
-    machine.store = new NodeStore(decodeNodeState(machine.disk));
-    machine.store.change({ bootCounter: machine.store.state.bootCounter + 1 });
-    machine.formation = new Formation({
-      identity: machine.identity,
+    } = node.options;
+    node.store = new NodeStore(decodeNodeState(node.disk));
+    node.store.change({ bootCounter: node.store.state.bootCounter + 1 });
+    node.formation = new Formation({
+      identity: node.identity,
       wireguardKey: generateAgreementKey(seededRng(500 + number)).publicKey,
-      sealing: machine.sealing,
+      sealing: node.sealing,
       joinKey: new JoinKey(joinKey === "none" ? undefined : (joinKey ?? JOIN_KEY)),
       expect,
       zone,
-      serverLimits: () => machine.options.serverLimits,
-      rng: seededRng(number * 1000 + machine.store.state.bootCounter),
+      serverLimits: () => node.options.serverLimits,
+      rng: seededRng(number * 1000 + node.store.state.bootCounter),
       wallTime: () => 1_700_000_000_000 + this.now,
       config: this.config,
       rules: SAFE_RULES,
-      store: machine.store,
+      store: node.store,
       lanSubnets: () => lanSubnets,
       routedSubnets: () => routedSubnets,
       addressPlan,
       seeds: [],
-      peers: () => this.#peersOf(machine),
+      peers: () => this.#peersOf(node),
       now: this.now,
     });
-    machine.isUp = true;
-    this.feed(machine, { kind: "wake" });
+    node.isUp = true;
+    this.feed(node, { kind: "wake" });
   }
 
-  stop(machine: Machine): void {
-    machine.isUp = false;
+  stop(node: TestNode): void {
+    node.isUp = false;
   }
 
-  feed(machine: Machine, input: FormationInput): void {
-    if (!machine.isUp) return;
-    const effects = machine.formation.step(input, this.now);
-    if (machine.store.takeDue(Infinity)) machine.disk = encodeNodeState(machine.store.state);
-    machine.effects.push(...effects);
-    for (const effect of effects) this.#apply(machine, effect);
+  feed(node: TestNode, input: FormationInput): void {
+    if (!node.isUp) return;
+    const effects = node.formation.step(input, this.now);
+    if (node.store.takeDue(Infinity)) node.disk = encodeNodeState(node.store.state);
+    node.effects.push(...effects);
+    for (const effect of effects) this.#apply(node, effect);
   }
 
-  /** Lets time pass. */
+  /** Advances virtual time. */
   run(ms: number): void {
     const end = this.now + ms;
     for (;;) {
       const wakeAt = Math.min(
-        ...this.machines.filter(({ isUp }) => isUp).map(({ formation }) => formation.wakeAt),
+        ...this.nodes.filter(({ isUp }) => isUp).map(({ formation }) => formation.wakeAt),
       );
       this.#queue.sort((left, right) => left.at - right.at);
       const next = Math.min(wakeAt, this.#queue[0]?.at ?? Infinity);
@@ -152,38 +152,38 @@ export class World {
         this.#queue.shift()?.act();
         continue;
       }
-      for (const machine of this.machines) {
-        if (machine.isUp && machine.formation.wakeAt <= this.now) this.feed(machine, { kind: "wake" });
+      for (const node of this.nodes) {
+        if (node.isUp && node.formation.wakeAt <= this.now) this.feed(node, { kind: "wake" });
       }
     }
     this.now = end;
   }
 
-  /** Lets time pass until something is so; fails after `limitMs`. */
-  runUntil(isSo: () => boolean, limitMs = 60_000): void {
+  /** Advances virtual time until the condition is true. Throws after `limitMs`. */
+  runUntil(isDone: () => boolean, limitMs = 60_000): void {
     const end = this.now + limitMs;
-    while (!isSo()) {
-      if (this.now >= end) throw new Error(`it was not so after ${limitMs} ms`);
+    while (!isDone()) {
+      if (this.now >= end) throw new Error(`the condition was still false after ${limitMs} ms`);
       this.run(50);
     }
   }
 
-  #apply(machine: Machine, effect: FormationEffect): void {
+  #apply(node: TestNode, effect: FormationEffect): void {
     switch (effect.kind) {
       case "send":
-        return this.#deliver(machine, effect.bytes, (to) => to.address === effect.to);
+        return this.#deliver(node, effect.bytes, (to) => to.address === effect.to);
       case "multicast":
-        return this.#deliver(machine, effect.bytes, (to) => to !== machine);
-      case "tell":
-        for (const to of this.machines) {
-          if (to.nodeId !== effect.to || !this.isLinked(machine, to)) continue;
+        return this.#deliver(node, effect.bytes, (to) => to !== node);
+      case "send-to-member":
+        for (const to of this.nodes) {
+          if (to.nodeId !== effect.to || !this.isLinked(node, to)) continue;
           const { topic, body } = effect;
-          this.#later(() => this.feed(to, { kind: "message", from: machine.nodeId, topic, body }));
+          this.#later(() => this.feed(to, { kind: "message", from: node.nodeId, topic, body }));
         }
         return;
       case "publish":
-        for (const to of this.machines) {
-          if (to === machine || !this.isLinked(machine, to)) continue;
+        for (const to of this.nodes) {
+          if (to === node || !this.isLinked(node, to)) continue;
           this.#later(() => {
             if (to.isUp) to.formation.ledger?.learn(effect, this.now);
           });
@@ -194,8 +194,8 @@ export class World {
     }
   }
 
-  #deliver(from: Machine, bytes: Uint8Array, isRecipient: (machine: Machine) => boolean): void {
-    for (const to of this.machines) {
+  #deliver(from: TestNode, bytes: Uint8Array, isRecipient: (node: TestNode) => boolean): void {
+    for (const to of this.nodes) {
       if (!isRecipient(to) || !this.isLinked(from, to)) continue;
       this.#later(() => this.feed(to, { kind: "datagram", from: from.address, bytes }));
     }
@@ -205,15 +205,15 @@ export class World {
     this.#queue.push({ at: this.now + 1, act });
   }
 
-  #peersOf(machine: Machine): Peer[] {
-    const ledger = machine.formation.ledger;
+  #peersOf(node: TestNode): Peer[] {
+    const ledger = node.formation.ledger;
     if (!ledger) return [];
-    return this.machines
-      .filter((other) => other !== machine && ledger.roster.isAdmitted(other.nodeId))
+    return this.nodes
+      .filter((other) => other !== node && ledger.roster.isAdmitted(other.nodeId))
       .map((other) => ({
         nodeId: other.nodeId,
         address: other.address,
-        isAlive: other.isUp && other.clusterId === ledger.genesis.clusterId && this.isLinked(other, machine),
+        isAlive: other.isUp && other.clusterId === ledger.genesis.clusterId && this.isLinked(other, node),
         isServer: ledger.genesis.payload.servers.includes(other.nodeId),
       }));
   }

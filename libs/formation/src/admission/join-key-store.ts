@@ -11,37 +11,37 @@ import type { NodeStore } from "../state.ts";
 /** The key under which the record is gossiped. */
 export const JOIN_KEY_KEY = "join-key";
 
-/** The join key in force, by the newest record this node has seen; undefined as long as there is only what sticks have. */
-export class JoinKeyBook {
+/** Stores the newest join key record. There is none until the first rotation. */
+export class JoinKeyStore {
   readonly #authority: Authority;
   readonly #store: NodeStore;
-  #inForce: JoinKeyPayload | undefined;
+  #current: JoinKeyPayload | undefined;
 
   constructor(authority: Authority, store: NodeStore) {
     this.#authority = authority;
     this.#store = store;
     const { joinKey } = store.state;
-    if (joinKey) this.#inForce = openJoinKey(joinKey, authority).payload;
+    if (joinKey) this.#current = openJoinKey(joinKey, authority).payload;
   }
 
-  get inForce(): JoinKeyPayload | undefined {
-    return this.#inForce;
+  get current(): JoinKeyPayload | undefined {
+    return this.#current;
   }
 
-  /** Takes a record to heart if it is newer; gives its sequence. */
+  /** Stores a record if it is newer, and returns its sequence number. */
   learn(bytes: Uint8Array): number {
     const { payload } = openJoinKey(bytes, this.#authority);
-    if (payload.sequence > (this.#inForce?.sequence ?? 0)) {
+    if (payload.sequence > (this.#current?.sequence ?? 0)) {
       this.#store.change({ joinKey: bytes });
-      this.#inForce = payload;
+      this.#current = payload;
     }
     return payload.sequence;
   }
 
-  /** On a server: the record of what etcd decided; undefined for what is known, and without the authority's key. */
+  /** On a server: signs a decision from etcd. Returns undefined if it is not new, or without the authority key. */
   sign(decision: JoinKeyDecision): Uint8Array | undefined {
     const seed = this.#store.state.authoritySeed;
-    if (!seed || decision.sequence <= (this.#inForce?.sequence ?? 0)) return undefined;
+    if (!seed || decision.sequence <= (this.#current?.sequence ?? 0)) return undefined;
     const { sequence, key, retired, createdAt } = decision;
     const { clusterId } = this.#authority;
     return signJoinKey(

@@ -7,13 +7,13 @@ import {
 } from "@cluster-os/admission";
 import type { NodeStore } from "../state.ts";
 
-/** This node's key ring, on disk before it is used. */
-export class RingBook {
+/** This node's keyring. Changes are on disk before they are used. */
+export class KeyRingStore {
   readonly #authority: Authority;
   readonly #store: NodeStore;
   #ring: KeyRing;
 
-  /** Throws an AdmissionError for a stored ring that cannot be used. */
+  /** Throws an AdmissionError if the stored keyring is unusable. */
   constructor(authority: Authority, store: NodeStore) {
     this.#authority = authority;
     this.#store = store;
@@ -25,25 +25,26 @@ export class RingBook {
     return this.#ring;
   }
 
-  /** Learns the authority's record of a ring key and gives its version. Throws if it is not genuine. */
+  /** Adds the authority's record of a gossip key and returns its version. Throws if it is invalid. */
   learn(bytes: Uint8Array): number {
     const { payload } = openRingKey(bytes, this.#authority);
     if (payload.id >= this.#ring.sealing.id) this.take({ records: [bytes] });
     return ringKeyVersion(payload);
   }
 
-  /** Keys that were handed or made here, with their records. Throws if a record is not genuine. */
+  /** Adds received or generated keys, with their records. Throws if a record is invalid. */
   take(contents: Partial<RingContents>): void {
     this.#keep(this.#ring.with(contents));
   }
 
-  /** Forgets the keys older than the one that seals. */
+  /** Deletes the keys that are older than the encryption key. */
   retire(): void {
     this.#keep(this.#ring.retired());
   }
 
   #keep(ring: KeyRing): void {
-    // Gossip repeats both stages of a key for a while, and no ping is answered while the disk is written.
+    // Skip redundant writes: gossip repeats both stages of a key, and pings are not acknowledged during a
+    // write.
     if (ring === this.#ring) return;
     this.#ring = ring;
     const { keys, records } = ring.contents;

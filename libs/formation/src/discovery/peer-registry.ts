@@ -4,21 +4,21 @@ import { compareText, type Instant } from "@cluster-os/std";
 import type { Peer } from "../context.ts";
 import type { NodeStore } from "../state.ts";
 
-export interface PeerBookOptions {
+export interface PeerRegistryOptions {
   readonly self: NodeId;
   readonly store: NodeStore;
   readonly lazyPersistMs: number;
-  /** Whether a node is a member still. */
+  /** Whether a node is still a member. */
   readonly isAdmitted: (nodeId: NodeId) => boolean;
 }
 
 const SERVER_ROLE = "server";
 const MAX_REMEMBERED_PEERS = 64;
 
-/** The other members, as formation sees them, and where they were last, for the next start. */
-export class PeerBook {
-  readonly #options: PeerBookOptions;
-  /** The last answer of `among`, and what it was made of: it is asked for at every step. */
+/** Formation's view of the other members. It also stores their last addresses for the next start. */
+export class PeerRegistry {
+  readonly #options: PeerRegistryOptions;
+  /** The cached result of `among`, with its inputs. It is needed in every step. */
   #known:
     | {
         readonly members: readonly Member[];
@@ -27,14 +27,14 @@ export class PeerBook {
       }
     | undefined;
 
-  /** Where members were when this machine became one. */
+  /** The hosts of the members that were known when this node joined. */
   readonly #foundAt = new Set<string>();
-  /** Where they are, and what that was made of. */
+  /** The cached hosts of all members, with their inputs. */
   #hosts:
     | { readonly members: readonly Member[]; readonly peers: unknown; readonly all: ReadonlySet<string> }
     | undefined;
 
-  constructor(options: PeerBookOptions) {
+  constructor(options: PeerRegistryOptions) {
     this.#options = options;
   }
 
@@ -48,14 +48,15 @@ export class PeerBook {
     for (const address of addresses) this.#foundAt.add(hostOf(address));
   }
 
-  /** Whether one of the members is at this host, or was when it was last heard. */
+  /** Whether this host is a member's current or last known address. */
   isAnyAt(host: string, members: readonly Member[]): boolean {
     return this.#foundAt.has(host) || this.#hostsOf(members).has(host);
   }
 
   /**
-   * Of many members each node remembers those whose IDs follow its own, as on a ring. So all of them together remember everybody,
-   * whoever is gone after a power cut: had each kept the last that it met, it would be the same few for all.
+   * Stores a member's address. In a large cluster, each node stores the members whose IDs follow its own on a
+   * ring. Together they then cover every member, whichever nodes are missing after a power cut. Storing the
+   * most recently seen members would give all nodes the same few.
    */
   remember({ nodeId, address, status }: Member, now: Instant): void {
     if (status !== "alive" || address === "") return;

@@ -3,15 +3,15 @@ import type { Instant } from "@cluster-os/std";
 import type { NodeStore } from "../state.ts";
 
 export interface KnownDissolution extends DissolutionPayload {
-  /** As it is signed. */
+  /** The signed record. */
   readonly bytes: Uint8Array;
 }
 
-/** A member that makes up clusters fills nobody's disk. */
-const MOST_OTHERS = 16;
+/** Keeps a member that invents clusters from filling the disk. */
+const MAX_OTHERS = 16;
 
-/** The clusters that dissolved, as far as this node knows: its own, one it was in before, or one whose members came here. */
-export class DissolutionBook {
+/** The known dissolved clusters: this node's own, its former ones, and those whose members joined this cluster. */
+export class DissolutionStore {
   readonly #store: NodeStore;
   readonly #known: Map<string, KnownDissolution>;
 
@@ -19,8 +19,8 @@ export class DissolutionBook {
     this.#store = store;
     this.#known = new Map(
       store.state.dissolutions.map((bytes) => {
-        const said = openDissolution(bytes);
-        return [said.clusterId, { ...said, bytes }];
+        const payload = openDissolution(bytes);
+        return [payload.clusterId, { ...payload, bytes }];
       }),
     );
   }
@@ -34,8 +34,8 @@ export class DissolutionBook {
   }
 
   /**
-   * Takes it to heart that this cluster dissolved, on disk by `persistBy`; false if the record says so of another one, or others are too
-   * many. Throws if it is not that cluster's own word.
+   * Records a dissolution, to be stored by `persistBy`. Returns false if the record is about another cluster,
+   * or if too many others are known. Throws if that cluster did not issue the record.
    */
   learn(
     clusterId: string,
@@ -43,9 +43,9 @@ export class DissolutionBook {
     { isOwn, persistBy }: { isOwn: boolean; persistBy: Instant },
   ): boolean {
     if (this.#known.has(clusterId)) return true;
-    const said = openDissolution(bytes);
-    if (said.clusterId !== clusterId || (!isOwn && this.#known.size >= MOST_OTHERS)) return false;
-    this.#known.set(clusterId, { ...said, bytes });
+    const payload = openDissolution(bytes);
+    if (payload.clusterId !== clusterId || (!isOwn && this.#known.size >= MAX_OTHERS)) return false;
+    this.#known.set(clusterId, { ...payload, bytes });
     this.#store.changeLazily({ dissolutions: this.all.map((known) => known.bytes) }, persistBy);
     return true;
   }

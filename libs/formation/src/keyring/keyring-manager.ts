@@ -10,13 +10,13 @@ import { RingRotation } from "./ring-rotation.ts";
 import { RingSearch } from "./ring-search.ts";
 import { isUsableAgreementKey } from "../records/usable-key.ts";
 
-/** At a rotation so many members are handed the new key at once; the others ask those who have it. */
-const HANDED_AT_ONCE = 64;
-/** One member is answered, or told that it is behind, at most this often. */
+/** How many members are sent a new key directly. The others request it from them. */
+const DIRECT_RECIPIENTS = 64;
+/** The minimum interval between responses to one member, including notices that it is behind. */
 const ANSWER_AGAIN_MS = 500;
 const MAX_ANSWERED = 5_000;
 
-/** A message that did not open for want of its key. Nothing of it is authenticated. */
+/** A message that could not be decrypted because its key is missing. None of these fields is authenticated. */
 export interface MissingKey {
   readonly sender: NodeId;
   readonly from: Address;
@@ -24,23 +24,25 @@ export interface MissingKey {
 }
 
 /**
- * Keeps a member's ring of keys up to date. The authority's records of keys are gossiped; the keys themselves go from
- * member to member, each sealed to its receiver, in clear formation messages: never under a ring key. A rotation has two
- * stages: while a key is staged, members get it and open with it; once all living members say that they hold it (or after
- * a while), a server's second record makes it active, and each seals with it from then on. So there is no moment in
- * which a living member cannot open what another seals. Who was away asks whom it hears.
+ * Keeps a member's keyring up to date. The authority's key records are gossiped. The keys themselves are sent
+ * from member to member in formation messages, encrypted to the recipient and never with a gossip key.
+ *
+ * A rotation has two stages. While a key is staged, members receive it and can decrypt with it. Once all live
+ * members report that they have it, or after a timeout, a server's second record activates it and members
+ * encrypt with it. So a live member can always decrypt the others' messages. A member that was offline
+ * requests the key from a member that it discovers.
  */
-export class RingKeeper {
+export class KeyRingManager {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
   readonly #rotation: RingRotation;
   readonly #search: RingSearch;
-  /** Tells an address who this member is, and by that which key it holds. */
-  readonly #tell: (address: Address) => void;
-  /** Tells a revoked node that it is one. */
+  /** Sends a beacon, which shows this member's newest key. */
+  readonly #sendBeacon: (address: Address) => void;
+  /** Sends a revoked node its revocation. */
   readonly #notify: (nodeId: NodeId, address: Address) => void;
   readonly #answered = new Map<NodeId, Instant>();
-  #told: KeyRing;
+  #announced: KeyRing;
   #retireAt: Instant;
 
   constructor(
@@ -48,18 +50,18 @@ export class RingKeeper {
     ledger: Ledger,
     options: {
       readonly now: Instant;
-      readonly state: (statement: Statement) => void;
-      readonly tell: (address: Address) => void;
+      readonly publish: (statement: Statement) => void;
+      readonly sendBeacon: (address: Address) => void;
       readonly notify: (nodeId: NodeId, address: Address) => void;
     },
   ) {
     this.#context = context;
     this.#ledger = ledger;
-    this.#tell = options.tell;
+    this.#sendBeacon = options.sendBeacon;
     this.#notify = options.notify;
-    this.#rotation = new RingRotation(context, ledger, options.state);
+    this.#rotation = new RingRotation(context, ledger, options.publish);
     this.#search = new RingSearch(context, ledger);
-    this.#told = ledger.ring.ring;
+    this.#announced = ledger.ring.ring;
     this.#retireAt = this.#retirement(options.now);
   }
 
@@ -71,66 +73,66 @@ export class RingKeeper {
     if (this.#rotation.drive(now)) this.rotate(now);
     if (now >= this.#retireAt) this.#ledger.ring.retire();
     this.#announce(now);
-    const asked = this.#search.drive(now);
-    if (asked) this.#ask(asked.nodeId, asked.address);
+    const holder = this.#search.drive(now);
+    if (holder) this.#requestKeys(holder.nodeId, holder.address);
   }
 
-  /** On a server: a new key for all who are admitted now. Says whether one was made: not while one is being handed out. */
+  /** On a server: creates a key for all current members. Returns false if a rotation is already in progress. */
   rotate(now: Instant): boolean {
     if (!this.#rotation.begin(now)) return false;
     const living = this.#context.peers().filter(({ isAlive }) => isAlive);
-    for (const peer of shuffled(this.#context.rng, living).slice(0, HANDED_AT_ONCE)) {
-      if (peer.sealingKey) this.#hand(peer.nodeId, peer.sealingKey, peer.address);
+    for (const peer of shuffled(this.#context.rng, living).slice(0, DIRECT_RECIPIENTS)) {
+      if (peer.sealingKey) this.#sendKeys(peer.nodeId, peer.sealingKey, peer.address);
     }
     return true;
   }
 
-  /** Another member holds this key, or says so. */
-  hear(nodeId: NodeId, ringKeyId: number | undefined, address: Address, now: Instant): void {
+  /** Notes that another member claims to have this key. */
+  onKeyAnnounced(nodeId: NodeId, ringKeyId: number | undefined, address: Address, now: Instant): void {
     if (ringKeyId !== undefined && ringKeyId > this.#ring.newestHeld)
       this.#search.want({ nodeId, address, ringKeyId }, now);
   }
 
-  /** Either this member lacks the sender's key and asks for it, or the sender is behind and is told. */
+  /** Requests the sender's key if it is newer. Otherwise notifies the sender that it is behind. */
   miss({ sender, from, ringKeyId }: MissingKey, now: Instant): void {
     if (!this.#ledger.roster.isAdmitted(sender)) return;
-    if (ringKeyId > this.#ring.newestHeld) this.hear(sender, ringKeyId, from, now);
-    else if (this.#mayAnswer(sender, now)) this.#tell(from);
+    if (ringKeyId > this.#ring.newestHeld) this.onKeyAnnounced(sender, ringKeyId, from, now);
+    else if (this.#mayAnswer(sender, now)) this.#sendBeacon(from);
   }
 
-  /** Throws a RecordError, a CodecError or an AdmissionError when it is not genuine. */
+  /** Throws a RecordError, a CodecError or an AdmissionError if the request is invalid. */
   receiveRequest(bytes: Uint8Array, from: Address, now: Instant): void {
     const { clusterId, to, nodeId, sealingKey, newest, admission } = openRingRequest(bytes);
     if (clusterId !== this.#ledger.genesis.clusterId || to !== this.#context.identity.nodeId) return;
-    this.#hearAdmission(nodeId, admission, now);
+    this.#acceptAdmission(nodeId, admission, now);
     if (newest >= this.#ring.newestHeld || !this.#mayAnswer(nodeId, now)) return;
-    // Who was revoked while it was away hears of it here, if anywhere.
+    // This may be the only way for a node that was revoked while offline to find out.
     if (this.#ledger.roster.isRevoked(nodeId)) this.#notify(nodeId, from);
-    else this.#hand(nodeId, sealingKey, from);
+    else this.#sendKeys(nodeId, sealingKey, from);
   }
 
-  /** Throws a SealError, or what {@link receiveRequest} does. */
+  /** Throws a SealError, or the same errors as {@link receiveRequest}. */
   receiveHanding(bytes: Uint8Array, from: Address, now: Instant): void {
     const { genesis, ring, roster } = this.#ledger;
-    const { box, from: hander } = openRingHanding(bytes);
+    const { box, from: sender } = openRingHanding(bytes);
     const handing = receiveRingKeys(this.#context.sealing, box, genesis.clusterId);
     const { keys, records, revocations, admission } = handing;
-    this.#hearAdmission(hander, admission, now);
-    // A revoked server could still sign revocations: they count only from a member.
-    if (!roster.isAdmitted(hander)) return;
+    this.#acceptAdmission(sender, admission, now);
+    // A revoked server could still sign revocations, so accept them only from a member.
+    if (!roster.isAdmitted(sender)) return;
     const next = ring.ring.with({ keys, records });
     for (const revocation of revocations) this.#ledger.learnRevocation(revocation, now);
-    // Whoever holds the key must know whom it excludes, or could hand it to them.
+    // A holder of the key must know the nodes that it excludes, or it could send them the key.
     if (roster.revocationCount < (next.newestRecord?.payload.revocations ?? 0)) return;
     const wasBehind = this.#ring.newestHeld < next.newestHeld;
     ring.take({ keys, records });
     if (!wasBehind) return;
     this.#search.found();
-    this.#context.emit({ kind: "meet", nodeId: hander, address: from });
+    this.#context.emit({ kind: "meet", nodeId: sender, address: from });
   }
 
-  /** A node shows its own admission: this member may have been away when that was told. */
-  #hearAdmission(nodeId: NodeId, admission: Uint8Array | undefined, now: Instant): void {
+  /** Accepts a node's own admission record, which this member may have missed while offline. */
+  #acceptAdmission(nodeId: NodeId, admission: Uint8Array | undefined, now: Instant): void {
     if (admission && this.#ledger.believesNewcomers && !this.#ledger.roster.isAdmitted(nodeId))
       this.#ledger.learn({ key: admissionKey(nodeId), bytes: admission }, now);
   }
@@ -139,13 +141,13 @@ export class RingKeeper {
     return this.#ledger.ring.ring;
   }
 
-  /** What seals or opens has changed: membership is told, and old keys go after a while. */
+  /** Notifies membership of a keyring change, and schedules the removal of old keys. */
   #announce(now: Instant): void {
     const ring = this.#ring;
-    if (ring === this.#told) return;
-    const hasNewSeal = ring.sealing.id !== this.#told.sealing.id;
-    this.#told = ring;
-    if (hasNewSeal || !ring.hasOldKeys) this.#retireAt = this.#retirement(now);
+    if (ring === this.#announced) return;
+    const hasNewEncryptionKey = ring.sealing.id !== this.#announced.sealing.id;
+    this.#announced = ring;
+    if (hasNewEncryptionKey || !ring.hasOldKeys) this.#retireAt = this.#retirement(now);
     this.#context.emit({ kind: "ring-keys" });
   }
 
@@ -153,7 +155,7 @@ export class RingKeeper {
     return this.#ring.hasOldKeys ? now + this.#context.config.ringRetireMs : Infinity;
   }
 
-  #hand(nodeId: NodeId, sealingKey: Uint8Array, address: Address): void {
+  #sendKeys(nodeId: NodeId, sealingKey: Uint8Array, address: Address): void {
     const { roster, genesis } = this.#ledger;
     const { identity, rng, emit } = this.#context;
     if (!roster.isAdmitted(nodeId) || !isUsableAgreementKey(sealingKey)) return;
@@ -171,7 +173,7 @@ export class RingKeeper {
     emit({ kind: "send", to: address, bytes: frame(signRingHanding(box, identity)) });
   }
 
-  #ask(to: NodeId, address: Address): void {
+  #requestKeys(to: NodeId, address: Address): void {
     const { identity, sealing, emit } = this.#context;
     const { genesis, roster } = this.#ledger;
     const admission = roster.admissionOf(identity.nodeId);

@@ -2,9 +2,12 @@ import { clusterIdOf, openDissolution, openGenesis, signDissolution } from "@clu
 import { signingKeyFromSeed } from "@cluster-os/identity";
 import type { FormationContext } from "../context.ts";
 import { dissolutionKey, type Ledger, type Statement } from "../records/ledger.ts";
-import { openFarewell } from "../admission/notice.ts";
+import { openDissolutionNotice } from "../admission/notice.ts";
 
-/** On a server, once etcd has it: that this cluster is no more; undefined where it was said, or cannot be signed. */
+/**
+ * On a server: signs this cluster's dissolution once etcd has stored it. Returns undefined if it exists or
+ * cannot be signed.
+ */
 export function dissolutionOf(
   { store }: FormationContext,
   ledger: Ledger,
@@ -17,20 +20,21 @@ export function dissolutionOf(
 }
 
 /**
- * That this machine's cluster is no more, if a farewell says so; `ledger` is undefined where it was never admitted. Counts only from
- * who was in that cluster: a revoked server has its authority key still. Throws errors that name what is not genuine.
+ * Returns the dissolution of this node's cluster from a notice. `ledger` is undefined if this node was never
+ * admitted. The sender must have been a member, because a revoked server still has the authority key. Throws
+ * if a record is invalid.
  */
-export function openOwnFarewell(
+export function openOwnDissolutionNotice(
   { store }: FormationContext,
   ledger: Ledger | undefined,
   record: Uint8Array,
 ): { readonly clusterId: string; readonly bytes: Uint8Array } | undefined {
-  const { dissolution: bytes, from } = openFarewell(record);
+  const { dissolution: bytes, from } = openDissolutionNotice(record);
   const known = store.state.genesis;
   const { clusterId } = openDissolution(bytes);
   if (!known || clusterId !== clusterIdOf(known)) return undefined;
-  const wasIn = ledger
+  const wasMember = ledger
     ? ledger.roster.isAdmitted(from)
     : openGenesis(known).payload.founders.some(({ nodeId }) => nodeId === from);
-  return wasIn ? { clusterId, bytes } : undefined;
+  return wasMember ? { clusterId, bytes } : undefined;
 }

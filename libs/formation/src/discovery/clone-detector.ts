@@ -1,18 +1,20 @@
 import { equalBytes, type Instant } from "@cluster-os/std";
 import type { Address } from "@cluster-os/membership";
-import { isLaterStart, type HeardBeacon } from "./beacon.ts";
+import { isLaterStart, type ReceivedBeacon } from "./beacon.ts";
 import { diagnose, type FormationContext } from "../context.ts";
 
-/** Another machine with this identity is believed only after this: until then it may be this machine's former process. */
+/** Before this uptime, a beacon with this identity may come from this host's previous process. */
 const OWN_ECHO_MS = 3_000;
 
 /**
- * Notices that another machine runs with this one's identity - a cloned disk - and which of the two gives way: two of one name would
- * pull its address, its tunnel and its Kubernetes node back and forth. The one that started last stays, since the other members
- * refuse messages from before a node's last start anyway; of two that started equally often, the one with the greater random
- * number. A recording of an earlier beacon of this very machine is behind it, so nobody else can make it give way.
+ * Detects that another host runs with this identity (a cloned disk), and decides which one stops. Two nodes
+ * with one name would keep taking over each other's address, tunnel and Kubernetes node.
+ *
+ * The host that started last stays, because members reject messages from before a node's last start anyway.
+ * With equal boot counters, the greater random instance stays. A replay of this host's own beacon is never
+ * later, so an attacker cannot make it stop.
  */
-export class OwnCopy {
+export class CloneDetector {
   readonly #context: FormationContext;
   readonly #instance: Uint8Array;
   readonly #startedAt: Instant;
@@ -24,13 +26,13 @@ export class OwnCopy {
     this.#startedAt = startedAt;
   }
 
-  /** Whether this machine has given way, for as long as this process lives. */
+  /** Whether this host has stopped in favor of the other. It stays true until the process exits. */
   get hasYielded(): boolean {
     return this.#hasYielded;
   }
 
-  /** A beacon under this machine's own node ID. */
-  hear(beacon: HeardBeacon, from: Address, now: Instant): void {
+  /** Handles a beacon with this node's own ID. */
+  onBeacon(beacon: ReceivedBeacon, from: Address, now: Instant): void {
     if (equalBytes(beacon.instance, this.#instance) || now - this.#startedAt < OWN_ECHO_MS) return;
     const { nodeId } = this.#context.identity;
     diagnose(this.#context, { kind: "duplicate-identity", nodeId, address: from }, now);
