@@ -10,6 +10,9 @@ export interface CephConfInput {
   readonly patience: number;
 }
 
+/** By default, these subsystems keep a debug entry in memory for every heartbeat, and each entry wakes the log thread. */
+const PERIODIC_LOGGERS = ["asok", "auth", "client", "mds", "mgr", "mgrc", "mon", "monc", "osd", "paxos"];
+
 /** The value of `mon_host`. */
 export function monitorHosts(addresses: readonly string[]): string {
   return [...new Set(addresses)].map((address) => `[v2:${address}:${MONITOR_PORT}]`).join(",");
@@ -29,6 +32,7 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       log_to_stderr: false,
       err_to_stderr: true,
       mon_cluster_log_to_file: false,
+      ...Object.fromEntries(PERIODIC_LOGGERS.map((name) => [`debug_${name}`, "1/1"])),
       ms_bind_msgr1: false,
       ms_async_op_threads: 1,
       auth_allow_insecure_global_id_reclaim: false,
@@ -106,6 +110,8 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       osd_client_message_size_cap: "64M",
       bluestore_cache_autotune: false,
       bluestore_cache_size: "128M",
+      // The default wakes a thread 20 times a second. The caches have a fixed size, and are trimmed on every insertion anyway.
+      bluestore_cache_trim_interval: 1,
       osd_min_pg_log_entries: 100,
       osd_max_pg_log_entries: 500,
       osd_pg_log_dups_tracked: 500,
