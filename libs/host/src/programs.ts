@@ -8,6 +8,8 @@ export interface ProgramOptions {
   readonly input?: string | Uint8Array | undefined;
   /** Added to this process's environment and to `LC_ALL=C`. */
   readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Called when the process has exited, which can be long after the timeout. */
+  readonly onExit?: (() => void) | undefined;
 }
 
 export interface ProgramResult {
@@ -26,7 +28,7 @@ const LONGEST_DETAIL = 400;
 export async function tryProgram(
   file: string,
   args: readonly string[],
-  { timeoutMs, signal, input, env }: ProgramOptions = {},
+  { timeoutMs, signal, input, env, onExit }: ProgramOptions = {},
 ): Promise<ProgramResult> {
   signal?.throwIfAborted();
   const child = execa(file, args, {
@@ -34,6 +36,7 @@ export async function tryProgram(
     env: { LC_ALL: "C", ...env },
     ...(input === undefined ? { stdin: "ignore" } : { input }),
   });
+  if (onExit) void child.then(onExit, onExit);
   const abandoned = Promise.withResolvers<never>();
   const abandon = (reason: unknown): void => {
     abandoned.reject(reason);

@@ -23,6 +23,8 @@ export interface UnitCommandOptions {
   readonly signal?: AbortSignal | undefined;
   /** False returns as soon as systemd has queued the job. Default: true. */
   readonly wait?: boolean;
+  /** Stops waiting after this time. The job continues. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Long, because repeating a query that a busy systemd is still processing only adds to its load. */
@@ -120,10 +122,15 @@ export class Units {
   async command(
     verb: UnitVerb,
     unit: string,
-    { signal, wait = true }: UnitCommandOptions = {},
+    { signal, wait = true, timeoutMs }: UnitCommandOptions = {},
   ): Promise<void> {
+    const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
+    const limited = signal && timeout ? AbortSignal.any([signal, timeout]) : (signal ?? timeout);
     try {
-      await this.#systemctl([verb, ...(wait ? [] : ["--no-block"]), unit], signal);
+      await this.#systemctl([verb, ...(wait ? [] : ["--no-block"]), unit], limited);
+    } catch (cause) {
+      if (!timeout?.aborted) throw cause;
+      throw new Error(`${verb} of ${unit} timed out; see journalctl --unit=${unit}`, { cause });
     } finally {
       this.#commands += 1;
       this.#cache.delete(unit);
