@@ -277,6 +277,8 @@ function verbOf({ method = "", headers }: IncomingMessage, target: Target, isWat
 function isSelected(target: Target, query: URLSearchParams, object: AnyObject): boolean {
   const { namespace } = target;
   if (namespace !== undefined && object.metadata.namespace !== namespace) return false;
+  const [, selectedName] = /^metadata\.name=([^,]+)$/.exec(query.get("fieldSelector") ?? "") ?? [];
+  if (selectedName !== undefined && object.metadata.name !== selectedName) return false;
   const selector = query.get("labelSelector") ?? "";
   return selector
     .split(",")
