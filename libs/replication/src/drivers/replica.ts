@@ -29,6 +29,8 @@ export interface ReplicaOptions {
   /** Time that goes on while the machine is suspended, where machines are to hold to a leader. */
   readonly clock?: Clock;
   readonly config?: Partial<ReplicationConfig>;
+  /** Called whenever {@link Replica.status} may have changed. */
+  readonly onChange?: () => void;
 }
 
 /** This machine leads: the directory is in place. */
@@ -198,6 +200,7 @@ export class Replica implements AsyncDisposable {
     for (const effect of effects) this.#carryOut(effect);
     if (input.kind === "captured") this.#read();
     this.#schedule();
+    this.#options.onChange?.();
   }
 
   #detectStall(input: ReplicationInput): void {

@@ -3,6 +3,9 @@ import { readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { ReadingOrder } from "../reading-order.ts";
 
+/** How often a directory is read while the kernel rejects a watch on it. */
+const UNWATCHED_MS = 5000;
+
 /**
  * Tells that something in a directory may have changed: inotify by Node's fs.watch, one watch for each folder that the reading order
  * names. It need not tell what changed, nor every time: whoever is told reads everything, and reads everything now and then besides.
@@ -12,6 +15,7 @@ export class DirectoryWatch implements Disposable {
   readonly #order: ReadingOrder;
   readonly #onChange: () => void;
   readonly #watchers = new Map<string, { readonly watcher: FSWatcher; readonly inode: bigint }>();
+  #poll: NodeJS.Timeout | undefined;
 
   constructor(directory: string, order: ReadingOrder, onChange: () => void) {
     this.#directory = directory;
@@ -31,6 +35,7 @@ export class DirectoryWatch implements Disposable {
 
   /** The directory was replaced as a whole: the old one's folders mean nothing any more. */
   reset(): void {
+    clearTimeout(this.#poll);
     for (const folder of [...this.#watchers.keys()]) this.#drop(folder);
   }
 
@@ -59,11 +64,16 @@ export class DirectoryWatch implements Disposable {
         if (name === basename(path)) this.#drop(folder);
         this.#onChange();
       });
-      watcher.on("error", () => this.#drop(folder));
+      watcher.on("error", () => {
+        this.#drop(folder);
+        this.#onChange();
+      });
       this.#watchers.set(folder, { watcher, inode });
     } catch (error) {
-      // Removed since it was listed, or no watches left: rescans find what happens there.
+      // Removed since it was listed, or no watches are left. The next reading tries again.
       if (!["ENOENT", "ENOSPC", "EMFILE"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+      clearTimeout(this.#poll);
+      this.#poll = setTimeout(this.#onChange, UNWATCHED_MS).unref();
     }
   }
 
