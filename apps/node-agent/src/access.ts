@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { AGENTS_GROUP, agentUser, type AgentCertificateAnswer } from "@cluster-os/api";
 import { KubeError } from "@cluster-os/kube";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { invariant, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
 import { requestCertificate } from "@cluster-os/std/drivers";
 import { renewalDelayMs } from "./certificate/renewal.ts";
@@ -35,6 +36,9 @@ export class Access implements Disposable {
   #kube: AgentKube | undefined;
   #credentials: Credentials | undefined;
   #renewAt: Instant = 0;
+  readonly #rejections = new Notifier();
+  /** Fires when the API server rejects the current certificate. */
+  readonly rejected: Trigger = this.#rejections.trigger;
 
   constructor(options: AccessOptions) {
     this.#options = options;
@@ -45,14 +49,16 @@ export class Access implements Disposable {
     return this.#credentials;
   }
 
-  /** Gets a certificate if there is none, or the one there is has lived two thirds of its life. */
-  async round(signal: AbortSignal): Promise<void> {
+  /** Gets a certificate if there is none or its renewal is due. Returns the milliseconds until the next renewal. */
+  async round(signal: AbortSignal): Promise<number> {
     const { clock } = this.#options;
-    if (this.#kube && clock.now() < this.#renewAt) return;
-    const previous = this.#kube;
-    this.#kube = await this.#renew(signal);
-    this.#opened.resolve();
-    previous?.[Symbol.dispose]();
+    if (!this.#kube || clock.now() >= this.#renewAt) {
+      const previous = this.#kube;
+      this.#kube = await this.#renew(signal);
+      this.#opened.resolve();
+      previous?.[Symbol.dispose]();
+    }
+    return this.#renewAt - clock.now();
   }
 
   /** Resolves once there is access for the first time, or `signal` is aborted. */
@@ -73,7 +79,10 @@ export class Access implements Disposable {
       return await act(kube);
     } catch (error) {
       // Only the certificate it was refused with: another round may have brought a new one meanwhile.
-      if (error instanceof KubeError && error.isUnauthorized && this.#kube === kube) this.#renewAt = 0;
+      if (error instanceof KubeError && error.isUnauthorized && this.#kube === kube) {
+        this.#renewAt = 0;
+        this.#rejections.notify();
+      }
       throw error;
     }
   }

@@ -1,8 +1,7 @@
 import type { ClusterNodeStatus } from "@cluster-os/api";
 import type { KubeClient } from "@cluster-os/kube";
-import type { SlurmKube } from "./roles/slurm/controller-role.ts";
 
-/** This machine's ClusterNode as the API has it. */
+/** This node's ClusterNode, as stored in the API. */
 export interface SeenNode {
   readonly generation: number;
   readonly status: ClusterNodeStatus | undefined;
@@ -15,8 +14,6 @@ export interface AgentKube extends Disposable {
   readNode(signal: AbortSignal): Promise<SeenNode>;
   /** Server-side apply of this agent's part of the status; returns what the API then has. */
   applyStatus(status: ClusterNodeStatus, signal: AbortSignal): Promise<SeenNode>;
-  /** Shows that this machine is alive. `wallTimeMs` (Unix ms) is for people to read: observers use clocks of their own. */
+  /** Renews the node's Lease. `wallTimeMs` (Unix ms) is informational: observers use their own clocks. */
   renewLease(wallTimeMs: number, signal: AbortSignal): Promise<void>;
-  /** SLURM's part of the API. Watched from the first call on: machines without SLURM never ask. */
-  slurm(): SlurmKube;
 }

@@ -1,6 +1,7 @@
-/** node-agent: reports this machine as a ClusterNode. systemd unit cluster-os-node-agent. */
+/** node-agent: reports this node as a ClusterNode. systemd unit cluster-os-node-agent. */
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { readCapabilities, readVersions } from "@cluster-os/hardware";
+import { systemUnits } from "@cluster-os/host";
 import {
   checkStateDirectory,
   createLogger,
@@ -14,13 +15,11 @@ import { canSetClock, readTracking } from "@cluster-os/time/drivers";
 import { runAgent } from "./agent.ts";
 import { openKube } from "./drivers/kube.ts";
 import { isKubeletHealthy, KUBELET_HEALTH_URL } from "./drivers/kubelet.ts";
-import { askPatience } from "./drivers/patience.ts";
+import { queryTimeoutScale } from "./drivers/timeout-scale.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
 import { openEnvironmentsRole } from "./roles/environments/index.ts";
 import { openJupyterRole } from "./roles/jupyter/index.ts";
-import { CheckedHost } from "./roles/slurm/checks/host.ts";
-import { openSlurmState } from "./roles/slurm/drivers/state.ts";
-import { hasSlurm, slurmMachine } from "./roles/slurm/drivers/machine.ts";
+import { openSlurmRole } from "./roles/slurm/index.ts";
 import { openStorageRole } from "./roles/storage/index.ts";
 
 /** Read by cluster-os-console. */
@@ -36,30 +35,29 @@ const shared = { clock: systemClock, rng: systemRng, logger };
 logger.info("node-agent started", { pid: process.pid });
 for (const name of ["cluster-os", "cluster-os-accounts", "cluster-os-storage", "cluster-os-environments"])
   await checkStateDirectory(`/var/lib/${name}`);
-const patience = await askPatience(shared, signal);
+const timeoutScale = await queryTimeoutScale(shared, signal);
 // The kubelet reports the content of the same file as the Node's bootID.
 const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();
 await runAgent(
   {
-    bootstrap: new LocalApiClient({ patience }),
+    bootstrap: new LocalApiClient({ patience: timeoutScale }),
     machine: {
       capabilities: () => readCapabilities("/"),
       versions: () => readVersions("/"),
-      isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, patience),
+      isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, timeoutScale),
       clock: async (until) => ({ tracking: await readTracking(until), canSetClock: await canSetClock() }),
+      chronyRun: () => systemUnits.invocation("chrony.service"),
       showReady: (ready) => writeFileIfChanged(READY_FILE, JSON.stringify(ready ?? {}), { mode: 0o644 }),
     },
-    openKube: (credentials) => openKube(credentials, { ...shared, patience, bootId }),
-    ...((await hasSlurm()) && {
-      slurm: { machine: slurmMachine(logger), host: new CheckedHost(), openState: openSlurmState },
-    }),
+    openKube: (credentials) => openKube(credentials, { timeoutScale, bootId }),
     roles: {
+      slurm: openSlurmRole,
       accounts: openAccountsRole,
       storage: openStorageRole,
       jupyter: openJupyterRole,
       environments: openEnvironmentsRole,
     },
-    patience,
+    timeoutScale,
     ...shared,
   },
   signal,

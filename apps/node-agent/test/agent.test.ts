@@ -408,9 +408,6 @@ function startAgent(
       },
       openKube: (credentials) =>
         openKube(credentials, {
-          clock: systemClock,
-          rng: systemRng,
-          logger: recorder(lines),
           bootId: "boot-1",
         }),
       roles,

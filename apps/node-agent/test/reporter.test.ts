@@ -73,8 +73,9 @@ describe("reporter", () => {
         return node;
       },
       roles: () => [{ name: "slurm", status: slurm && { slurm }, conditions: undefined }, ...others],
+      pollMs: 5000,
       rereadMs: 30_000,
-      patience: 1,
+      timeoutScale: 1,
       clock: { now: () => now, wallTime: () => NOW_MS },
       logger: silentLogger,
     });
@@ -146,6 +147,16 @@ describe("reporter", () => {
       expect(kube.writes).to.equal(2);
     });
   }
+
+  it("does not query bootstrap or the kubelet in a round between two polls", async () => {
+    let polls = 0;
+    reporter = start({ isKubeletHealthy: async () => ++polls > 0 });
+    await reporter.round(kube, signal);
+    now += 1000;
+    slurm = { slurmd: { state: "Running" } };
+    expect(await reporter.round(kube, signal)).to.equal(4000);
+    expect([polls, kube.status?.slurm]).to.deep.equal([1, slurm]);
+  });
 
   it("keeps what was reported of SLURM until it has looked at it anew", async () => {
     slurm = { slurmd: { state: "Running" } };

@@ -8,10 +8,8 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import { KubeClient, microTime, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 import type { AgentKube, SeenNode } from "../kube.ts";
-import { SlurmWatch } from "../roles/slurm/drivers/kube.ts";
 
 /** Field manager of what node-agent applies; the servers' conditions have another. */
 export const FIELD_MANAGER = "cluster-os-node-agent";
@@ -22,26 +20,22 @@ const CALL_TIMEOUT_MS = 4000;
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 
 export interface OpenOptions {
-  readonly clock: Clock;
-  readonly rng: Rng;
-  readonly logger: Logger;
-  /** How many times slower than usual the machine is: every call may take so many times longer. Default 1. */
-  readonly patience?: number;
+  /** The multiplier for timeouts on a slow node. Default 1. */
+  readonly timeoutScale?: number;
   /** The kernel's boot ID. With it, clusternode-operator recognizes a Node status from before a reboot. */
   readonly bootId?: string | undefined;
 }
 
 /** Opens the API with a certificate in memory. */
 export function openKube(credentials: Credentials, options: OpenOptions): AgentKube {
-  const { clock, rng, logger, patience = 1, bootId } = options;
+  const { timeoutScale = 1, bootId } = options;
   const { server, caPem, certificatePem, keyPem, nodeName: name } = credentials;
   const client = new KubeClient(
     { server, ca: caPem, credentials: { cert: certificatePem, key: keyPem } },
-    { timeoutMs: CALL_TIMEOUT_MS * patience, patience, userAgent: FIELD_MANAGER },
+    { timeoutMs: CALL_TIMEOUT_MS * timeoutScale, patience: timeoutScale, userAgent: FIELD_MANAGER },
   );
   const node = { apiVersion: CLUSTER_NODE_API_VERSION, kind: ClusterNode.kind, metadata: { name } };
   const lease = { name: agentLeaseName(name), namespace: NAMESPACE };
-  let slurm: SlurmWatch | undefined;
   return {
     client,
     readNode: async (signal) => seen(await client.get(CLUSTER_NODES, { name }, { signal })),
@@ -51,15 +45,11 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
     },
     renewLease: async (wallTimeMs, signal) => {
       const renewTime = microTime(wallTimeMs);
-      const leaseDurationSeconds = Math.ceil(AGENT_LEASE_SECONDS * patience);
+      const leaseDurationSeconds = Math.ceil(AGENT_LEASE_SECONDS * timeoutScale);
       const spec = { holderIdentity: agentLeaseHolder(name, bootId), leaseDurationSeconds, renewTime };
       await client.patch(RESOURCES.lease, lease, { spec }, { signal });
     },
-    slurm: () => (slurm ??= new SlurmWatch({ client, clock, rng, logger })),
-    [Symbol.dispose]: () => {
-      slurm?.[Symbol.dispose]();
-      client[Symbol.dispose]();
-    },
+    [Symbol.dispose]: () => client[Symbol.dispose](),
   };
 }
 

@@ -1,7 +1,7 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { systemUnits } from "@cluster-os/host";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { actUnit } from "../roles/slurm/drivers/units.ts";
 
 /** Where the kubelet's unit has it look for additions to its configuration; emptied when Kubernetes leaves the machine. */
 const FOLDER = "/var/lib/cluster-os/kubelet.conf.d";
@@ -25,7 +25,10 @@ export async function localKubelet(folderOfK3s = FOLDER_OF_K3S): Promise<Kubelet
     () => false,
   );
   if (isK3s) return { folder: folderOfK3s, restart: () => Promise.resolve() };
-  return { folder: FOLDER, restart: (signal) => actUnit("try-restart", "kubelet.service", signal) };
+  return {
+    folder: FOLDER,
+    restart: (signal) => systemUnits.command("try-restart", "kubelet.service", { signal, wait: false }),
+  };
 }
 
 /** What the kubelet was told. Undefined where it was told nothing; empty where it has yet to be started anew. */

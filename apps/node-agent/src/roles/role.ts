@@ -1,6 +1,9 @@
 import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
 import type { KubeClient, KubeObject, Resource } from "@cluster-os/kube";
+import type { Trigger } from "@cluster-os/reconcile";
+import type { LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
+import type { Credentials } from "../access.ts";
 
 /** A role's name is also its field in the ClusterNode's status. */
 export type RoleName = "accounts" | "environments" | "jupyter" | "slurm" | "storage";
@@ -11,23 +14,20 @@ export type RoleStatus = Partial<Pick<ClusterNodeStatus, RoleName>>;
 /** A condition without its times and generation, which the reporter adds. */
 export type RoleCondition = Pick<Condition, "type" | "status" | "reason" | "message">;
 
-/** Work that repeats. Loops do not wait for each other. A round that throws is logged and retried with backoff. */
-export interface RoleLoop {
-  readonly name: string;
-  /** Pause between rounds, in milliseconds. It is not multiplied by `patience`. */
-  readonly everyMs: number;
-  /** May return another pause before the next round. */
-  readonly round: (signal: AbortSignal) => Promise<number | void>;
-}
-
 /**
  * One feature's work on a node. All roles share the process that renews slurmctld's fencing deadline, so a role must not
  * block, and must not touch /home, /shared or any other path that can be a network mount.
+ *
+ * The status, the conditions and the readiness may change only in a round. They are compared after each round, and a change
+ * triggers the loops that depend on them.
  */
 export interface NodeRole {
   readonly name: RoleName;
-  /** Called once, when the API can be used. */
-  loops(): readonly RoleLoop[];
+  /**
+   * Called once, when the API can be used. A loop that sets `everyMs` counts its periods from the start of a round, and retries a
+   * failed round within `everyMs`.
+   */
+  loops(): readonly LoopSpec[];
   /** Undefined until the role has observed the node: the status that was reported last stays. */
   status(): RoleStatus | undefined;
   /** The role's conditions; one that is left out is removed. Undefined keeps those that were reported last. */
@@ -54,11 +54,13 @@ export interface Watched<T> {
   /** True if it never synced and the API answers Forbidden or NotFound: the cluster's RBAC or CRDs are older than this agent. */
   readonly isRefused: boolean;
   readonly value: T;
+  /** Fires when any of the other fields may have changed. */
+  readonly changed: Trigger;
 }
 
 /** The Kubernetes API, as this node's agent. Namespaced resources are in the namespace cluster-os. */
 export interface RoleApi {
-  /** Watches one object until node-agent stops. Each call starts a watch, so keep the result. */
+  /** Watches one object until node-agent stops. Roles that watch the same object share one watch. */
   readonly watch: <T extends KubeObject>(resource: Resource<T>, name: string) => Watched<T | undefined>;
   /** Watches all objects of a resource. */
   readonly watchAll: <T extends KubeObject>(resource: Resource<T>) => Watched<readonly T[]>;
@@ -69,11 +71,19 @@ export interface RoleApi {
 export interface RoleContext extends RoleApi {
   /** Rejects if the bootstrap daemon has never answered. */
   readonly self: (signal: AbortSignal) => Promise<Self>;
+  readonly selfChanged: Trigger;
+  /** The mesh address of a node; undefined if it is not a member. */
+  readonly meshAddressOf: (name: string) => string | undefined;
+  /** The current client certificate; undefined before the first. */
+  readonly credentials: () => Credentials | undefined;
+  /** The roles that have not yet prepared the node for jobs. */
+  readonly notReadyForJobs: () => readonly RoleName[];
+  readonly readinessChanged: Trigger;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** How many times slower than usual the machine is. Multiply timeouts by it. */
-  readonly patience: number;
+  /** The multiplier for timeouts on a slow node. */
+  readonly timeoutScale: number;
 }
 
 /** Resolves to undefined where the feature is not installed. It must not wait for the API or for `self`. */

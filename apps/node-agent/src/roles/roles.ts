@@ -1,5 +1,6 @@
 import { once } from "node:events";
-import { repeat } from "@cluster-os/reconcile/drivers";
+import { anyOf, distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
+import { Loop, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import type { RoleReport } from "../report/status.ts";
 import type { NodeRole, OpenRole, RoleContext, RoleName } from "./role.ts";
@@ -12,6 +13,13 @@ export class Roles {
   readonly #roles: NodeRole[] = [];
   /** Roles that could not be opened. Their last report stays, because a missing one would mean "not installed". */
   readonly #failed: RoleName[] = [];
+  /** Each fires after every round of its role. */
+  readonly #rounds = new Map<NodeRole, Notifier>();
+
+  /** Fires when {@link reports} changes. Subscribe after the roles have been opened. */
+  readonly reportsChanged: Trigger = this.#changeOf((role) => [role.status(), role.conditions()]);
+  /** Fires when {@link notReadyForJobs} changes. Subscribe after the roles have been opened. */
+  readonly readinessChanged: Trigger = this.#changeOf((role) => role.isReadyForJobs?.());
 
   constructor(options: RolesOptions) {
     this.#options = options;
@@ -20,7 +28,9 @@ export class Roles {
   async open(name: RoleName, open: OpenRole, context: RoleContext): Promise<void> {
     try {
       const role = await open(context);
-      if (role) this.#roles.push(role);
+      if (!role) return;
+      this.#roles.push(role);
+      this.#rounds.set(role, new Notifier());
     } catch (error) {
       this.#failed.push(name);
       this.#logError(name, "cannot start the role; restart cluster-os-node-agent to try again", error);
@@ -36,8 +46,8 @@ export class Roles {
     return [
       ...this.#roles.map((role) => ({
         name: role.name,
-        status: this.#ask(role, () => role.status()),
-        conditions: this.#ask(role, () => role.conditions()),
+        status: this.#guarded(role, () => role.status()),
+        conditions: this.#guarded(role, () => role.conditions()),
       })),
       ...this.#failed.map((name) => ({ name, status: undefined, conditions: undefined })),
     ];
@@ -46,13 +56,13 @@ export class Roles {
   /** The roles that have not yet prepared the node for jobs. */
   notReadyForJobs(): readonly RoleName[] {
     return this.#roles
-      .filter((role) => this.#ask(role, () => role.isReadyForJobs?.()) === false)
+      .filter((role) => this.#guarded(role, () => role.isReadyForJobs?.()) === false)
       .map(({ name }) => name);
   }
 
   async #run(role: NodeRole, signal: AbortSignal): Promise<void> {
-    const loops = this.#ask(role, () => role.loops()) ?? [];
-    await Promise.all(loops.map((loop) => repeat({ ...loop, ...this.#options }, signal)));
+    const loops = this.#guarded(role, () => role.loops()) ?? [];
+    await Promise.all(loops.map((loop) => this.#start(role, loop, signal).stopped));
     if (!signal.aborted) await once(signal, "abort");
     try {
       await role.stop();
@@ -61,9 +71,30 @@ export class Roles {
     }
   }
 
-  #ask<T>(role: NodeRole, question: () => T): T | undefined {
+  #start(role: NodeRole, loop: LoopSpec, until: AbortSignal): Loop {
+    const round: LoopSpec["round"] = async (signal) => {
+      try {
+        return await loop.round(signal);
+      } finally {
+        this.#rounds.get(role)?.notify();
+      }
+    };
+    const pacing = loop.everyMs === undefined ? "pause" : "interval";
+    return new Loop({ ...loop, round, pacing, ...this.#options }, until);
+  }
+
+  #changeOf(select: (role: NodeRole) => unknown): Trigger {
+    return (fire) => {
+      const triggers = [...this.#rounds].map(([role, { trigger }]) =>
+        distinct(trigger, () => this.#guarded(role, () => select(role))),
+      );
+      return anyOf(...triggers)(fire);
+    };
+  }
+
+  #guarded<T>(role: NodeRole, call: () => T): T | undefined {
     try {
-      return question();
+      return call();
     } catch (error) {
       this.#logError(role.name, "the role failed", error);
       return undefined;

@@ -1,10 +1,11 @@
 import { NAMESPACE } from "@cluster-os/api";
 import { Informer, type KubeClient, type KubeObject, type Resource } from "@cluster-os/kube";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { BackoffPolicy, Clock, Logger, Rng } from "@cluster-os/std";
 import type { RoleApi, Watched } from "./role.ts";
 
-/** A new node's agent may start before its RBAC rules exist, and must not wait long once they do. */
-const BACKOFF: BackoffPolicy = { initialMs: 200, maxMs: 10_000, factor: 2 };
+/** A node that was cut off must soon learn where slurmctld runs, and a new node's agent may start before its RBAC rules exist. */
+const BACKOFF: BackoffPolicy = { initialMs: 100, maxMs: 5000, factor: 2 };
 
 export interface WatchOptions {
   readonly clock: Clock;
@@ -15,7 +16,10 @@ export interface WatchOptions {
 /** The watches of all roles. Each new client certificate means a new client, to which they all move. */
 export class Watches implements Pick<RoleApi, "watch" | "watchAll">, Disposable {
   readonly #options: WatchOptions;
-  readonly #watches: Pick<Watch<KubeObject, unknown>, "connect" | "stop">[] = [];
+  readonly #watches = new Map<
+    string,
+    Watched<unknown> & Pick<Watch<KubeObject, unknown>, "connect" | "stop">
+  >();
   #client: KubeClient | undefined;
 
   constructor(options: WatchOptions) {
@@ -23,25 +27,33 @@ export class Watches implements Pick<RoleApi, "watch" | "watchAll">, Disposable 
   }
 
   watch<T extends KubeObject>(resource: Resource<T>, name: string): Watched<T | undefined> {
-    return this.#add(new Watch(resource, name, (objects) => objects[0], this.#options));
+    return this.#share(resource, name, (objects) => objects[0]);
   }
 
   watchAll<T extends KubeObject>(resource: Resource<T>): Watched<readonly T[]> {
-    return this.#add(new Watch(resource, undefined, (objects) => objects, this.#options));
+    return this.#share(resource, undefined, (objects) => objects);
   }
 
   connect(client: KubeClient): void {
     this.#client = client;
-    for (const watch of this.#watches) watch.connect(client);
+    for (const watch of this.#watches.values()) watch.connect(client);
   }
 
   [Symbol.dispose](): void {
     this.#client = undefined;
-    for (const watch of this.#watches) watch.stop();
+    for (const watch of this.#watches.values()) watch.stop();
   }
 
-  #add<T extends KubeObject, Value>(watch: Watch<T, Value>): Watched<Value> {
-    this.#watches.push(watch);
+  #share<T extends KubeObject, Value>(
+    resource: Resource<T>,
+    name: string | undefined,
+    select: (objects: readonly T[]) => Value,
+  ): Watched<Value> {
+    const key = JSON.stringify([resource.group, resource.plural, name]);
+    const existing = this.#watches.get(key);
+    if (existing) return existing as Watched<Value>;
+    const watch = new Watch(resource, name, select, this.#options);
+    this.#watches.set(key, watch);
     if (this.#client) watch.connect(this.#client);
     return watch;
   }
@@ -56,6 +68,8 @@ class Watch<T extends KubeObject, Value> implements Watched<Value> {
   /** What an earlier client saw. It is served until the current one has synced. */
   #previous: readonly T[] | undefined;
   #wasRefused = false;
+  readonly #changes = new Notifier();
+  readonly changed: Trigger = this.#changes.trigger;
 
   constructor(
     resource: Resource<T>,
@@ -98,10 +112,13 @@ class Watch<T extends KubeObject, Value> implements Watched<Value> {
         listed: () => {},
         missed: () => {},
         failed: (_, error) => {
-          this.#wasRefused ||= error.isForbidden || error.isNotFound;
+          if (this.#wasRefused || !(error.isForbidden || error.isNotFound)) return;
+          this.#wasRefused = true;
+          this.#changes.notify();
         },
       },
     });
+    this.#informer.changed(this.#changes.notify);
     this.#informer.start();
   }
 

@@ -13,6 +13,7 @@ import type { Account } from "../../src/roles/accounts/plan.ts";
 import { AccountsRole } from "../../src/roles/accounts/role.ts";
 import { SlurmMembership } from "../../src/roles/accounts/slurm-membership.ts";
 import { applied, HASH } from "./support.ts";
+import { NEVER } from "../triggers.ts";
 
 const ada = { name: "ada", uid: 10_000, revision: 1 };
 const bob = { name: "bob", uid: 2000 };
@@ -26,13 +27,24 @@ class TestNode {
   filesFromRun = Infinity;
   /** User names, "save" and "homes". */
   readonly failing = new Set<string>();
-  readonly secret = { hasSynced: false, isRefused: true, value: undefined as Secret | undefined };
+  readonly secret = {
+    changed: NEVER,
+    hasSynced: false,
+    isRefused: true,
+    value: undefined as Secret | undefined,
+  };
   readonly slurmCluster = {
+    changed: NEVER,
     hasSynced: true,
     isRefused: false,
     value: undefined as SlurmClusterObject | undefined,
   };
-  readonly config = { hasSynced: false, isRefused: false, value: undefined as KubeObject | undefined };
+  readonly config = {
+    changed: NEVER,
+    hasSynced: false,
+    isRefused: false,
+    value: undefined as KubeObject | undefined,
+  };
   #now = 0;
   readonly role = new AccountsRole({
     secret: this.secret,
@@ -44,6 +56,7 @@ class TestNode {
     clock: { now: () => this.#now, wallTime: () => this.#now },
     logger: silentLogger,
     host: {
+      changed: NEVER,
       observe: () => Promise.resolve({ accounts: this.accounts, groups: [] }),
       act: (action) =>
         this.#unlessFailing(action.name, () => void (this.accounts = applied(this.accounts, action))),
@@ -190,6 +203,17 @@ describe("accounts: role", () => {
     for (let pass = 0; pass < 10; pass += 1) await node.pass();
     expect(node.role.status()?.accounts).to.include({ hasLocalFiles: true });
     expect(node.homeRuns).to.equal(2);
+  });
+
+  it("returns a short period only while work is left or the homes are empty", async () => {
+    const period = () => node.role.round(new AbortController().signal);
+    node.publish([]);
+    expect(await period()).to.equal(undefined);
+    node.publish([ada]);
+    node.failing.add("ada");
+    expect(await period()).to.equal(10_000);
+    node.failing.clear();
+    expect(await period()).to.equal(20_000);
   });
 
   it("reports failures, applies the rest, and retries", async () => {

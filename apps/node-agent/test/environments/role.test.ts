@@ -13,6 +13,7 @@ import { expect } from "chai";
 import { EnvironmentFiles } from "../../src/roles/environments/files.ts";
 import { EnvironmentsRole } from "../../src/roles/environments/role.ts";
 import type { Watched } from "../../src/roles/role.ts";
+import { NEVER } from "../triggers.ts";
 
 const CURRENT = "a".repeat(16);
 const OLD = "b".repeat(16);
@@ -33,12 +34,12 @@ const DESIRED: EnvironmentsDesired = {
 
 describe("the environments role", () => {
   let root: string;
-  let source: { hasSynced: boolean; isRefused: boolean; value: unknown };
+  let source: { hasSynced: boolean; isRefused: boolean; value: unknown; changed: typeof NEVER };
   let role: EnvironmentsRole;
 
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "environments-role-"));
-    source = { hasSynced: true, isRefused: false, value: undefined };
+    source = { hasSynced: true, isRefused: false, value: undefined, changed: NEVER };
     role = new EnvironmentsRole(
       { watch: () => source as Watched<never>, self: async () => ({ name: "n-a" }) },
       new EnvironmentFiles(root),

@@ -12,6 +12,7 @@ import { expect } from "chai";
 import type { JupyterHost } from "../../src/roles/jupyter/host.ts";
 import { JupyterRole } from "../../src/roles/jupyter/role.ts";
 import type { RoleContext } from "../../src/roles/role.ts";
+import { NEVER } from "../triggers.ts";
 
 const NAMES = ["a", "b", "c"];
 const SPEC = {
@@ -60,6 +61,7 @@ describe("the jupyter role", () => {
       const context = {
         self: () => Promise.resolve({ name: this.name }),
         watch: (_: unknown, name: string) => ({
+          changed: NEVER,
           get hasSynced() {
             return hasSynced();
           },
@@ -69,9 +71,11 @@ describe("the jupyter role", () => {
         }),
         clock: { now: () => now },
         logger: silentLogger,
-        patience: 1,
+        timeoutScale: 1,
       };
       const host: JupyterHost = {
+        unitChanged: () => NEVER,
+        fileChanged: () => NEVER,
         unitState: (unit) => Promise.resolve(this.active.has(unit) ? "active" : "inactive"),
         actUnit: (verb, unit) => {
           if (this.refuses) return Promise.reject(new Error("refused"));
@@ -179,6 +183,8 @@ describe("the jupyter role", () => {
     await run(2);
     expect([node.status.frontDoor, node.ports]).to.deep.equal(["Failed", undefined]);
     node.refuses = false;
+    await run(14);
+    expect(node.status.frontDoor, "before the retry is due").to.equal("Failed");
     await run(2);
     expect(node.status).to.deep.equal({ frontDoor: "Serving" });
   });

@@ -2,19 +2,19 @@ import { expect } from "chai";
 import { planController, tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
 import { databaseDigest } from "../../src/roles/slurm/database.ts";
 import { judgeReload, UNKNOWN } from "../../src/roles/slurm/configuration.ts";
-import type { ControllerWish } from "../../src/roles/slurm/wish.ts";
+import type { DesiredController } from "../../src/roles/slurm/desired.ts";
 import { CONFIG, CONFIG_OF_SLURM, copy, fencer, lease } from "./fixtures.ts";
 
 const TOKEN_KEY = new Uint8Array(32).fill(7);
-const WISH: ControllerWish = {
+const DESIRED: DesiredController = {
   config: CONFIG,
   lease: lease(),
   leaseSeconds: 8,
   drains: [],
   tokenKey: TOKEN_KEY,
 };
-const REST: ControllerWish = { ...WISH, restAddress: "10.86.0.1" };
-const RELEASE: ControllerWish = { ...WISH, lease: lease({ isReleaseWanted: true }) };
+const REST: DesiredController = { ...DESIRED, restAddress: "10.86.0.1" };
+const RELEASE: DesiredController = { ...DESIRED, lease: lease({ isReleaseWanted: true }) };
 const NONE: ControllerObserved = { unit: "inactive", state: copy("follows") };
 const HAS_KEY = { tokenKeyDigest: tokenKeyDigest(TOKEN_KEY) };
 const { hash, files } = CONFIG;
@@ -34,85 +34,85 @@ const WAITS: ControllerObserved = { ...RUNS, fencer: IDLE_FENCER };
 interface Case {
   readonly name: string;
   readonly observed: ControllerObserved;
-  readonly wish: ControllerWish | undefined;
+  readonly desired: DesiredController | undefined;
   readonly expected: readonly string[];
 }
 
 function table(cases: readonly Case[]): void {
-  for (const { name, observed, wish, expected } of cases) {
-    it(name, () => expect(planController(observed, wish).map(({ kind }) => kind)).to.deep.equal(expected));
+  for (const { name, observed, desired, expected } of cases) {
+    it(name, () => expect(planController(observed, desired).map(({ kind }) => kind)).to.deep.equal(expected));
   }
 }
 
 describe("slurm: the controller's machine", () => {
   table([
-    { name: "nothing where it is another", observed: NONE, wish: undefined, expected: [] },
+    { name: "nothing where it is another", observed: NONE, desired: undefined, expected: [] },
     {
       name: "the state before anything else",
       observed: NONE,
-      wish: WISH,
+      desired: DESIRED,
       expected: ["take-over", "use-token-key"],
     },
     {
       name: "the key of tokens before the start",
       observed: { ...READY, tokenKeyDigest: undefined },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["use-token-key", "start-controller"],
     },
     {
       name: "another key of tokens: no restart",
       observed: { ...RUNS, tokenKeyDigest: "old" },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["use-token-key"],
     },
     {
       name: "a start once the state is in place",
       observed: READY,
-      wish: WISH,
+      desired: DESIRED,
       expected: ["start-controller"],
     },
-    { name: "nothing while it runs as wished", observed: RUNS, wish: WISH, expected: [] },
-    { name: "nothing while it waits to be vouched for", observed: WAITS, wish: WISH, expected: [] },
+    { name: "nothing while it runs as desired", observed: RUNS, desired: DESIRED, expected: [] },
+    { name: "nothing while it waits to be vouched for", observed: WAITS, desired: DESIRED, expected: [] },
     {
       name: "another configuration: no restart",
       observed: { ...RUNS, configHash: "old" },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["apply-config"],
     },
     {
       name: "no start without any configuration",
       observed: { unit: "inactive", ...HAS_KEY, configRecord: REFUSED, state: copy("leads") },
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
     {
       name: "an end where another signs: that is not taken over while it runs",
       observed: { ...RUNS, signer: "munge" },
-      wish: { ...WISH, config: CONFIG_OF_SLURM },
+      desired: { ...DESIRED, config: CONFIG_OF_SLURM },
       expected: ["stop-controller"],
     },
     {
       name: "and a start with it",
       observed: { ...READY, signer: "munge" },
-      wish: { ...WISH, config: CONFIG_OF_SLURM },
+      desired: { ...DESIRED, config: CONFIG_OF_SLURM },
       expected: ["apply-config", "start-controller"],
     },
     {
       name: "an end where another holds the Lease",
       observed: RUNS,
-      wish: undefined,
+      desired: undefined,
       expected: ["stop-controller"],
     },
     {
       name: "an end where the epoch is another",
       observed: RUNS,
-      wish: { ...WISH, lease: lease({ epoch: 4 }) },
+      desired: { ...DESIRED, lease: lease({ epoch: 4 }) },
       expected: ["stop-controller"],
     },
     {
       name: "a start after the unit failed",
       observed: { ...READY, unit: "failed" },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["start-controller"],
     },
   ]);
@@ -124,84 +124,84 @@ describe("slurm: the controller's configuration", () => {
     {
       name: "the first one is tried before the start",
       observed: { ...NONE, ...HAS_KEY, state: copy("leads") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["apply-config", "start-controller"],
     },
     {
       name: "and noted once slurmctld runs with it",
       observed: { ...RUNS, configRecord: {} },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["note-config"],
     },
     {
       name: "another machine ran with it: it begins without a trial",
       observed: { ...READY, configHash: undefined },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
-      name: "a start with the last one that ran, whatever is wished for and lies there",
+      name: "a start with the last one that ran, whatever is desired and lies there",
       observed: { ...READY, configRecord: OLD },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
-      name: "and then what is wished for",
+      name: "and then what is desired",
       observed: { ...RUNS, configHash: "old", configRecord: OLD },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["apply-config"],
     },
     {
       name: "what was refused is not tried again",
       observed: { ...RUNS, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
     {
-      name: "but is once something else was wished for meanwhile",
+      name: "but is once something else was desired meanwhile",
       observed: { ...RUNS, configRecord: { ran: { hash, files }, refused: { hash: "bad", message: "" } } },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["note-config"],
     },
     {
       name: "nor at a start",
       observed: { ...READY, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["start-controller"],
     },
     {
       name: "a change that was cut off is put right before a start",
       observed: { ...READY, isConfigTorn: true },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
       name: "and beside a slurmctld that runs",
       observed: { ...RUNS, isConfigTorn: true },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["restore-config"],
     },
     {
-      name: "and where it did not say what it has, and what is wished for was refused since",
+      name: "and where it did not say what it has, and what is desired was refused since",
       observed: {
         ...RUNS,
         configHash: UNKNOWN,
         isConfigTorn: true,
         configRecord: { ...OLD, ...REFUSED },
       },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["restore-config"],
     },
     {
-      name: "where slurmctld no longer runs with the last one, what is wished for is tried",
+      name: "where slurmctld no longer runs with the last one, what is desired is tried",
       observed: { ...RUNS, fencer: failing, configHash: "old", configRecord: OLD },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["apply-config"],
     },
     {
       name: "which one lies there is not asked before the state is in place",
       observed: { ...READY, configHash: "older", state: copy("takes-over") },
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
   ]);
@@ -228,51 +228,61 @@ describe("slurm: the saved state before slurmctld", () => {
     state: copy(standing),
   });
   table([
-    { name: "no start before the copy is open", observed: taken("closed"), wish: WISH, expected: [] },
-    { name: "no start before there is a majority", observed: taken("takes-over"), wish: WISH, expected: [] },
-    { name: "no start where another leads", observed: taken("outvoted"), wish: WISH, expected: [] },
-    { name: "it is taken over once", observed: taken("follows"), wish: WISH, expected: ["take-over"] },
+    { name: "no start before the copy is open", observed: taken("closed"), desired: DESIRED, expected: [] },
+    {
+      name: "no start before there is a majority",
+      observed: taken("takes-over"),
+      desired: DESIRED,
+      expected: [],
+    },
+    { name: "no start where another leads", observed: taken("outvoted"), desired: DESIRED, expected: [] },
+    { name: "it is taken over once", observed: taken("follows"), desired: DESIRED, expected: ["take-over"] },
     {
       name: "never into the directory of one that ends",
       observed: { ...taken("follows"), unit: "deactivating" },
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
     {
       name: "nor of one that may run: its fencer does not answer",
       observed: { ...taken("follows"), unit: "active" },
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
     {
       name: "while the fencer has nothing to run",
       observed: taken("follows", WAITS),
-      wish: WISH,
+      desired: DESIRED,
       expected: ["take-over"],
     },
     {
       name: "a new node-agent beside a running slurmctld: it goes on",
       observed: taken("closed", RUNS),
-      wish: WISH,
+      desired: DESIRED,
       expected: [],
     },
     {
       name: "and is kept again from where it was",
       observed: taken("led", RUNS),
-      wish: WISH,
+      desired: DESIRED,
       expected: ["take-over"],
     },
-    { name: "also while no majority answers", observed: taken("takes-over", RUNS), wish: WISH, expected: [] },
+    {
+      name: "also while no majority answers",
+      observed: taken("takes-over", RUNS),
+      desired: DESIRED,
+      expected: [],
+    },
     {
       name: "an end where another one has a majority",
       observed: taken("outvoted", RUNS),
-      wish: WISH,
+      desired: DESIRED,
       expected: ["stop-controller"],
     },
     {
       name: "an end where its own store was lost",
       observed: taken("follows", RUNS),
-      wish: WISH,
+      desired: DESIRED,
       expected: ["stop-controller"],
     },
   ]);
@@ -280,36 +290,36 @@ describe("slurm: the saved state before slurmctld", () => {
 
 describe("slurm: the controller is to move", () => {
   table([
-    { name: "slurmctld ends first", observed: RUNS, wish: RELEASE, expected: ["stop-controller"] },
-    { name: "and has ended", observed: { ...READY, unit: "deactivating" }, wish: RELEASE, expected: [] },
+    { name: "slurmctld ends first", observed: RUNS, desired: RELEASE, expected: ["stop-controller"] },
+    { name: "and has ended", observed: { ...READY, unit: "deactivating" }, desired: RELEASE, expected: [] },
     {
       name: "all is saved, and then the Lease given back",
       observed: READY,
-      wish: RELEASE,
+      desired: RELEASE,
       expected: ["save-state", "release-state", "give-lease-back"],
     },
     {
       name: "also by a node-agent that was not there before",
       observed: { ...READY, state: copy("led") },
-      wish: RELEASE,
+      desired: RELEASE,
       expected: ["take-over"],
     },
     {
       name: "which waits for its copy",
       observed: { ...READY, state: copy("closed") },
-      wish: RELEASE,
+      desired: RELEASE,
       expected: [],
     },
     {
       name: "and for a majority",
       observed: { ...READY, state: copy("takes-over") },
-      wish: RELEASE,
+      desired: RELEASE,
       expected: [],
     },
     {
       name: "at once where nothing has run in this epoch",
       observed: { ...READY, state: copy("follows") },
-      wish: RELEASE,
+      desired: RELEASE,
       expected: ["give-lease-back"],
     },
   ]);
@@ -321,43 +331,43 @@ describe("slurm: the REST API beside the controller", () => {
     {
       name: "begins where slurmctld runs",
       observed: { ...RUNS, rest: { unit: "inactive" } },
-      wish: REST,
+      desired: REST,
       expected: ["start-rest"],
     },
     {
       name: "begins anew on another address",
       observed: { ...RUNS, rest: { unit: "active", address: "10.86.0.9" } },
-      wish: REST,
+      desired: REST,
       expected: ["start-rest"],
     },
     {
-      name: "nothing while it runs as wished",
+      name: "nothing while it runs as desired",
       observed: { ...RUNS, rest: { unit: "active", address } },
-      wish: REST,
+      desired: REST,
       expected: [],
     },
     {
       name: "not before slurmctld is vouched for",
       observed: { ...WAITS, rest: { unit: "inactive" } },
-      wish: REST,
+      desired: REST,
       expected: [],
     },
     {
       name: "not before slurmctld runs",
       observed: { ...READY, rest: { unit: "inactive" } },
-      wish: REST,
+      desired: REST,
       expected: ["start-controller"],
     },
     {
-      name: "ends where it is wished for no longer",
+      name: "ends where it is desired no longer",
       observed: { ...RUNS, rest: { unit: "active", address } },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["stop-rest"],
     },
     {
       name: "an end by itself is not needed where slurmctld ends",
       observed: { ...RUNS, rest: { unit: "active", address } },
-      wish: undefined,
+      desired: undefined,
       expected: ["stop-controller"],
     },
   ]);
@@ -365,49 +375,49 @@ describe("slurm: the REST API beside the controller", () => {
 
 describe("slurm: accounting beside the controller", () => {
   const setting = { conf: "StoragePass=1\n", signer: "munge" } as const;
-  const wish: ControllerWish = { ...WISH, database: setting };
+  const desired: DesiredController = { ...DESIRED, database: setting };
   const database = { unit: "active", digest: databaseDigest(setting.conf) } as const;
   table([
     {
       name: "begins before slurmctld, which would wait for it",
       observed: { ...READY, database: { unit: "inactive" } },
-      wish,
+      desired,
       expected: ["start-database", "start-controller"],
     },
     {
-      name: "nothing while it runs as wished",
+      name: "nothing while it runs as desired",
       observed: { ...RUNS, database },
-      wish,
+      desired,
       expected: [],
     },
     {
       name: "begins anew with another password",
       observed: { ...RUNS, database: { ...database, digest: "old" } },
-      wish,
+      desired,
       expected: ["start-database"],
     },
     {
       name: "goes on with the last login where there is none",
       observed: { ...RUNS, database },
-      wish: { ...WISH, database: { trouble: "no login" } },
+      desired: { ...DESIRED, database: { trouble: "no login" } },
       expected: [],
     },
     {
-      name: "ends where it is wished for no longer",
+      name: "ends where it is desired no longer",
       observed: { ...RUNS, database },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["stop-database"],
     },
     {
       name: "ends where slurmctld never began",
       observed: { ...NONE, database },
-      wish: undefined,
+      desired: undefined,
       expected: ["stop-database"],
     },
     {
       name: "an end by itself is not needed where slurmctld ends",
       observed: { ...RUNS, database },
-      wish: undefined,
+      desired: undefined,
       expected: ["stop-controller"],
     },
   ]);
@@ -420,21 +430,21 @@ describe("slurm: another machine was named", () => {
     {
       name: "slurmctld ends",
       observed: { ...HELD, unit: "active" },
-      wish: undefined,
+      desired: undefined,
       expected: ["stop-controller"],
     },
-    { name: "and has ended", observed: { ...HELD, unit: "deactivating" }, wish: undefined, expected: [] },
+    { name: "and has ended", observed: { ...HELD, unit: "deactivating" }, desired: undefined, expected: [] },
     {
       name: "what it saved last is kept, and the other one let in",
       observed: HELD,
-      wish: undefined,
+      desired: undefined,
       expected: ["save-state", "release-state"],
     },
-    { name: "nothing where nobody waits for that", observed: READY, wish: undefined, expected: [] },
+    { name: "nothing where nobody waits for that", observed: READY, desired: undefined, expected: [] },
     {
       name: "it begins again in the same epoch once the others hold to it again",
       observed: { ...READY, state: copy("leads", { isReleased: true }) },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["take-over", "start-controller"],
     },
   ]);

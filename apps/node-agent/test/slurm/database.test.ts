@@ -1,29 +1,29 @@
 import { SlurmClusterSpecSchema } from "@cluster-os/api";
 import { toBase64, utf8 } from "@cluster-os/std";
 import { expect } from "chai";
-import { databaseWishOf } from "../../src/roles/slurm/database.ts";
+import { desiredDatabase } from "../../src/roles/slurm/database.ts";
 
 const SPEC = SlurmClusterSpecSchema.parse({ database: { host: "db.example.org" } });
 const secret = (username: string, password: string) => ({
   data: { username: toBase64(utf8(username)), password: toBase64(utf8(password)) },
 });
 
-describe("slurm: the wish for a database", () => {
+describe("slurm: the desired state of the database", () => {
   it("there is none without one in the spec, whatever the Secret has", () => {
-    expect(databaseWishOf(SlurmClusterSpecSchema.parse({}), secret("slurm", "1"))).to.equal(undefined);
+    expect(desiredDatabase(SlurmClusterSpecSchema.parse({}), secret("slurm", "1"))).to.equal(undefined);
   });
 
   it("has the login in the configuration", () => {
-    const wish = databaseWishOf(SPEC, secret("slurm", "p%w=1;"));
-    expect(wish)
+    const desired = desiredDatabase(SPEC, secret("slurm", "p%w=1;"));
+    expect(desired)
       .to.have.property("conf")
       .that.includes("StorageHost=db.example.org\nStoragePort=3306\n")
       .and.includes("StorageUser=slurm\nStoragePass=p%w=1;\n");
   });
 
   it("takes no new line from the file that a password was in", () => {
-    const wish = databaseWishOf(SPEC, secret("slurm", "from-a-file\n"));
-    expect(wish).to.have.property("conf").that.includes("StoragePass=from-a-file\n");
+    const desired = desiredDatabase(SPEC, secret("slurm", "from-a-file\n"));
+    expect(desired).to.have.property("conf").that.includes("StoragePass=from-a-file\n");
   });
 
   for (const [what, given] of [
@@ -32,12 +32,14 @@ describe("slurm: the wish for a database", () => {
     ["its password is empty", secret("slurm", "")],
   ] as const)
     it(`says where to put the login if ${what}`, () => {
-      expect(databaseWishOf(SPEC, given)).to.have.property("trouble").that.includes("slurm-default-database");
+      expect(desiredDatabase(SPEC, given))
+        .to.have.property("trouble")
+        .that.includes("slurm-default-database");
     });
 
   for (const password of ["two words", "a#b", 'a"b', "a\\b", "a\nStorageHost=b", "\u00e4"])
     it(`refuses ${JSON.stringify(password)} as a password, and does not show it`, () => {
-      expect(databaseWishOf(SPEC, secret("slurm", password)))
+      expect(desiredDatabase(SPEC, secret("slurm", password)))
         .to.have.property("trouble")
         .that.includes("the database password")
         .and.does.not.include(password);

@@ -13,7 +13,7 @@ import type { ReplicationStatus } from "@cluster-os/replication";
 import { hashOfFiles } from "@cluster-os/slurm";
 import type { Standing, StateObserved } from "../../src/roles/slurm/state.ts";
 import type { SlurmObserved } from "../../src/roles/slurm/plan.ts";
-import type { SlurmSeen } from "../../src/roles/slurm/wish.ts";
+import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 
 export const ME = { name: "n-aaaaaaaaaa", address: "10.86.0.1", meshNetwork: "10.86.0.0/16" };
 export const OTHER = { name: "n-bbbbbbbbbb", address: "10.86.0.2" };
@@ -67,7 +67,7 @@ interface Changes {
 }
 
 /** The API of a cluster of two, whose controller is on this machine. */
-export function seen(changes: Changes = {}): SlurmSeen {
+export function seen(changes: Changes = {}): SlurmObjects {
   const holder = (changes.lease ?? lease()).holder;
   const cluster: SlurmClusterObject = {
     apiVersion: "cluster-os.dev/v1alpha1",
@@ -141,7 +141,7 @@ export function copy(standing: Standing, changes: Partial<ReplicationStatus> = {
         ? ({ kind: "candidate", epoch: 3, waitingFor: "a majority" } as const)
         : ({ kind: "follower" } as const);
   const report = { replica: ME.name, promised, position, replicas: [ME.name, OTHER.name, THIRD.name] };
-  return { kind: "open", status: { role, report, ...changes }, wished: report.replicas };
+  return { kind: "open", status: { role, report, ...changes }, desiredReplicas: report.replicas };
 }
 
 /** The units of a machine that takes part, with munge. */

@@ -11,7 +11,7 @@ import {
 } from "../../src/roles/slurm/keys.ts";
 import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
 import { slurmReport } from "../../src/roles/slurm/report.ts";
-import { NO_PART, wishOf, type SlurmWish } from "../../src/roles/slurm/wish.ts";
+import { NOT_A_MEMBER, desiredSlurm, type DesiredSlurm } from "../../src/roles/slurm/desired.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, copy, keys, ME, NEXT_KEY, NOW_MS, seen, secret, RUNNING } from "./fixtures.ts";
 
@@ -128,10 +128,10 @@ function rotate(order: readonly number[]): string {
 type Told = ReturnType<typeof generationsOf>;
 
 describe("slurm: a machine with auth/slurm", () => {
-  const wish = wishFor(keys());
+  const desired = wishFor(keys());
 
   it("needs no munge: its keys are there before slurmd starts, and are known to be read after", () => {
-    expect(kinds(planSlurm(BARE, wish, NOW_MS).actions)).to.deep.equal([
+    expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
       "write-jwks",
       "start-unit sackd.service",
       "write-hosts",
@@ -145,7 +145,7 @@ describe("slurm: a machine with auth/slurm", () => {
   });
 
   it("does nothing where all is done", () => {
-    expect(planSlurm(settled(BARE), wish, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
+    expect(planSlurm(settled(BARE), desired, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
   });
 
   it("a next key restarts nothing", () => {
@@ -158,7 +158,7 @@ describe("slurm: a machine with auth/slurm", () => {
       ...settled(BARE),
       units: RUNNING,
     } as const;
-    const { actions } = planSlurm({ ...before, environment: "of munge" }, wish, NOW_MS);
+    const { actions } = planSlurm({ ...before, environment: "of munge" }, desired, NOW_MS);
     expect(kinds(actions)).to.deep.equal([
       "start-unit sackd.service",
       "write-environment",
@@ -170,20 +170,20 @@ describe("slurm: a machine with auth/slurm", () => {
   });
 
   it("stops sackd when munge is to sign, and when SLURM goes", () => {
-    for (const next of [{ ...wish, auth: "munge" } as const, undefined])
+    for (const next of [{ ...desired, auth: "munge" } as const, undefined])
       expect(kinds(planSlurm(settled(BARE), next, NOW_MS).actions)).to.include("stop-unit sackd.service");
   });
 
   it("reports them as it does munge's", () => {
-    const reported = (machine: SlurmObserved, wished: SlurmWish) =>
+    const reported = (machine: SlurmObserved, wished: DesiredSlurm) =>
       slurmReport({
         machine,
-        wish: wished,
+        desired: wished,
         controller: { unit: "inactive", state: copy("follows") },
         problems: [],
       }).keyGenerations;
     const files: KeyFiles = { current: secret(1), next: secret(2) };
-    const withMunge = wishOf(seen({ keys: STAGED }), ME) as SlurmWish;
+    const withMunge = desiredSlurm(seen({ keys: STAGED }), ME) as DesiredSlurm;
     expect(planKeys(files, STAGED, NOW_MS)).to.deep.equal([]);
     expect(reported({ ...BARE, keyFiles: files }, withMunge)).to.deep.equal({ current: 1, next: 2 });
     expect(reported({ ...BARE, jwks: after(STAGED) }, wishFor(STAGED))).to.deep.equal({
@@ -209,11 +209,11 @@ describe("slurm: a machine with auth/slurm", () => {
 
   /** The machine after the plan was carried out. */
   function settled(before: SlurmObserved): SlurmObserved {
-    return planSlurm(before, wish, NOW_MS).actions.reduce(carriedOut, before);
+    return planSlurm(before, desired, NOW_MS).actions.reduce(carriedOut, before);
   }
 });
 
-function wishFor(wished: SlurmKeys): SlurmWish {
-  const wish = wishOf(seen({ auth: "slurm", keys: wished }), ME);
-  return wish === undefined || wish === NO_PART ? expect.fail("it takes no part") : wish;
+function wishFor(wished: SlurmKeys): DesiredSlurm {
+  const desired = desiredSlurm(seen({ auth: "slurm", keys: wished }), ME);
+  return desired === undefined || desired === NOT_A_MEMBER ? expect.fail("it takes no part") : desired;
 }

@@ -2,6 +2,7 @@ import { STORAGE_FILES_LOST_PATH } from "@cluster-os/api";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { lostFilesLoop } from "../../src/roles/slurm/checks/lost-files.ts";
+import { NEVER } from "../triggers.ts";
 
 function setUp(jobs: string) {
   const files = new Map<string, string>();
@@ -12,6 +13,7 @@ function setUp(jobs: string) {
     self: async () => ({ name: "n-a" }),
     logger: silentLogger,
     host: {
+      changed: () => NEVER,
       read: async (path) => files.get(path),
       write: async (path, text) => void files.set(path, text),
       slurm: async (program, [verb, job = ""]) => {

@@ -12,7 +12,8 @@ import { expect } from "chai";
 import { diskProblem } from "../../src/roles/slurm/checks/health.ts";
 import { CheckedHost } from "../../src/roles/slurm/checks/host.ts";
 import { NodeChecks } from "../../src/roles/slurm/checks/node-checks.ts";
-import type { SlurmSeen } from "../../src/roles/slurm/wish.ts";
+import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
+import { NEVER } from "../triggers.ts";
 
 const ADDRESS = "0000:01:00.0";
 const CARD = `sys/bus/pci/devices/${ADDRESS}`;
@@ -26,10 +27,11 @@ describe("slurm: node checks", () => {
   let host: CheckedHost;
 
   /** One round of a node-agent that has just started. */
-  async function check(seen: SlurmSeen) {
+  async function check(seen: SlurmObjects) {
     const checks = new NodeChecks({
       host,
-      seen: async () => seen,
+      kube: { seen: () => seen, changed: NEVER },
+      reportChanged: NEVER,
       self: async () => ({ name: "n-a" }),
       report: () => undefined,
     });

@@ -12,15 +12,16 @@ import { jobLimits } from "../../src/roles/slurm/limits.ts";
 import { kubeletReservation } from "../../src/roles/slurm/reservation.ts";
 import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
 import type { Self } from "../../src/roles/role.ts";
-import { NO_PART, wishOf, type SlurmSeen, type SlurmWish } from "../../src/roles/slurm/wish.ts";
+import { NOT_A_MEMBER, desiredSlurm, type DesiredSlurm } from "../../src/roles/slurm/desired.ts";
+import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
 
-/** What is wished of a machine that takes part. */
-function wishFor(api: SlurmSeen, self: Self = ME): SlurmWish {
-  const wish = wishOf(api, self);
-  if (wish === undefined || wish === NO_PART) return expect.fail("it takes no part");
-  return wish;
+/** What is desired of a machine that takes part. */
+function wishFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
+  const desired = desiredSlurm(api, self);
+  if (desired === undefined || desired === NOT_A_MEMBER) return expect.fail("it takes no part");
+  return desired;
 }
 
 const at = (offsetMs: number): string => new Date(NOW_MS + offsetMs).toISOString();
@@ -41,9 +42,9 @@ describe("slurm: what the API wants of this machine", () => {
   });
 
   it("no controller where another holds the Lease", () => {
-    const wish = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
-    expect(wish.controller).to.equal(undefined);
-    expect(wish.controllerAddress).to.equal(OTHER.address);
+    const desired = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    expect(desired.controller).to.equal(undefined);
+    expect(desired.controllerAddress).to.equal(OTHER.address);
   });
 
   it("no address while one is being chosen, or while the status names another than the Lease", () => {
@@ -60,7 +61,7 @@ describe("slurm: what the API wants of this machine", () => {
     ["it is not among the nodes", { ...seen(), config: seen({ config: { ...CONFIG, nodes: {} } }).config }],
     ["there is no SlurmCluster", { ...seen(), cluster: undefined }],
   ] as const) {
-    it(`no part where ${name}`, () => expect(wishOf(without, ME)).to.equal(NO_PART));
+    it(`no part where ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(NOT_A_MEMBER));
   }
 
   for (const [name, without] of [
@@ -73,7 +74,7 @@ describe("slurm: what the API wants of this machine", () => {
       { ...seen({ auth: "slurm" }), config: seen().config },
     ],
   ] as const) {
-    it(`nothing is said where ${name}`, () => expect(wishOf(without, ME)).to.equal(undefined));
+    it(`nothing is said where ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(undefined));
   }
 });
 
@@ -226,10 +227,10 @@ describe("slurm: what the kubelet is told of the jobs' share", () => {
 });
 
 describe("slurm: this machine", () => {
-  const wish = wishFor(seen());
+  const desired = wishFor(seen());
 
   it("a bare machine gets its key before munged starts, and munged before slurmd", () => {
-    expect(kinds(planSlurm(BARE, wish, NOW_MS).actions)).to.deep.equal([
+    expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
       "use-key",
       "restart-unit munge.service",
       "write-hosts",
@@ -243,7 +244,7 @@ describe("slurm: this machine", () => {
 
   it("does nothing where all is done", () => {
     const done = settled(BARE);
-    expect(planSlurm(done, wish, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
+    expect(planSlurm(done, desired, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
   });
 
   it("a moved controller costs slurmd nothing", () => {
@@ -265,7 +266,7 @@ describe("slurm: this machine", () => {
 
   it("a machine whose packet filter does not answer takes its part all the same, and says so", () => {
     const deaf = { ...BARE, redirectProblem: "there is no nft" };
-    const { actions, problems } = planSlurm(deaf, wish, NOW_MS);
+    const { actions, problems } = planSlurm(deaf, desired, NOW_MS);
     expect(kinds(actions)).to.include("start-unit slurmd.service").and.not.include("write-redirect");
     expect(problems).to.deep.equal(["there is no nft"]);
   });
@@ -295,7 +296,7 @@ describe("slurm: this machine", () => {
 
   it("jobs are held to their share again whoever changed that, and go on", () => {
     const loose = { ...settled(BARE), limits: { MemoryMax: "infinity", AllowedCPUs: "2-3" } };
-    const { actions } = planSlurm(loose, wish, NOW_MS);
+    const { actions } = planSlurm(loose, desired, NOW_MS);
     expect(actions).to.deep.equal([
       { kind: "limit-jobs", limits: { MemoryMax: "1048576000", AllowedCPUs: "2-3" } },
     ]);
@@ -303,7 +304,7 @@ describe("slurm: this machine", () => {
 
   it("tells the kubelet of the jobs' share once more where it has yet to be started with that", () => {
     const cutOff = { ...settled(BARE), reservation: "" };
-    expect(kinds(planSlurm(cutOff, wish, NOW_MS).actions)).to.deep.equal(["reserve"]);
+    expect(kinds(planSlurm(cutOff, desired, NOW_MS).actions)).to.deep.equal(["reserve"]);
     const leaving = planSlurm({ ...BARE, reservation: "" }, undefined, NOW_MS);
     expect(kinds(leaving.actions)).to.deep.equal(["release"]);
   });
@@ -326,7 +327,7 @@ describe("slurm: this machine", () => {
 
   /** The machine after the plan was carried out. */
   function settled(before: SlurmObserved): SlurmObserved {
-    const { actions } = planSlurm(before, wish, NOW_MS);
+    const { actions } = planSlurm(before, desired, NOW_MS);
     return actions.reduce(carriedOut, before);
   }
 });

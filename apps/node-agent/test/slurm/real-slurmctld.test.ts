@@ -11,7 +11,7 @@ describe("slurm: a slurmctld that does not hear all that it is told", function (
     seen = printed as typeof seen;
   });
 
-  it("runs with what is wished for in the end, though it read another configuration late", () => {
+  it("runs with what is desired in the end, though it read another configuration late", () => {
     expect(seen).to.include({ late: "32", afterwards: "31" });
   });
 

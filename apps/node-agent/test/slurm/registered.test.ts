@@ -54,7 +54,7 @@ describe("the pace at which nodes register anew", () => {
     expect(due(new RegistrationPace(), {}, nodes, 0)).to.have.length(40);
   });
 
-  it("leaves one alone for a while that came as it was, unless it is wished to be something else", () => {
+  it("leaves one alone for a while that came as it was, unless it is desired to be something else", () => {
     const pace = new RegistrationPace();
     const wished = wishFor(NEW, 1);
     pace.done("n-00", wished, 0);

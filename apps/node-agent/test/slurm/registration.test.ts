@@ -8,10 +8,10 @@ const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };
 /** What is asked of slurmd, and when, where each of these is seen for so long, every three seconds, and what is asked is done. */
 function asked(
   sights: readonly { readonly sight: NodeSight; readonly epoch?: number; readonly forS: number }[],
-  patience = 1,
+  timeoutScale = 1,
   hasBooted = false,
 ): readonly (readonly [atS: number, Registration])[] {
-  const watch = new RegistrationWatch(patience);
+  const watch = new RegistrationWatch(timeoutScale);
   const found: [number, Registration][] = [];
   let now = 0;
   watch.observeSlurmd(!hasBooted);

@@ -1,13 +1,16 @@
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Nomination } from "@cluster-os/replication";
 import { tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
-import type { MachineAction, Renewal, SlurmKube } from "../../src/roles/slurm/controller-role.ts";
+import type { MachineAction } from "../../src/roles/slurm/controller-role.ts";
 import type { SlurmAction, SlurmObserved } from "../../src/roles/slurm/plan.ts";
 import type { NodeSight } from "../../src/roles/slurm/node-sight.ts";
+import type { RoleName } from "../../src/roles/role.ts";
 import { SlurmRole, type SlurmMachine } from "../../src/roles/slurm/role.ts";
+import type { ManageResult } from "../../src/roles/slurm/status.ts";
 import type { SlurmState, StateObserved } from "../../src/roles/slurm/state.ts";
-import type { SlurmSeen } from "../../src/roles/slurm/wish.ts";
+import type { Renewal, SlurmKube, SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import {
   BARE,
   CONFIG,
@@ -24,6 +27,7 @@ import {
   THIRD,
   RUNNING,
 } from "./fixtures.ts";
+import { NEVER } from "../triggers.ts";
 
 /** In so many milliseconds another key signs. */
 const SWITCH_MS = 300;
@@ -33,15 +37,16 @@ class World implements SlurmMachine, SlurmKube {
   readonly acts: string[] = [];
   slurmdRestarts = 0;
   now = 0;
-  api: SlurmSeen | undefined = seen();
+  api: SlurmObjects | undefined = seen();
   machine: SlurmObserved = BARE;
   controller: Omit<ControllerObserved, "state"> = { unit: "inactive" };
   copy: StateObserved = copy("leads");
   readonly state: SlurmState = {
+    changed: NEVER,
     observe: () => this.copy,
     open: async () => void this.acts.push("open"),
     lead: ({ epoch }: Nomination) => void this.acts.push(`lead ${epoch}`),
-    wishReplicas: (replicas) => void this.acts.push(`replicas ${replicas.length}`),
+    setReplicas: (replicas) => void this.acts.push(`replicas ${replicas.length}`),
     save: async () => {
       if (this.isCutOff) throw new Error("no majority");
       this.acts.push("save");
@@ -57,13 +62,17 @@ class World implements SlurmMachine, SlurmKube {
   /** What the last renewal said. */
   lasting: Renewal["leaseSeconds"] | undefined;
   isGoingDown = false;
-  waitingFor: string[] = [];
+  waitingFor: RoleName[] = [];
+  readonly changed = NEVER;
   readonly role = new SlurmRole({
+    kube: this,
     machine: this,
     state: this.state,
     self: async () => ME,
-    waitingFor: () => this.waitingFor,
-    patience: 1,
+    selfChanged: NEVER,
+    notReadyForJobs: () => this.waitingFor,
+    readinessChanged: NEVER,
+    timeoutScale: 1,
     clock: { now: () => this.now, wallTime: () => NOW_MS + this.now },
     logger: silentLogger,
   });
@@ -102,6 +111,9 @@ class World implements SlurmMachine, SlurmKube {
   async observeController() {
     return { tokenKeyDigest: tokenKeyDigest(keys().jwt), ...this.controller };
   }
+  observeFencing() {
+    return this.observeController();
+  }
   async actController(action: MachineAction) {
     this.acts.push(action.kind);
     if (action.kind !== "apply-config" || this.refusal === undefined) return undefined;
@@ -122,7 +134,7 @@ class World implements SlurmMachine, SlurmKube {
   async view(): Promise<NodeSight> {
     return { states: ["IDLE"] };
   }
-  async manage() {
+  async manage(): Promise<ManageResult> {
     return {
       jobs: { running: 1, pending: 2 },
       nodes: { total: 2, available: 2, down: 0, drained: 0 },
@@ -130,13 +142,13 @@ class World implements SlurmMachine, SlurmKube {
     };
   }
   round = async () => {
-    await this.role.round(this, new AbortController().signal);
-    await this.role.look(new AbortController().signal);
+    await this.role.reconcile(new AbortController().signal);
+    await this.role.updateStatus(new AbortController().signal);
   };
-  keepState = () => this.role.keepState(this, new AbortController().signal);
-  vouch = () => this.role.vouch(this, new AbortController().signal);
-  bridge = () => this.role.bridge(this, new AbortController().signal);
-  goOn = () => this.role.goOn(new AbortController().signal);
+  maintainReplica = () => this.role.maintainReplica(new AbortController().signal);
+  renew = () => this.role.renew(new AbortController().signal);
+  extendForRestart = () => this.role.extendForRestart(new AbortController().signal);
+  extendByMajority = () => this.role.extendByMajority(new AbortController().signal);
 }
 
 const RUNS: World["controller"] = {
@@ -151,7 +163,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     world.renewal = 1500;
-    await world.vouch();
+    await world.renew();
     expect(world.acts).to.deep.equal(["renew", "extend 3 107500"]);
   });
 
@@ -159,7 +171,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     world.renewal = "fails";
-    expect(String(await world.vouch().catch((error: unknown) => error))).to.include("somebody else");
+    expect(String(await world.renew().catch((error: unknown) => error))).to.include("somebody else");
     expect(world.acts).to.deep.equal([]);
   });
 
@@ -167,17 +179,17 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     world.copy = copy("leads", { heldUntil: 106_000 });
-    await world.goOn();
+    await world.extendByMajority();
     expect(world.acts, "before anybody vouched for it").to.deep.equal([]);
-    await world.vouch();
+    await world.renew();
     world.renewal = "fails";
-    await world.goOn();
+    await world.extendByMajority();
     expect(world.acts.slice(2)).to.deep.equal(["extend 3 105500"]);
-    await world.goOn();
+    await world.extendByMajority();
     expect(world.acts.slice(3), "no more time than before").to.deep.equal([]);
     world.copy = copy("leads", { heldUntil: 107_000 });
     world.now = 10_000;
-    await world.goOn();
+    await world.extendByMajority();
     expect(world.acts.slice(3), "its time is over").to.deep.equal([]);
   });
 
@@ -200,15 +212,15 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     world.copy = copy("leads", { heldUntil: 106_000 });
-    await world.vouch();
+    await world.renew();
     for (const [api, heldUntil] of [
       [undefined, 110_000],
       [{ ...seen(), config: undefined }, 120_000],
     ] as const) {
       world.api = api;
       world.copy = copy("leads", { heldUntil });
-      await world.vouch();
-      await world.goOn();
+      await world.renew();
+      await world.extendByMajority();
       expect(world.acts.at(-1)).to.equal(`extend 3 ${heldUntil - 500}`);
     }
   });
@@ -216,7 +228,7 @@ describe("slurm: the role", () => {
   it("renews in good time and no more often", async () => {
     const world = new World();
     world.controller = RUNS;
-    for (; world.now < 20_000; world.now += 500) await world.vouch();
+    for (; world.now < 20_000; world.now += 500) await world.renew();
     const renewals = world.acts.filter((act) => act === "renew").length;
     expect(renewals).to.be.within(20 / 2, 20 / 1.25);
   });
@@ -225,7 +237,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.api = seen({ lease: lease({ holder: OTHER.name }) });
     world.controller = RUNS;
-    await world.vouch();
+    await world.renew();
     expect(world.acts).to.deep.equal([]);
   });
 
@@ -233,7 +245,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.api = undefined;
     await world.round();
-    await world.vouch();
+    await world.renew();
     expect(world.acts).to.deep.equal([]);
     expect(world.role.report()).to.equal(undefined);
   });
@@ -244,7 +256,7 @@ describe("slurm: the role", () => {
     world.machine = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     await world.round();
-    await world.vouch();
+    await world.renew();
     expect(world.acts).to.deep.equal([]);
   });
 
@@ -296,6 +308,12 @@ describe("slurm: the role", () => {
       expect(said(world)).to.deep.equal([]);
       await world.round();
       expect(said(world)).to.deep.equal(["pause 10.86.0.0/16", "use-key", "restart-unit", "resume"]);
+    });
+
+    it("schedules a round shortly before it", async () => {
+      const world = rotating("munge");
+      world.now = SWITCH_MS - 3500;
+      expect(await world.role.reconcile(new AbortController().signal)).to.equal(2500);
     });
 
     it("munge has it also on a machine that cannot hold its connections up", async () => {
@@ -515,7 +533,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = copy("takes-over");
-    for (; world.now < 120_000; world.now += 500) await world.vouch();
+    for (; world.now < 120_000; world.now += 500) await world.renew();
     expect(world.acts.every((act) => act === "renew")).to.equal(true);
     expect(world.acts).to.have.length.within(24 / 2, 24 / 1.25);
   });
@@ -528,7 +546,7 @@ describe("slurm: the role", () => {
       const before = world.acts.length;
       // Long enough for a renewal to be due.
       world.now += 5000;
-      await world.vouch();
+      await world.renew();
       return world.acts.length > before;
     };
     for (let left = 1000; left > 0; left -= 10)
@@ -545,22 +563,22 @@ describe("slurm: the role", () => {
     world.controller = RUNS;
     world.copy = copy("takes-over");
     world.controller = { ...RUNS, fencer: fencer({ state: "waiting", pid: 0, epoch: 0, starts: 0 }) };
-    await world.vouch();
+    await world.renew();
     world.copy = copy("leads");
     world.now += 500;
-    await world.vouch();
+    await world.renew();
     expect(world.acts).to.deep.equal(["renew", "renew", "extend 3 108010"]);
   });
 
   it("lets slurmctld go on while node-agent begins anew, and the Lease lasts until then", async () => {
     const world = new World();
     world.controller = RUNS;
-    await world.bridge();
+    await world.extendForRestart();
     expect(world.acts, "nobody has vouched for it").to.deep.equal([]);
-    await world.vouch();
+    await world.renew();
     expect(world.lasting).to.equal(8);
     world.now = 1000;
-    await world.bridge();
+    await world.extendForRestart();
     expect(world.acts.slice(2)).to.deep.equal(["renew", "extend 3 120500"]);
     expect(world.lasting).to.equal(20);
 
@@ -569,7 +587,7 @@ describe("slurm: the role", () => {
     next.api = seen({ lease: lease({ leaseSeconds: 20 }) });
     const lasting: unknown[] = [];
     for (next.now = 3000; next.now < 30_000; next.now += 2000) {
-      await next.vouch();
+      await next.renew();
       lasting.push(next.lasting);
     }
     // Never shorter than what the one before has promised, and as ever after that.
@@ -579,7 +597,7 @@ describe("slurm: the role", () => {
     // The Lease may be seen as it was before that; the fencer is asked on the spot.
     const misled = new World();
     misled.controller = { ...RUNS, fencer: fencer({ deadlineMs: 119_500 }) };
-    await misled.vouch();
+    await misled.renew();
     expect(misled.lasting).to.equal(20);
   });
 
@@ -587,56 +605,99 @@ describe("slurm: the role", () => {
     for (const change of [{ isGoingDown: true }, { copy: copy("outvoted") }]) {
       const world = new World();
       world.controller = RUNS;
-      await world.vouch();
+      await world.renew();
       Object.assign(world, change);
       const before = world.acts.length;
-      await world.bridge();
+      await world.extendForRestart();
       expect(world.acts.slice(before)).to.deep.equal([]);
     }
   });
 
-  it("is in a hurry from when it is named until slurmctld may run, and not for ever", async () => {
+  it("renews at the fast pace from its election until slurmctld may run, but not forever", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = copy("takes-over");
-    expect(world.role.isTakingOver, "before it has looked").to.equal(false);
-    await world.round();
-    await world.vouch();
-    expect(world.role.isTakingOver).to.equal(true);
+    expect(await world.renew()).to.equal(100);
     world.now += 20_000;
-    expect(world.role.isTakingOver, "it waits for others").to.equal(false);
+    expect(await world.renew(), "it waits for other nodes").to.equal(500);
 
-    // Long after this machine last held nothing.
     const later = new World();
     later.api = seen({ lease: lease({ holder: OTHER.name }) });
-    await later.vouch();
+    await later.renew();
     later.now += 60_000;
     later.api = seen();
-    await later.round();
-    expect(later.role.isTakingOver).to.equal(true);
+    expect(await later.renew(), "long after it last held the Lease").to.equal(100);
 
     const quick = new World();
     quick.controller = { ...RUNS, fencer: fencer({ state: "waiting", pid: 0, epoch: 0, starts: 0 }) };
-    quick.copy = copy("leads");
-    await quick.round();
-    expect(quick.role.isTakingOver).to.equal(true);
-    await quick.vouch();
-    expect(quick.role.isTakingOver, "slurmctld has its time").to.equal(false);
+    expect([await quick.renew(), await quick.extendByMajority()], "slurmctld may run").to.deep.equal([
+      500, 500,
+    ]);
     quick.api = seen({ lease: lease({ epoch: 4 }) });
-    await quick.round();
-    expect(quick.role.isTakingOver, "it is named anew").to.equal(true);
+    expect(await quick.renew(), "it is elected again").to.equal(100);
     quick.api = seen({ lease: lease({ epoch: 5, holder: OTHER.name }) });
-    await quick.round();
-    expect(quick.role.isTakingOver, "another one is named").to.equal(false);
+    expect([await quick.renew(), await quick.extendByMajority()], "another node is elected").to.deep.equal([
+      RESYNC_MS,
+      RESYNC_MS,
+    ]);
+  });
+
+  describe("its queries to slurmctld", () => {
+    /** An idle controller node. `run` follows the returned periods, and counts the queries. */
+    async function idle() {
+      const world = new World();
+      const cluster = { isIdle: true, isRenewed: true, status: {}, states: ["IDLE", "DYNAMIC_NORM"] };
+      let counts = { view: 0, manage: 0 };
+      const result = await world.manage();
+      world.controller = RUNS;
+      world.view = async () => (++counts.view, { states: cluster.states });
+      world.manage = async () => (++counts.manage, { ...result, isIdle: cluster.isIdle });
+      const run = async (ms: number) => {
+        counts = { view: 0, manage: 0 };
+        for (const until = world.now + ms; world.now < until;) {
+          world.api = seen({ lease: lease({ renewTime: cluster.isRenewed ? String(world.now) : "" }) });
+          Object.assign(world.api.cluster?.status ?? {}, cluster.status);
+          world.now += await world.role.updateStatus(new AbortController().signal);
+        }
+        return counts;
+      };
+      await world.round();
+      await run(60_000);
+      return { cluster, run };
+    }
+
+    it("are rare while nothing changes", async () => {
+      const { run } = await idle();
+      expect(await run(600_000)).to.deep.equal({ view: 2, manage: 5 });
+    });
+
+    it("keep their short periods while there are jobs", async () => {
+      const { cluster, run } = await idle();
+      Object.assign(cluster, { isIdle: false, states: ["ALLOCATED"] });
+      await run(300_000);
+      const { view, manage } = await run(60_000);
+      expect(view).to.be.within(3, 4);
+      expect(manage).to.be.within(11, 12);
+    });
+
+    for (const [when, change] of [
+      ["the cluster reports a change", { status: { jobs: { running: 1, pending: 0 } } }],
+      ["the Lease is no longer renewed", { isRenewed: false }],
+    ] as const)
+      it(`resume when ${when}`, async () => {
+        const { cluster, run } = await idle();
+        Object.assign(cluster, change);
+        expect((await run(30_000)).view).to.be.greaterThan(0);
+      });
   });
 
   it("keeps a copy where the Lease names the machine, and tells who else is to", async () => {
     const world = new World();
     world.copy = { kind: "closed", isKept: false };
-    await world.keepState();
+    await world.maintainReplica();
     world.copy = copy("leads");
     world.api = seen({ lease: lease({ replicas: [ME.name] }) });
-    await world.keepState();
+    await world.maintainReplica();
     expect(world.acts).to.deep.equal(["open", "replicas 1"]);
   });
 

@@ -38,7 +38,7 @@ describe("slurm: this machine's copy of the state", () => {
       name: "the holder has others keep it, too",
       state: copy("leads"),
       lease: lease({ replicas: [ME.name, THIRD.name] }),
-      expected: [{ kind: "wish-replicas", replicas: [ME.name, THIRD.name] }],
+      expected: [{ kind: "set-replicas", replicas: [ME.name, THIRD.name] }],
     },
     { name: "which is said once", state: copy("leads"), lease: lease(), expected: [] },
     {

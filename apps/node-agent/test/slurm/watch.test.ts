@@ -5,6 +5,7 @@ import { silentLogger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { SlurmWatch } from "../../src/roles/slurm/drivers/kube.ts";
+import { Watches } from "../../src/roles/watches.ts";
 
 const NAME = slurmLeaseName(SLURM_CLUSTER_NAME);
 const KEY = `${NAMESPACE}/${NAME}`;
@@ -28,7 +29,12 @@ describe("SLURM's objects as node-agent sees them", () => {
     using client = new KubeClient(fake.connection);
     const lease = { metadata: { name: NAME, namespace: NAMESPACE }, spec: { holderIdentity: "n-me" } };
     fake.world.create("leases", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...lease });
-    using watch = new SlurmWatch({ client, clock: systemClock, rng: systemRng, logger: silentLogger });
+    using watches = new Watches({ clock: systemClock, rng: systemRng, logger: silentLogger });
+    watches.connect(client);
+    const watch = new SlurmWatch({
+      watch: (resource, name) => watches.watch(resource, name),
+      useClient: (act) => act(client),
+    });
     const isSeen = (second: number) => watch.seen()?.lease?.spec?.renewTime === renewed(second);
     await waitFor(() => watch.seen()?.lease !== undefined, {
       what: "the Lease",

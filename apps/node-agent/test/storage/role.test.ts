@@ -18,6 +18,7 @@ import { expect } from "chai";
 import type { RoleContext } from "../../src/roles/role.ts";
 import { StorageFiles } from "../../src/roles/storage/files.ts";
 import { StorageRole } from "../../src/roles/storage/role.ts";
+import { NEVER } from "../triggers.ts";
 
 const rng = seededRng(1);
 const [fsid, otherFsid, monitorKey] = [generateUuid(rng), generateUuid(rng), generateCephKey(rng)];
@@ -47,6 +48,7 @@ describe("the storage role", () => {
     const context = {
       self: () => Promise.resolve(node),
       watch: (_: unknown, name: string) => ({
+        changed: NEVER,
         get value() {
           return objects.get(name);
         },
@@ -54,7 +56,7 @@ describe("the storage role", () => {
       useClient: (act: (client: unknown) => unknown) => act(client),
       clock: { now: () => now, wallTime: () => 1_000_000 + now },
       logger: silentLogger,
-      patience: 1,
+      timeoutScale: 1,
     };
     role = new StorageRole(context as unknown as RoleContext, new StorageFiles(root));
   });
@@ -143,6 +145,17 @@ describe("the storage role", () => {
     await put(STORAGE_REPORT_PATH, report);
     await round();
     expect(role.conditions()?.[0]?.status).to.equal("True");
+  });
+
+  it("schedules a round for the moment at which the report becomes stale", async () => {
+    await put(STORAGE_REPORT_PATH, MOUNTED);
+    await round();
+    now += 45_000;
+    const loop = role.loops().find(({ name }) => name === "storage-report");
+    now += (await loop?.round(new AbortController().signal)) ?? 0;
+    expect([now, role.status()?.storage?.stale]).to.deep.equal([60_001, undefined]);
+    await round();
+    expect(role.status()?.storage?.stale).to.equal(true);
   });
 
   it("has no condition while storage is disabled", async () => {

@@ -21,7 +21,7 @@ export const openAccountsRole: OpenRole = (context) =>
         watchConfig: () => context.watch(RESOURCES.configMap, slurmConfigName(SLURM_CLUSTER_NAME)),
         nodeName: async (signal) => (await context.self(signal)).name,
       }),
-      host: systemHost(context.patience),
+      host: systemHost(context.timeoutScale),
       clock: context.clock,
       logger: context.logger,
     }),

@@ -9,8 +9,12 @@ import {
   type SlurmClusterObject,
 } from "@cluster-os/api";
 import type { Secret } from "@cluster-os/kube";
+import { distinct, type Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { describeError, type Clock, type Logger } from "@cluster-os/std";
-import type { NodeRole, RoleCondition, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import { throttled } from "../../throttled.ts";
+import { parsedOnce } from "../parsed.ts";
+import type { NodeRole, RoleCondition, RoleStatus, Watched } from "../role.ts";
 import { desiredAccounts, type DesiredAccount } from "./desired.ts";
 import {
   planAccounts,
@@ -24,6 +28,8 @@ import type { SlurmMembership } from "./slurm-membership.ts";
 
 /** What the role reads and changes on the node. */
 export interface AccountsHost {
+  /** Fires when the accounts, the SSH keys or the location of the homes may have changed. */
+  readonly changed: Trigger;
   observe(): Promise<ObservedAccounts>;
   act(action: AccountAction): Promise<void>;
   writeRootKeys(keys: readonly string[]): Promise<void>;
@@ -44,26 +50,40 @@ export interface AccountsRoleOptions {
   readonly logger: Logger;
 }
 
-/** How often the accounts and the homes are checked while their sources do not change. */
-const ACCOUNTS_INTERVAL_MS = 10_000;
+/** The pause after a pass that left work undone. A pass changes files itself, so file events are limited to this rate too. */
+const RETRY_MS = 10_000;
 const HOMES_INTERVAL_MS = 300_000;
 /** A user's first file must be noticed soon, because it protects the cluster from the automatic merge. */
 const EMPTY_HOMES_INTERVAL_MS = 20_000;
+
+const readList = parsedOnce(({ data }: Secret) => parseSecretJson(AccountList, data?.[USER_ACCOUNTS_KEY]));
+const readSlurmUsers = parsedOnce(
+  ({ spec }: SlurmClusterObject) =>
+    SlurmUsers.safeParse((spec as { readonly users?: unknown } | undefined)?.users).data,
+);
 
 /** Applies the cluster's users to this node's accounts. */
 export class AccountsRole implements NodeRole {
   readonly name = "accounts";
   readonly #options: AccountsRoleOptions;
   #status: AccountsNodeStatus | undefined;
-  #lastPass: { readonly at: number; readonly inputs: string } | undefined;
   #lastHomes: { readonly at: number; readonly names: string } | undefined;
+  #areHomesPending = false;
 
   constructor(options: AccountsRoleOptions) {
     this.#options = options;
   }
 
-  loops(): readonly RoleLoop[] {
-    return [{ name: "accounts", everyMs: 500, round: (signal) => this.round(signal) }];
+  loops(): readonly LoopSpec[] {
+    const { secret, slurmCluster, membership, host } = this.#options;
+    const specChanged = distinct(slurmCluster.changed, () => [
+      slurmCluster.hasSynced,
+      slurmCluster.isRefused,
+      slurmCluster.value?.metadata.uid,
+      slurmCluster.value?.spec,
+    ]);
+    const triggers = [secret.changed, specChanged, membership.changed, throttled(host.changed, RETRY_MS)];
+    return [{ name: "accounts", triggers, round: (signal) => this.round(signal) }];
   }
 
   status(): RoleStatus | undefined {
@@ -82,14 +102,11 @@ export class AccountsRole implements NodeRole {
     return Promise.resolve();
   }
 
-  async round(signal: AbortSignal): Promise<void> {
-    const { secret, slurmCluster, membership, clock, logger } = this.#options;
+  async round(signal: AbortSignal): Promise<number | undefined> {
+    const { secret, slurmCluster, membership, logger } = this.#options;
     if (![secret, slurmCluster].every(({ hasSynced, isRefused }) => hasSynced || isRefused)) return;
     const isOutsideSlurm = await membership.isOutside(slurmCluster.value, signal);
     if (isOutsideSlurm === undefined) return;
-    const { uid, generation } = slurmCluster.value?.metadata ?? {};
-    const inputs = JSON.stringify([secret.value?.metadata.resourceVersion, uid, generation, isOutsideSlurm]);
-    if (this.#lastPass?.inputs === inputs && clock.now() - this.#lastPass.at < ACCOUNTS_INTERVAL_MS) return;
     const status = await this.#pass(isOutsideSlurm, signal).catch((error: unknown): AccountsNodeStatus => {
       signal.throwIfAborted();
       return {
@@ -101,21 +118,29 @@ export class AccountsRole implements NodeRole {
     for (const message of messagesOf(status).filter((one) => !logged.has(one)))
       logger.warn("accounts are not in the desired state", { problem: message });
     this.#status = status;
-    this.#lastPass = { at: clock.now(), inputs };
+    if (messagesOf(status).length > 0 || this.#areHomesPending) return RETRY_MS;
+    return this.#lastHomes?.names ? Math.min(RESYNC_MS, Math.max(1000, this.#homesDueMs)) : undefined;
+  }
+
+  get #homesDueMs(): number {
+    const intervalMs = this.#status?.hasLocalFiles === true ? HOMES_INTERVAL_MS : EMPTY_HOMES_INTERVAL_MS;
+    return (this.#lastHomes?.at ?? -Infinity) + intervalMs - this.#options.clock.now();
   }
 
   async #pass(isOutsideSlurm: boolean, signal: AbortSignal): Promise<AccountsNodeStatus> {
     const { secret, slurmCluster, host } = this.#options;
-    const list = parseSecretJson(AccountList, secret.value?.data?.[USER_ACCOUNTS_KEY]);
-    const spec = slurmCluster.value && ((slurmCluster.value.spec ?? {}) as { readonly users?: unknown });
-    const slurmUsers = spec && SlurmUsers.safeParse(spec.users).data;
+    const list = readList(secret.value);
+    const slurmUsers = readSlurmUsers(slurmCluster.value);
     if (secret.value && !list)
       throw new Error(
         `the Secret ${USER_ACCOUNTS_SECRET} is damaged or of a newer version; upgrade this node, or delete the Secret to have it written again`,
       );
     const savedList = list ? undefined : await host.loadList();
     const users = desiredAccounts({ list, savedList, slurmUsers, isOutsideSlurm });
-    if (users === undefined) return {};
+    if (users === undefined) {
+      [this.#lastHomes, this.#areHomesPending] = [undefined, false];
+      return {};
+    }
     const failures: string[] = [];
     // A full disk must not keep an account from being locked, so each step runs whatever became of the others.
     const attempt = (what: string, step: Promise<void>): Promise<void> =>
@@ -165,10 +190,9 @@ export class AccountsRole implements NodeRole {
       .filter(({ name, disabled }) => disabled !== true && !problems.some(({ user }) => user === name))
       .map(({ name }) => name)
       .join();
-    const last = this.#lastHomes;
-    const intervalMs = this.#status?.hasLocalFiles === true ? HOMES_INTERVAL_MS : EMPTY_HOMES_INTERVAL_MS;
-    if (last?.names === names && clock.now() - last.at < intervalMs) return;
-    if (names === "" || (await host.createHomes(signal))) this.#lastHomes = { at: clock.now(), names };
+    if (this.#lastHomes?.names === names && this.#homesDueMs > 0) return;
+    this.#areHomesPending = names !== "" && !(await host.createHomes(signal));
+    this.#lastHomes = this.#areHomesPending ? undefined : { at: clock.now(), names };
   }
 }
 

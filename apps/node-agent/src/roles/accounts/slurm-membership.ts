@@ -1,5 +1,6 @@
 import { readSlurmConfig, type SlurmClusterObject } from "@cluster-os/api";
 import type { KubeObject } from "@cluster-os/kube";
+import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { Watched } from "../role.ts";
 
 export interface MembershipSources {
@@ -14,6 +15,9 @@ export class SlurmMembership {
   #config: Watched<KubeObject | undefined> | undefined;
   #read: KubeObject | undefined;
   #isOutside = true;
+  readonly #changes = new Notifier();
+  /** Fires when SLURM's configuration changes, once `isOutside` has needed it. */
+  readonly changed: Trigger = this.#changes.trigger;
 
   constructor(sources: MembershipSources) {
     this.#sources = sources;
@@ -26,7 +30,11 @@ export class SlurmMembership {
   ): Promise<boolean | undefined> {
     const { nodeLabels } = (cluster?.spec ?? {}) as { readonly nodeLabels?: object };
     if (Object.keys(nodeLabels ?? {}).length === 0) return false;
-    const { hasSynced, isRefused, value } = (this.#config ??= this.#sources.watchConfig());
+    if (!this.#config) {
+      this.#config = this.#sources.watchConfig();
+      this.#config.changed(this.#changes.notify);
+    }
+    const { hasSynced, isRefused, value } = this.#config;
     if (!hasSynced && !isRefused) return undefined;
     if (value !== this.#read) {
       const nodes = readSlurmConfig(value)?.nodes;

@@ -15,6 +15,8 @@ import {
   parseJson,
   WAKE_PATH,
 } from "@cluster-os/environments/node";
+import { fileChanged } from "@cluster-os/host";
+import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { z } from "zod";
 
@@ -24,6 +26,16 @@ export class EnvironmentFiles {
 
   constructor(root = "/") {
     this.#root = root;
+  }
+
+  /** Fires when the result of {@link readDesired} may have changed. */
+  get desiredChanged(): Trigger {
+    return this.#changed(LATEST_DESIRED_PATH, ENVIRONMENTS_DESIRED_PATH);
+  }
+
+  /** Fires when the result of {@link readReport} may have changed. */
+  get reportChanged(): Trigger {
+    return this.#changed(ENVIRONMENTS_REPORT_PATH, ASSIGNED_BUILD_PATH, BUILD_REPORT_PATH);
   }
 
   async readDesired(): Promise<EnvironmentsDesired | undefined> {
@@ -50,6 +62,10 @@ export class EnvironmentFiles {
     const assigned = await this.#read(ASSIGNED_BUILD_PATH, EnvironmentBuild);
     const build = await this.#read(BUILD_REPORT_PATH, EnvironmentBuildReport);
     return build && build.id === assigned?.id ? { ...report, build } : report;
+  }
+
+  #changed(...paths: readonly string[]): Trigger {
+    return anyOf(...paths.map((path) => fileChanged(join(this.#root, path))));
   }
 
   async #read<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {

@@ -6,10 +6,14 @@ import {
 } from "@cluster-os/api";
 import { mayTakeJobs, parseJson, readyCondition } from "@cluster-os/environments/node";
 import { RESOURCES, type ConfigMap } from "@cluster-os/kube";
-import type { NodeRole, RoleCondition, RoleContext, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import type { LoopSpec } from "@cluster-os/reconcile/drivers";
+import { parsedOnce } from "../parsed.ts";
+import type { NodeRole, RoleCondition, RoleContext, RoleStatus, Watched } from "../role.ts";
 import type { EnvironmentFiles } from "./files.ts";
 
-const ROUND_MS = 1000;
+const readDesired = parsedOnce(({ data }: ConfigMap) =>
+  parseJson(data?.[ENVIRONMENTS_DESIRED_KEY], EnvironmentsDesired),
+);
 
 type Context = Pick<RoleContext, "watch" | "self">;
 type Source = Watched<ConfigMap | undefined>;
@@ -29,15 +33,19 @@ export class EnvironmentsRole implements NodeRole {
     this.#files = files;
   }
 
-  loops(): readonly RoleLoop[] {
+  loops(): readonly LoopSpec[] {
     const source = this.#context.watch(RESOURCES.configMap, ENVIRONMENTS_CONFIG_MAP);
     return [
       {
         name: "environments-desired",
-        everyMs: ROUND_MS,
+        triggers: [source.changed],
         round: (signal) => this.#copyDesired(source, signal),
       },
-      { name: "environments-report", everyMs: ROUND_MS, round: () => this.#readReport(source) },
+      {
+        name: "environments-report",
+        triggers: [source.changed, this.#files.desiredChanged, this.#files.reportChanged],
+        round: () => this.#readReport(source),
+      },
     ];
   }
 
@@ -59,7 +67,7 @@ export class EnvironmentsRole implements NodeRole {
 
   async #copyDesired(source: Source, signal: AbortSignal): Promise<void> {
     if (!source.value) return;
-    const desired = desiredOf(source);
+    const desired = readDesired(source.value);
     if (!desired)
       throw new Error(
         `ConfigMap ${ENVIRONMENTS_CONFIG_MAP} is damaged or from a newer version; keeping the local copy`,
@@ -72,12 +80,8 @@ export class EnvironmentsRole implements NodeRole {
     // The local copy lacks the environments that were created while this node was off.
     if (!source.hasSynced && !source.isRefused) return;
     this.#seen = {
-      desired: desiredOf(source) ?? (await this.#files.readDesired()),
+      desired: readDesired(source.value) ?? (await this.#files.readDesired()),
       report: await this.#files.readReport(),
     };
   }
-}
-
-function desiredOf(source: Source): EnvironmentsDesired | undefined {
-  return parseJson(source.value?.data?.[ENVIRONMENTS_DESIRED_KEY], EnvironmentsDesired);
 }

@@ -5,12 +5,15 @@ import { AVAHI_CONFIG, AVAHI_CONFIG_FILE, avahiState } from "./avahi.ts";
 import { isElected, nextOutcome, shouldAnnounce, type Ballot, type Outcome } from "./election.ts";
 import type { JupyterHost } from "./host.ts";
 
+/** The election detects failures itself: gossip is too slow, and does not know whether a front door works. */
+const PROBE_MS = 2000;
 const PROBE_TIMEOUT_MS = 2000;
+const QUICK_PROBE_TIMEOUT_MS = 200;
 const RETRY_MS = 15_000;
-/** How often the name of a running Avahi is checked, because each check starts a process. */
+/** How often the name of a running Avahi is checked. */
 const CHECK_MS = 15_000;
 
-type AnnouncerContext = Pick<RoleContext, "self" | "clock" | "logger" | "patience">;
+type AnnouncerContext = Pick<RoleContext, "self" | "clock" | "logger" | "timeoutScale">;
 export type AnnouncerStatus = Pick<JupyterNodeStatus, "mdns" | "message">;
 
 const FAILED: AnnouncerStatus = {
@@ -31,6 +34,8 @@ export class Announcer {
   #startedAt: Instant = -Infinity;
   #checkedAt: Instant = -Infinity;
   #status: AnnouncerStatus = {};
+  /** Avahi keeps running for a few seconds after this node has lost the election. */
+  #isYielding = false;
 
   constructor(context: AnnouncerContext, host: JupyterHost) {
     this.#context = context;
@@ -41,14 +46,24 @@ export class Announcer {
     return this.#status;
   }
 
-  /** `spec` is undefined while this node's front door is closed. */
-  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
-    const { clock, logger, patience } = this.#context;
+  /** `spec` is undefined while this node's front door is closed. Returns the pause before the next round, if one is needed. */
+  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+    await this.#reconcile(spec, signal);
+    const candidates = spec?.announcers.map(({ name }) => name) ?? [];
+    const { mdns } = this.#status;
+    if (this.#name === undefined || !candidates.includes(this.#name))
+      return this.#isYielding ? PROBE_MS : undefined;
+    return candidates.length === 1 && mdns === "Announcing" ? CHECK_MS : PROBE_MS;
+  }
+
+  async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
+    const { clock, logger, timeoutScale } = this.#context;
     const elected = spec !== undefined && isElected(await this.#ballot(spec, signal));
     const unit = await this.#host.unitState(MDNS_UNIT, signal);
     const isRunning = unit === "active" || unit === "activating";
     this.#outcome = nextOutcome(this.#outcome, elected, clock.now());
-    if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), patience))
+    this.#isYielding = isRunning && !elected;
+    if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), timeoutScale))
       return isRunning ? this.#check(signal) : this.#start(FAILED, signal);
     if (isRunning) {
       await this.#host.actUnit("stop", MDNS_UNIT, signal);
@@ -62,8 +77,12 @@ export class Announcer {
     const self = (this.#name ??= (await this.#context.self(signal)).name);
     const candidates = announcers.map(({ name }) => name);
     if (!candidates.includes(self)) return { self, candidates, answering: [], reachesProxy: false };
-    const timeoutMs = PROBE_TIMEOUT_MS * this.#context.patience;
+    const timeoutMs = PROBE_TIMEOUT_MS * this.#context.timeoutScale;
     const others = announcers.filter(({ name }) => name !== self);
+    // If the first of the others responds, the rest cannot change the outcome.
+    const [first] = others;
+    if (first && (await this.#host.answers(first.address, 443, QUICK_PROBE_TIMEOUT_MS)))
+      return { self, candidates, answering: [first.name], reachesProxy: false };
     const answers = await Promise.all(
       others.map(({ address }) => this.#host.answers(address, 443, timeoutMs)),
     );

@@ -6,7 +6,8 @@ import {
   type FrontDoorSpec,
   type JupyterNodeStatus,
 } from "@cluster-os/api";
-import { describeError } from "@cluster-os/std";
+import { anyOf, distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
+import { describeError, type Instant } from "@cluster-os/std";
 import type { RoleContext } from "../role.ts";
 import { HAPROXY_FILES } from "./haproxy.ts";
 import type { JupyterHost } from "./host.ts";
@@ -14,14 +15,19 @@ import { planDoor } from "./plan.ts";
 
 const RUNNING = basename(FRONT_DOOR_RUNNING_PATH);
 const RETRY_MS = 15_000;
+/** No event reports that another program has released a port. */
+const PORT_CHECK_MS = 5000;
 
 /** Runs haproxy with the desired state. */
 export class Door {
-  readonly #context: Pick<RoleContext, "logger">;
+  readonly #context: Pick<RoleContext, "clock" | "logger">;
   readonly #host: JupyterHost;
   #status: JupyterNodeStatus | undefined;
+  #failure: { readonly digest: string; readonly at: Instant } | undefined;
+  readonly #rounds = new Notifier();
+  readonly statusChanged: Trigger = distinct(this.#rounds.trigger, () => this.#status?.frontDoor);
 
-  constructor(context: Pick<RoleContext, "logger">, host: JupyterHost) {
+  constructor(context: Pick<RoleContext, "clock" | "logger">, host: JupyterHost) {
     this.#context = context;
     this.#host = host;
   }
@@ -30,8 +36,20 @@ export class Door {
     return this.#status;
   }
 
-  /** After a failure, returns the pause before the next attempt. */
+  get hostChanged(): Trigger {
+    return anyOf(this.#host.unitChanged(FRONT_DOOR_UNIT), this.#host.fileChanged(RUNNING));
+  }
+
+  /** Returns the pause before the next round if haproxy has failed or a port is in use. */
   async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+    try {
+      return await this.#reconcile(spec, signal);
+    } finally {
+      this.#rounds.notify();
+    }
+  }
+
+  async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
     const host = this.#host;
     const unit = await host.unitState(FRONT_DOOR_UNIT, signal);
     const running = parseRunningFrontDoor(await host.read(RUNNING));
@@ -47,11 +65,17 @@ export class Door {
       for (const name of HAPROXY_FILES) await host.remove(name);
     }
     if (plan.action === "start" || plan.action === "reload") {
+      // A failed start is a unit event too, and must not cause the next attempt.
+      const { digest } = plan.running;
+      const waitMs =
+        this.#failure?.digest === digest ? this.#failure.at + RETRY_MS - this.#context.clock.now() : 0;
+      if (waitMs > 0) return waitMs;
       for (const [name, content] of plan.files) await host.write(name, content);
       try {
         await host.actUnit(plan.action, FRONT_DOOR_UNIT, signal);
       } catch (error) {
         signal.throwIfAborted();
+        this.#failure = { digest, at: this.#context.clock.now() };
         this.#fail(plan.action, error);
         return RETRY_MS;
       }
@@ -63,7 +87,7 @@ export class Door {
       });
     }
     this.#status = plan.status;
-    return undefined;
+    return plan.status.message === undefined ? undefined : PORT_CHECK_MS;
   }
 
   #fail(action: "start" | "reload", error: unknown): void {

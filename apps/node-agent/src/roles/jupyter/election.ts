@@ -34,8 +34,8 @@ export function shouldAnnounce(
   outcome: Outcome,
   isAnnouncing: boolean,
   now: Instant,
-  patience: number,
+  timeoutScale: number,
 ): boolean {
-  const hasLasted = now - outcome.since >= (outcome.isElected ? TAKE_OVER_MS : YIELD_MS) * patience;
+  const hasLasted = now - outcome.since >= (outcome.isElected ? TAKE_OVER_MS : YIELD_MS) * timeoutScale;
   return hasLasted ? outcome.isElected : isAnnouncing;
 }

@@ -1,10 +1,13 @@
 import type { FRONT_DOOR_UNIT, MDNS_UNIT } from "@cluster-os/api";
-import type { UnitState } from "../slurm/unit-state.ts";
+import type { UnitState } from "@cluster-os/host";
+import type { Trigger } from "@cluster-os/reconcile";
 
 export type DoorUnit = typeof FRONT_DOOR_UNIT | typeof MDNS_UNIT;
 
 /** What the role needs of the node. Files are named within its run directory. */
 export interface JupyterHost {
+  unitChanged(unit: DoorUnit): Trigger;
+  fileChanged(name: string): Trigger;
   unitState(unit: DoorUnit, signal: AbortSignal): Promise<UnitState>;
   /** Waits for the result, and rejects if it is a failure. */
   actUnit(verb: "start" | "restart" | "reload" | "stop", unit: DoorUnit, signal: AbortSignal): Promise<void>;

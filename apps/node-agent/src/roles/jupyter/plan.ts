@@ -6,7 +6,7 @@ import {
   type JupyterNodeStatus,
   type RunningFrontDoor,
 } from "@cluster-os/api";
-import type { UnitState } from "../slurm/unit-state.ts";
+import type { UnitState } from "@cluster-os/host";
 import { renderHaproxy } from "./haproxy.ts";
 
 export interface DoorFacts {

@@ -4,19 +4,27 @@ import {
   FRONT_DOOR_SECRET,
   FrontDoorSpec,
   JUPYTER_CONSOLE_PATH,
+  MDNS_UNIT,
   parseSecretJson,
   readSetupCode,
   SETUP_CODE_SECRET,
 } from "@cluster-os/api";
 import { RESOURCES, type Secret } from "@cluster-os/kube";
-import type { NodeRole, RoleCondition, RoleContext, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import type { Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
+import { throttled } from "../../throttled.ts";
+import { parsedOnce } from "../parsed.ts";
+import type { NodeRole, RoleCondition, RoleContext, RoleStatus, Watched } from "../role.ts";
 import { Announcer } from "./announcer.ts";
 import { Door } from "./door.ts";
 import type { JupyterHost } from "./host.ts";
 import { planConsole } from "./plan.ts";
 
-const ROUND_MS = 2000;
+/** Limits how fast a unit that keeps exiting is started again. */
+const RESTART_MS = 2000;
 const CONSOLE = basename(JUPYTER_CONSOLE_PATH);
+
+const readSpec = parsedOnce(({ data }: Secret) => parseSecretJson(FrontDoorSpec, data?.[FRONT_DOOR_KEY]));
 
 /** The front door of JupyterHub on this node. It changes nothing until the API has answered, and outlives node-agent. */
 export class JupyterRole implements NodeRole {
@@ -37,16 +45,26 @@ export class JupyterRole implements NodeRole {
     this.#setup = context.watch(RESOURCES.secret, SETUP_CODE_SECRET);
   }
 
-  loops(): readonly RoleLoop[] {
-    const loop = (name: string, round: RoleLoop["round"]): RoleLoop => ({
+  loops(): readonly LoopSpec[] {
+    const [door, host] = [this.#door, this.#host];
+    const loop = (name: string, triggers: readonly Trigger[], round: LoopSpec["round"]): LoopSpec => ({
       name,
-      everyMs: ROUND_MS,
+      triggers: [this.#desired.changed, ...triggers],
       round: async (signal) => (this.#desired.hasSynced ? await round(signal) : undefined),
     });
+    const avahiChanged = throttled(host.unitChanged(MDNS_UNIT), RESTART_MS);
     return [
-      loop("front-door", (signal) => this.#door.round(this.#spec(), signal)),
-      loop("mdns", (signal) => this.#announce(signal)),
-      loop("jupyter-console", () => this.#writeConsole()),
+      loop("front-door", [throttled(door.hostChanged, RESTART_MS)], (signal) =>
+        door.round(this.#spec(), signal),
+      ),
+      // The probes keep their rate however long they take, which the timing of the election relies on.
+      {
+        name: "mdns",
+        everyMs: RESTART_MS,
+        triggers: [this.#desired.changed, door.statusChanged, avahiChanged],
+        round: async (signal) => (await this.#announce(signal)) ?? RESYNC_MS,
+      },
+      loop("jupyter-console", [this.#setup.changed, host.fileChanged(CONSOLE)], () => this.#writeConsole()),
     ];
   }
 
@@ -63,9 +81,9 @@ export class JupyterRole implements NodeRole {
     return Promise.resolve();
   }
 
-  async #announce(signal: AbortSignal): Promise<void> {
+  async #announce(signal: AbortSignal): Promise<number | undefined> {
     const state = this.#door.status?.frontDoor;
-    if (state) await this.#announcer.round(state === "Serving" ? this.#spec() : undefined, signal);
+    return state && this.#announcer.round(state === "Serving" ? this.#spec() : undefined, signal);
   }
 
   async #writeConsole(): Promise<void> {
@@ -76,7 +94,7 @@ export class JupyterRole implements NodeRole {
 
   #spec(): FrontDoorSpec | undefined {
     const secret = this.#desired.value;
-    const spec = secret && parseSecretJson(FrontDoorSpec, secret.data?.[FRONT_DOOR_KEY]);
+    const spec = readSpec(secret);
     if (secret && !spec)
       throw new Error(
         `Secret ${FRONT_DOOR_SECRET} is damaged or from a newer version; the front door stays as it is`,

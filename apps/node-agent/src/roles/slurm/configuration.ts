@@ -24,7 +24,7 @@ export type ConfigAction =
   | { readonly kind: "apply-config"; readonly config: ConfigFiles }
   /** Put the last one with which slurmctld ran in place again, and tell slurmctld if it runs: that needs no trial. */
   | { readonly kind: "restore-config"; readonly config: ConfigFiles }
-  /** slurmctld runs with what lies there: whoever runs it next is to know, and what is still wished for and refused. */
+  /** slurmctld runs with what lies there: whoever runs it next is to know, and what is still desired and refused. */
   | { readonly kind: "note-config"; readonly refused: ConfigRecord["refused"] };
 
 const { SIGKILL, SIGTERM } = constants.signals;
@@ -34,8 +34,8 @@ const FAILED_STARTS = 3;
 
 /**
  * What to do about the configuration. slurmctld begins with the last one with which it ran, wherever that was, and takes another one while
- * it runs: so whatever is wished for, jobs have a controller, and a takeover waits for no trial. Only where nothing is known to have run is
- * what is wished for put in place before a start.
+ * it runs: so whatever is desired, jobs have a controller, and a takeover waits for no trial. Only where nothing is known to have run is
+ * what is desired put in place before a start.
  */
 export function planConfig(
   observed: ConfigObserved & { readonly fencer?: FencerStatus | undefined },
@@ -51,7 +51,7 @@ export function planConfig(
     if (isConfigTorn && ran && (isRefused || ran.hash === hash))
       return [{ kind: "restore-config", config: ran }];
     if (hash !== inPlace && !isRefused) return [apply];
-    // What is wished for no longer may be wished for again, and be tried anew.
+    // What is desired no longer may be desired again, and be tried anew.
     const stillRefused = isRefused ? refused : undefined;
     if (ran?.hash !== configHash || refused !== stillRefused)
       return [{ kind: "note-config", refused: stillRefused }];

@@ -1,5 +1,6 @@
 import { readSlurmLease } from "@cluster-os/api";
 import type { FencerStatus } from "@cluster-os/fencer";
+import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import type { ConfigAction } from "./configuration.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./controller.ts";
@@ -11,19 +12,23 @@ import {
   lastingSeconds,
   renewalMs,
   RETURN_SECONDS,
-  vouching,
-  type Vouching,
-} from "./vouching.ts";
+  renewalScope,
+  type FencingObserved,
+  type RenewalScope,
+} from "./fencing.ts";
 import type { Self } from "../role.ts";
-import type { ControllerWish, SlurmSeen, SlurmWish } from "./wish.ts";
+import type { DesiredController, DesiredSlurm } from "./desired.ts";
+import type { SlurmKube, SlurmObjects } from "./objects.ts";
 
-/** This machine, as far as SLURM's controller touches it. */
+/** What the controller role reads and changes on the node. */
 export interface ControllerMachine {
   observeController(signal: AbortSignal): Promise<Omit<ControllerObserved, "state">>;
-  /** Resolves with slurmctld's own words where it would not take a configuration. */
+  /** The small part of that which each renewal needs. */
+  observeFencing(signal: AbortSignal): Promise<Omit<FencingObserved, "state">>;
+  /** Resolves with slurmctld's message if it rejected a configuration. */
   actController(action: MachineAction, signal: AbortSignal): Promise<string | undefined>;
   extend(epoch: number, deadlineMs: number, signal: AbortSignal): Promise<FencerStatus>;
-  /** Whether the machine itself goes on when this process is asked to end; false too where nobody says so. */
+  /** False if the node is shutting down, or if that is unknown. */
   staysUp(signal: AbortSignal): Promise<boolean>;
   /** Milliseconds since boot, suspended time included. */
   bootTimeMs(): number;
@@ -44,19 +49,10 @@ export type MachineAction = Extract<
   }
 >;
 
-export interface Renewal {
-  /** Only for people to read. */
-  readonly wallTimeMs: number;
-  /** How long the Lease lasts from now on; "given back": nobody holds it any more. */
-  readonly leaseSeconds: number | "given back";
-}
-
-/** SLURM's part of the Kubernetes API. */
-export interface SlurmKube {
-  /** What the API has; undefined until all of it was seen. */
-  seen(): SlurmSeen | undefined;
-  /** Renews the controller's Lease in the version that was seen. Fails if somebody else wrote. */
-  renewController(renewal: Renewal, signal: AbortSignal): Promise<void>;
+export interface Outcome {
+  readonly problems: readonly string[];
+  /** True if there was nothing to do, and only an event can change that. */
+  readonly isSettled: boolean;
 }
 
 export interface ControllerRoleOptions {
@@ -66,45 +62,59 @@ export interface ControllerRoleOptions {
   readonly logger: Logger;
 }
 
-/** A majority that does not answer for so long is asked again in another round. */
+/** After this time without a majority, the next round tries to save again. */
 const SAVE_MS = 10_000;
-/** What has not come to an end by then waits for something else. */
+/** A takeover that lasts longer is waiting for other nodes, and fast rounds no longer help. */
 const QUICK_MS = 15_000;
 
-/** Runs slurmctld where the Lease says so, on the newest saved state; keeps this machine's copy of that, whoever runs it. */
+/** Runs slurmctld on the newest saved state while this node holds the Lease, and maintains the local replica of that state. */
 export class ControllerRole {
   readonly #options: ControllerRoleOptions;
   #renewedAt: Instant = Number.NEGATIVE_INFINITY;
-  #vouched: Vouching = "nothing";
-  /** The epoch in which slurmctld was last vouched for. */
+  #scope: RenewalScope = "nothing";
+  /** The epoch in which slurmctld last had its deadline extended by the Lease. */
   #ranIn: number | undefined;
-  /** The Lease lasts until then at least, in milliseconds since boot: somebody may have let slurmctld run as long. */
+  /** The Lease lasts until then at least, in milliseconds since boot: slurmctld's deadline may be that late. */
   #lastsUntilMs: number | undefined;
-  /** Until when a majority last let it run. */
+  /** The last deadline that a majority granted. */
   #heldDeadlineMs = 0;
-  /** What the API was last heard to want of this machine. */
-  #wish: ControllerWish | undefined;
-  /** What the Lease wants of this machine, and since when. */
-  #term: { readonly words: string; readonly since: Instant } | undefined;
-  /** The least that was ever left to do in this term, and since when. */
+  /** The desired state at the last renewal round. */
+  #desired: DesiredController | undefined;
+  /** The Lease's epoch and release request, and when they were first seen. */
+  #term: { readonly key: string; readonly since: Instant } | undefined;
+  /** The smallest amount of remaining work in this term, and when it was reached. */
   #least: { readonly left: number; readonly since: Instant } | undefined;
+  #fencer: FencerStatus | undefined;
+  readonly #renewals = new Notifier();
+  /** Fires when {@link isHolder} changes. */
+  readonly holderChanged: Trigger = distinct(this.#renewals.trigger, () => this.isHolder);
+  /** Fires when a renewal finds that slurmctld has started or exited. */
+  readonly slurmctldChanged: Trigger = distinct(this.#renewals.trigger, () => {
+    const { state, pid, starts, epoch } = this.#fencer ?? {};
+    return [state, pid, starts, epoch];
+  });
 
   constructor(options: ControllerRoleOptions) {
     this.#options = options;
   }
 
-  /** Each step towards a running slurmctld waits for a look at what came of the last one; nobody can submit a job meanwhile. */
-  isTakingOver(wish: ControllerWish | undefined): boolean {
-    if (!wish || wish.lease.isReleaseWanted || this.#ranIn === wish.lease.epoch) return false;
-    const isSeen = this.#term?.words === termOf(wish);
+  /** Whether this node held the Lease at the last renewal round. */
+  get isHolder(): boolean {
+    return this.#desired !== undefined;
+  }
+
+  /** True from the election until slurmctld may run. No job can be submitted in that time, so rounds should be fast. */
+  isTakingOver(desired: DesiredController | undefined): boolean {
+    if (!desired || desired.lease.isReleaseWanted || this.#ranIn === desired.lease.epoch) return false;
+    const isSeen = this.#term?.key === termOf(desired);
     return !isSeen || this.#options.clock.now() - (this.#term?.since ?? 0) < QUICK_MS;
   }
 
-  /** slurmctld ends here, and another machine waits until all is saved. */
-  isLeaving(wish: ControllerWish | undefined): boolean {
+  /** Whether slurmctld is stopping here while another node waits for its state. */
+  isLeaving(desired: DesiredController | undefined): boolean {
     const state = this.#options.state.observe();
     const isHeldTo = state.kind === "open" && state.status.heldUntil !== undefined;
-    return wish ? wish.lease.isReleaseWanted : isHeldTo;
+    return desired ? desired.lease.isReleaseWanted : isHeldTo;
   }
 
   async observe(signal: AbortSignal): Promise<ControllerObserved> {
@@ -112,36 +122,33 @@ export class ControllerRole {
     return { ...(await machine.observeController(signal)), state: state.observe() };
   }
 
-  /** Changes whenever there is something to do for the one that is wished for here, though the API says the same. */
-  progress(wish: ControllerWish | undefined): string {
-    return wish ? standingIn(wish.lease.epoch, this.#options.state.observe()) : "";
-  }
-
-  /** Keeps this machine's copy as the Lease has it. Call it often. */
-  async keepState(seen: SlurmSeen | undefined, self: Self): Promise<void> {
+  /** Opens the local replica and applies the Lease's replica set. Returns false once there is nothing left to do. */
+  async maintainReplica(objects: SlurmObjects | undefined, self: Self): Promise<boolean> {
     const { state, logger } = this.#options;
-    const action = planState(state.observe(), readSlurmLease(seen?.lease), self.name);
+    const action = planState(state.observe(), readSlurmLease(objects?.lease), self.name);
     switch (action?.kind) {
       case undefined:
-        return;
+        return false;
       case "open":
         if (self.address !== undefined) await state.open({ name: self.name, address: self.address });
-        return;
-      case "wish-replicas":
+        return true;
+      case "set-replicas":
         logger.info("changing the replica set of the controller's state", { replicas: action.replicas });
-        return state.wishReplicas(action.replicas);
+        state.setReplicas(action.replicas);
+        return true;
       default:
-        action satisfies never;
+        return action satisfies never;
     }
   }
 
-  /** Does what is to be done; returns what stands in the way. */
-  async play(kube: SlurmKube, wish: SlurmWish | undefined, signal: AbortSignal): Promise<readonly string[]> {
+  /** Applies the desired state of the controller. */
+  async reconcile(kube: SlurmKube, desired: DesiredSlurm | undefined, signal: AbortSignal): Promise<Outcome> {
     const { state, logger } = this.#options;
-    const lease = wish?.controller?.lease;
+    const lease = desired?.controller?.lease;
     const observed = await this.observe(signal);
-    const problems = [...stateProblems(observed.state, lease), ...databaseProblems(wish?.controller)];
-    for (const action of planController(observed, wish?.controller)) {
+    const problems = [...stateProblems(observed.state, lease), ...databaseProblems(desired?.controller)];
+    const actions = planController(observed, desired?.controller);
+    for (const action of actions) {
       const why = "why" in action ? { why: action.why } : {};
       logger.info("applying a change to the SLURM controller", {
         [CHANGE_FIELD]: "slurm",
@@ -154,69 +161,85 @@ export class ControllerRole {
       } catch (error) {
         signal.throwIfAborted();
         logger.warn("cannot apply a change to the SLURM controller", { error: describeError(error) });
-        return [...problems, `controller: ${describeError(error)}`];
+        return { problems: [...problems, `controller: ${describeError(error)}`], isSettled: false };
       }
     }
-    return problems;
+    const isServing =
+      observed.fencer?.state === "running" && standingIn(lease?.epoch ?? 0, observed.state) === "leads";
+    return { problems, isSettled: actions.length === 0 && (!lease || isServing) };
   }
 
-  /** Renews the controller's Lease and lets slurmctld run for so long, where this machine may. Call it often. */
-  async vouch(kube: SlurmKube, wish: ControllerWish | undefined, signal: AbortSignal): Promise<void> {
+  /** Renews the controller's Lease if that is due, and extends slurmctld's deadline. */
+  async renew(kube: SlurmKube, desired: DesiredController | undefined, signal: AbortSignal): Promise<void> {
     const { machine, clock } = this.#options;
-    const sinceMs = this.#sinceMs(wish);
-    this.#wish = wish;
-    if (!wish) return;
-    const { leaseSeconds, lease } = wish;
+    const stalledMs = this.#stalledMs(desired);
+    this.#desired = desired;
+    this.#renewals.notify();
+    if (!desired) return;
+    const { leaseSeconds, lease } = desired;
     const isFresh = clock.now() - this.#renewedAt < renewalMs(leaseSeconds);
-    if (isFresh && this.#vouched === "controller") return;
-    const observed = await this.observe(signal);
-    const answer = vouching(observed, wish, sinceMs);
-    // slurmctld may begin as soon as the state is in place, and not a renewal later.
-    if (answer === "nothing" || (answer === "lease" && isFresh)) return;
-    // Before the Lease is renewed: whatever holds this process up afterwards shortens what it may grant.
-    const askedAtMs = machine.bootTimeMs();
+    if (isFresh && this.#scope === "controller") return;
+    const observed = await this.#observeFencing(signal);
+    const scope = renewalScope(observed, desired, stalledMs);
+    // slurmctld may start as soon as the state is in place, without waiting for the next renewal.
+    if (scope === "nothing" || (scope === "lease" && isFresh)) return;
+    // Read before the renewal, so that any later delay shortens the time that is granted.
+    const requestedAtMs = machine.bootTimeMs();
     const now = clock.now();
-    // Whoever vouched before this process began did so for as long as the Lease lasts, and the fencer knows.
-    this.#lastsUntilMs ??= Math.max(askedAtMs + lease.leaseSeconds * 1000, observed.fencer?.deadlineMs ?? 0);
-    const lasting = lastingSeconds(leaseSeconds, askedAtMs, this.#lastsUntilMs);
+    // The previous node-agent may have granted the Lease's whole duration. The fencer knows that deadline.
+    this.#lastsUntilMs ??= Math.max(
+      requestedAtMs + lease.leaseSeconds * 1000,
+      observed.fencer?.deadlineMs ?? 0,
+    );
+    const lasting = lastingSeconds(leaseSeconds, requestedAtMs, this.#lastsUntilMs);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: lasting }, signal);
     this.#renewedAt = now;
-    this.#vouched = answer;
-    if (answer === "lease") return;
+    this.#scope = scope;
+    if (scope === "lease") return;
     this.#ranIn = lease.epoch;
-    await this.#grant(lease.epoch, askedAtMs, leaseSeconds, signal);
+    await this.#grant(lease.epoch, requestedAtMs, leaseSeconds, signal);
   }
 
-  /** This process ends, and another one takes its place soon: slurmctld goes on until that vouches for it, and nobody else is named before. */
-  async bridge(kube: SlurmKube, signal: AbortSignal): Promise<void> {
+  /** Extends the Lease and the deadline to cover a restart of node-agent. */
+  async extendForRestart(kube: SlurmKube, signal: AbortSignal): Promise<void> {
     const { machine, clock, logger } = this.#options;
-    const wish = this.#wish;
-    if (!wish || wish.lease.isReleaseWanted || this.#ranIn !== wish.lease.epoch) return;
-    if (vouching(await this.observe(signal), wish, 0) !== "controller") return;
+    const desired = this.#desired;
+    if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return;
+    if (renewalScope(await this.#observeFencing(signal), desired, 0) !== "controller") return;
     if (!(await machine.staysUp(signal))) return;
-    const askedAtMs = machine.bootTimeMs();
-    const leaseSeconds = Math.max(RETURN_SECONDS, wish.leaseSeconds);
+    const requestedAtMs = machine.bootTimeMs();
+    const leaseSeconds = Math.max(RETURN_SECONDS, desired.leaseSeconds);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds }, signal);
-    await this.#grant(wish.lease.epoch, askedAtMs, leaseSeconds, signal);
+    await this.#grant(desired.lease.epoch, requestedAtMs, leaseSeconds, signal);
     logger.info("extended slurmctld's lease to cover the restart of node-agent", { seconds: leaseSeconds });
   }
 
-  async #grant(epoch: number, askedAtMs: number, leaseSeconds: number, signal: AbortSignal): Promise<void> {
+  async #observeFencing(signal: AbortSignal): Promise<FencingObserved> {
+    const { machine, state } = this.#options;
+    const observed = await machine.observeFencing(signal);
+    this.#fencer = observed.fencer;
+    this.#renewals.notify();
+    return { ...observed, state: state.observe() };
+  }
+
+  async #grant(
+    epoch: number,
+    requestedAtMs: number,
+    leaseSeconds: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { machine, logger } = this.#options;
-    this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, askedAtMs + leaseSeconds * 1000);
-    const { refused } = await machine.extend(epoch, deadlineMs(askedAtMs, leaseSeconds), signal);
+    this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, requestedAtMs + leaseSeconds * 1000);
+    const { refused } = await machine.extend(epoch, deadlineMs(requestedAtMs, leaseSeconds), signal);
     if (refused !== undefined) logger.warn("the fencer rejected the lease extension", { epoch, refused });
   }
 
-  /**
-   * Lets slurmctld go on for as long as a majority of the copies holds to this machine: the Kubernetes API may be away meanwhile. Asks
-   * nobody. Call it often.
-   */
-  async goOn(signal: AbortSignal): Promise<void> {
+  /** Extends slurmctld's deadline for as long as a majority of the replicas accepts no other leader. It needs no Kubernetes API. */
+  async extendByMajority(signal: AbortSignal): Promise<void> {
     const { machine, state } = this.#options;
-    const deadline = heldDeadlineMs(state.observe(), this.#wish, this.#ranIn);
+    const deadline = heldDeadlineMs(state.observe(), this.#desired, this.#ranIn);
     if (deadline === undefined || this.#ranIn === undefined) return;
-    // The same again would start a slurmctld anew that was just asked to end.
+    // Repeating a deadline would restart a slurmctld that has just got SIGTERM.
     if (deadline <= Math.max(this.#heldDeadlineMs, machine.bootTimeMs())) return;
     this.#heldDeadlineMs = deadline;
     await machine.extend(this.#ranIn, deadline, signal);
@@ -239,7 +262,7 @@ export class ControllerRole {
       case "give-lease-back":
         return kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: "given back" }, signal);
       case "stop-controller":
-        // Nobody lets it go on from here.
+        // The majority must not extend the deadline from here on.
         this.#ranIn = undefined;
         await machine.actController(action, signal);
         return;
@@ -250,26 +273,25 @@ export class ControllerRole {
     }
   }
 
-  /**
-   * For how long the Lease has wanted the same of this machine, and it has not got on: with the files of thousands of jobs taking over may
-   * take longer than anybody waits for a machine that does nothing.
-   */
-  #sinceMs(wish: ControllerWish | undefined): number {
+  /** The time without progress in this term. Restoring the files of thousands of jobs can take longer than any fixed timeout. */
+  #stalledMs(desired: DesiredController | undefined): number {
     const { clock, state } = this.#options;
     const now = clock.now();
-    const words = termOf(wish);
-    if (this.#term?.words !== words) [this.#term, this.#least] = [{ words, since: now }, undefined];
+    const key = termOf(desired);
+    if (this.#term?.key !== key) [this.#term, this.#least] = [{ key, since: now }, undefined];
     const left = workLeft(state.observe());
     if (left !== undefined && left < (this.#least?.left ?? Infinity)) this.#least = { left, since: now };
     return now - (this.#least ?? this.#term).since;
   }
 }
 
-function databaseProblems(wish: ControllerWish | undefined): readonly string[] {
-  return wish?.database && "trouble" in wish.database ? [`SLURM's database: ${wish.database.trouble}`] : [];
+function databaseProblems(desired: DesiredController | undefined): readonly string[] {
+  return desired?.database && "trouble" in desired.database
+    ? [`SLURM's database: ${desired.database.trouble}`]
+    : [];
 }
 
-/** What tells one term of a Lease from the next. */
-function termOf(wish: ControllerWish | undefined): string {
-  return wish ? `${wish.lease.epoch} ${wish.lease.isReleaseWanted}` : "";
+/** Distinguishes one term of a Lease from the next. */
+function termOf(desired: DesiredController | undefined): string {
+  return desired ? `${desired.lease.epoch} ${desired.lease.isReleaseWanted}` : "";
 }

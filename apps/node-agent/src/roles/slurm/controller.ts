@@ -1,14 +1,15 @@
 import type { SlurmClusterSpec, SlurmLease } from "@cluster-os/api";
 import type { FencerStatus } from "@cluster-os/fencer";
+import type { UnitState } from "@cluster-os/host";
 import type { Nomination } from "@cluster-os/replication";
 import { signerOf } from "@cluster-os/slurm";
 import { planConfig, type ConfigAction, type ConfigObserved } from "./configuration.ts";
 import { planDatabase, type DatabaseAction, type DatabaseObserved } from "./database.ts";
 import { secretDigest } from "./keys.ts";
 import { planMail, type MailAction } from "./mail.ts";
-import { isUp as isUnitUp, type UnitState } from "./unit-state.ts";
+import { isUp as isUnitUp } from "./unit-state.ts";
 import { nominationOf, standingIn, type Standing, type StateObserved } from "./state.ts";
-import type { ControllerWish } from "./wish.ts";
+import type { DesiredController } from "./desired.ts";
 
 /** SLURM's controller on this machine, or the lack of it. */
 export interface ControllerObserved extends ConfigObserved {
@@ -47,7 +48,7 @@ export type ControllerAction =
   | { readonly kind: "save-state" }
   /** slurmctld has ended: who leads next need not wait until its time is over. */
   | { readonly kind: "release-state" }
-  /** Everything is saved, and nobody vouches any more: another may be elected. */
+  /** Everything is saved, and the deadline is no longer extended: another node may be elected. */
   | { readonly kind: "give-lease-back" };
 
 type StopReason =
@@ -59,17 +60,17 @@ type StopReason =
   /** slurmctld takes over everything of a configuration while it runs but this. */
   | "another signer";
 
-/** What to do with the controller; the deadline is somebody else's, see vouching.ts. */
+/** Plans the changes to the controller. fencing.ts decides its deadline. */
 export function planController(
   observed: ControllerObserved,
-  wish: ControllerWish | undefined,
+  desired: DesiredController | undefined,
 ): readonly ControllerAction[] {
   const isUp = isUnitUp(observed.unit);
-  if (!wish) return planLeaving(observed);
-  const { config, lease } = wish;
+  if (!desired) return planLeaving(observed);
+  const { config, lease } = desired;
   const standing = standingIn(lease.epoch, observed.state);
   if (lease.isReleaseWanted) return planRelease(observed, lease, standing);
-  const why = isUp ? whyStop(observed, wish, standing) : undefined;
+  const why = isUp ? whyStop(observed, desired, standing) : undefined;
   if (why !== undefined) return [{ kind: "stop-controller", why }];
   const configuration = planConfig(observed, config, standing);
   // Without any configuration there is nothing to start; the refusal says why.
@@ -78,14 +79,14 @@ export function planController(
   return [
     ...planTakeOver(observed, lease, standing),
     // A configuration that speaks of the key is refused without it.
-    ...(tokenKeyDigest(wish.tokenKey) === observed.tokenKeyDigest
+    ...(tokenKeyDigest(desired.tokenKey) === observed.tokenKeyDigest
       ? []
-      : [{ kind: "use-token-key", key: wish.tokenKey } as const]),
-    ...planDatabase(observed.database, wish.database),
-    ...planMail(observed.mail, wish.mail),
+      : [{ kind: "use-token-key", key: desired.tokenKey } as const]),
+    ...planDatabase(observed.database, desired.database),
+    ...planMail(observed.mail, desired.mail),
     ...configuration,
     ...(isDown && canStart && standing === "leads" ? [{ kind: "start-controller" } as const] : []),
-    ...planRest(observed, wish),
+    ...planRest(observed, desired),
   ];
 }
 
@@ -106,10 +107,10 @@ export function tokenKeyDigest(key: Uint8Array): string {
   return secretDigest("slurm-token-key", key);
 }
 
-/** Only beside a slurmctld that is vouched for, which answers it. */
+/** slurmrestd runs only beside a running slurmctld. */
 function planRest(
   { unit, fencer, rest }: ControllerObserved,
-  { restAddress }: ControllerWish,
+  { restAddress }: DesiredController,
 ): readonly ControllerAction[] {
   if (rest === undefined) return [];
   const isUp = isUnitUp(rest.unit);
@@ -121,7 +122,7 @@ function planRest(
 
 function whyStop(
   { fencer, signer }: ControllerObserved,
-  { lease, config }: ControllerWish,
+  { lease, config }: DesiredController,
   standing: Standing,
 ): StopReason | undefined {
   if (standing === "outvoted") return "another leads";

@@ -6,6 +6,7 @@ import {
   type SlurmClusterSpec,
   type SlurmConfig,
 } from "@cluster-os/api";
+import type { UnitState } from "@cluster-os/host";
 import {
   ConfigurationError,
   managedClusterOf,
@@ -15,10 +16,10 @@ import {
 import { utf8 } from "@cluster-os/std";
 import type { Signer } from "./files.ts";
 import { secretDigest } from "./keys.ts";
-import { isUp, type UnitState } from "./unit-state.ts";
+import { isUp } from "./unit-state.ts";
 
 /** What slurmdbd is to run with, or why it cannot run. */
-export type DatabaseWish = DatabaseSetting | { readonly trouble: string };
+export type DesiredDatabase = DatabaseSetting | { readonly trouble: string };
 
 export interface DatabaseSetting {
   /** slurmdbd.conf. It has a password in it. */
@@ -40,11 +41,11 @@ export type DatabaseAction =
   /** Begin slurmdbd anew, with this slurmdbd.conf. */
   { readonly kind: "start-database"; readonly setting: DatabaseSetting } | { readonly kind: "stop-database" };
 
-export function databaseWishOf(
+export function desiredDatabase(
   { auth, database }: Pick<SlurmClusterSpec, "auth" | "database">,
   secret: unknown,
   files: SlurmConfig["files"] = {},
-): DatabaseWish | undefined {
+): DesiredDatabase | undefined {
   if (database === undefined) {
     const managedCluster = managedClusterOf(files);
     if (managedCluster === undefined) return undefined;
@@ -66,13 +67,13 @@ export function databaseWishOf(
 /** It may run before slurmctld does, which waits for an external database at its very first start. */
 export function planDatabase(
   observed: DatabaseObserved | undefined,
-  wish: DatabaseWish | undefined,
+  desired: DesiredDatabase | undefined,
 ): readonly DatabaseAction[] {
   if (observed === undefined) return [];
   const runs = isUp(observed.unit);
-  if (wish === undefined) return runs ? [{ kind: "stop-database" }] : [];
-  if ("trouble" in wish || (runs && observed.digest === databaseDigest(wish.conf))) return [];
-  return [{ kind: "start-database", setting: wish }];
+  if (desired === undefined) return runs ? [{ kind: "stop-database" }] : [];
+  if ("trouble" in desired || (runs && observed.digest === databaseDigest(desired.conf))) return [];
+  return [{ kind: "start-database", setting: desired }];
 }
 
 /** Of a slurmdbd.conf, by which it can be told whether it is in place. */

@@ -1,81 +1,49 @@
-import type { Credentials as TlsCredentials } from "@cluster-os/replication/drivers";
-import { describeError, type Logger } from "@cluster-os/std";
+import { describeError } from "@cluster-os/std";
 import { judgeSlurm } from "../../report/conditions.ts";
-import type { NodeRole, RoleContext, RoleLoop } from "../role.ts";
-import type { CheckedHost } from "./checks/host.ts";
+import type { NodeRole, RoleContext } from "../role.ts";
+import { CheckedHost } from "./checks/host.ts";
 import { lostFilesLoop } from "./checks/lost-files.ts";
 import { NodeChecks } from "./checks/node-checks.ts";
-import type { SlurmKube } from "./controller-role.ts";
+import { SlurmWatch } from "./drivers/kube.ts";
+import { hasSlurm, slurmMachine } from "./drivers/machine.ts";
+import { openSlurmState } from "./drivers/state.ts";
 import { SlurmRole, type SlurmMachine } from "./role.ts";
 import type { SlurmState } from "./state.ts";
 
+/** The role's drivers. */
 export interface SlurmParts {
   readonly machine: SlurmMachine;
-  /** Without it, the node has no health check and ignores `spec.mpiNetwork`. */
-  readonly host?: CheckedHost;
-  /** Opens this node's replica of the controller's state. */
-  readonly openState: (surroundings: StateSurroundings) => SlurmState;
+  readonly host: CheckedHost;
+  readonly state: SlurmState;
 }
 
-export interface StateSurroundings {
-  /** Undefined while there are none. */
-  readonly credentials: () => TlsCredentials | undefined;
-  /** The mesh address of a node; undefined if it is not a member. */
-  readonly meshAddressOf: (name: string) => string | undefined;
-  readonly logger: Logger;
+/** systemd waits ten seconds for this process to exit. */
+const STOP_MS = 4000;
+
+/** Resolves to undefined on a node without the package cluster-os-slurm. */
+export async function openSlurmRole(context: RoleContext): Promise<NodeRole | undefined> {
+  if (!(await hasSlurm())) return undefined;
+  const machine = slurmMachine(context.logger);
+  return slurmRole(context, { machine, host: new CheckedHost(), state: openSlurmState(context) });
 }
 
-export interface SlurmRoleParts extends SlurmParts, Omit<StateSurroundings, "logger"> {
-  /** Runs `act` with SLURM's objects in the API. */
-  readonly useKube: (act: (kube: SlurmKube) => Promise<void>) => Promise<void>;
-  /** The roles that slurmd waits for. */
-  readonly waitingFor: () => readonly string[];
-  /** Milliseconds between rounds, normally and while this node takes over the controller. */
-  readonly pace: { readonly slurmMs: number; readonly takeOverMs: number };
-}
-
-/** systemd waits ten seconds for the end of this process. */
-const BRIDGE_MS = 4000;
-
-/**
- * SLURM on this node, in five loops: apply the desired state, extend the controller's deadline by its Lease, extend it by
- * a majority of the replicas, keep this node's replica, and observe.
- */
-export function openSlurmRole(context: RoleContext, parts: SlurmRoleParts): NodeRole {
-  const { self, patience, clock, logger } = context;
-  const { machine, credentials, meshAddressOf, useKube, waitingFor, pace } = parts;
-  const state = parts.openState({ credentials, meshAddressOf, logger });
-  const role = new SlurmRole({ machine, state, self, waitingFor, patience, clock, logger });
-  const seen = async () => {
-    let objects: ReturnType<SlurmKube["seen"]>;
-    await useKube(async (kube) => void (objects = kube.seen()));
-    return objects;
-  };
-  const checks = parts.host && new NodeChecks({ host: parts.host, self, seen, report: () => role.report() });
-  const often = (name: string, round: RoleLoop["round"]): RoleLoop => ({
-    name,
-    everyMs: pace.slurmMs,
-    round,
+export function slurmRole(context: RoleContext, { machine, host, state }: SlurmParts): NodeRole {
+  const { self, logger } = context;
+  const kube = new SlurmWatch(context);
+  const role = new SlurmRole({ ...context, kube, machine, state });
+  const checks = new NodeChecks({
+    host,
+    self,
+    kube,
+    report: () => role.report(),
+    reportChanged: role.reportChanged,
   });
-  const hurried = (name: string, round: (signal: AbortSignal) => Promise<void>): RoleLoop =>
-    often(name, async (signal) => {
-      await round(signal);
-      return role.isTakingOver ? Math.min(pace.slurmMs, pace.takeOverMs) : undefined;
-    });
   return {
     name: "slurm",
-    loops: () => [
-      hurried("slurm", (signal) => useKube((kube) => role.round(kube, signal))),
-      hurried("slurm controller", (signal) => useKube((kube) => role.vouch(kube, signal))),
-      often("slurm majority", (signal) => role.goOn(signal)),
-      often("slurm state", (signal) => useKube((kube) => role.keepState(kube, signal))),
-      often("slurm report", (signal) => role.look(signal)),
-      ...(checks?.loops() ?? []),
-      ...(parts.host ? [lostFilesLoop({ host: parts.host, self, logger })] : []),
-    ],
+    loops: () => [...role.loops(), ...checks.loops(), lostFilesLoop({ host, self, logger })],
     status: () => {
       const slurm = role.report();
-      return slurm && { slurm: { ...slurm, ...checks?.status() } };
+      return slurm && { slurm: { ...slurm, ...checks.status() } };
     },
     conditions: () => {
       const registered = judgeSlurm(role.report());
@@ -83,10 +51,8 @@ export function openSlurmRole(context: RoleContext, parts: SlurmRoleParts): Node
     },
     stop: async () => {
       await using _state = state;
-      // Without API access, no deadline was ever extended.
-      if (!credentials()) return;
       try {
-        await useKube((kube) => role.bridge(kube, AbortSignal.timeout(BRIDGE_MS)));
+        await role.extendForRestart(AbortSignal.timeout(STOP_MS));
       } catch (error) {
         logger.warn("cannot extend slurmctld's lease; slurmctld may stop before node-agent has restarted", {
           error: describeError(error),

@@ -28,14 +28,14 @@ export interface JwksPlan {
  * be, so nothing depends on when it is read; that it was read has to be known before the next step, and is written down last.
  */
 export function planJwks({ text, atWork }: JwksSeen, keys: SlurmKeys, wallTimeMs: number): JwksPlan {
-  const wished = renderJwks(keys, wallTimeMs);
+  const desired = renderJwks(keys, wallTimeMs);
   const { generation } = signingKeyAt(keys, wallTimeMs);
-  const wishedAtWork = atWorkWithJwks(keys, wallTimeMs);
-  const isWritten = text === wished;
-  const isLoaded = isWritten && isDeepStrictEqual(atWork, wishedAtWork);
+  const desiredAtWork = atWorkWithJwks(keys, wallTimeMs);
+  const isWritten = text === desired;
+  const isLoaded = isWritten && isDeepStrictEqual(atWork, desiredAtWork);
   return {
-    write: isWritten ? [] : [{ kind: "write-jwks", generation, text: wished }],
-    load: isLoaded ? [] : [{ kind: "load-jwks", generation, atWork: wishedAtWork }],
+    write: isWritten ? [] : [{ kind: "write-jwks", generation, text: desired }],
+    load: isLoaded ? [] : [{ kind: "load-jwks", generation, atWork: desiredAtWork }],
   };
 }
 

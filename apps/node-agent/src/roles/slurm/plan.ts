@@ -1,13 +1,14 @@
 import { isSameRuleset, planRedirect, type Ruleset } from "@cluster-os/firewall";
 import { SLURM_CONTROLLER_PORT } from "@cluster-os/api";
+import type { UnitState } from "@cluster-os/host";
 import { slurmdEnvironment, withSlurmNames } from "./files.ts";
 import { planJwks, type JwksAction, type JwksSeen } from "./jwks.ts";
 import { planKeys, type KeyAction, type KeyFiles } from "./keys.ts";
 import { isSameLimits, jobLimits, type JobLimits } from "./limits.ts";
 import type { Registration } from "./registration.ts";
 import { kubeletReservation } from "./reservation.ts";
-import type { SlurmWish } from "./wish.ts";
-import { type UnitState, isUp } from "./unit-state.ts";
+import type { DesiredSlurm } from "./desired.ts";
+import { isUp } from "./unit-state.ts";
 
 /** Debian's units that node-agent starts and stops, in the order in which they stop. */
 export const SLURM_UNITS = ["slurmd.service", "munge.service", "sackd.service"] as const;
@@ -57,27 +58,27 @@ export interface SlurmPlan {
   readonly problems: readonly string[];
 }
 
-/** What to do on this machine so that it is what the API wants. Without a wish, it takes no part. */
+/** What to do on this machine so that it is what the API wants. Without a desired state, SLURM is stopped. */
 export function planSlurm(
   observed: SlurmObserved,
-  wish: SlurmWish | undefined,
+  desired: DesiredSlurm | undefined,
   wallTimeMs: number,
 ): SlurmPlan {
-  if (!wish) return { actions: stopAll(observed), problems: [] };
+  if (!desired) return { actions: stopAll(observed), problems: [] };
   const { units, hosts, redirectProblem, waitingFor = [] } = observed;
-  const signer = planSigner(observed, wish, wallTimeMs);
+  const signer = planSigner(observed, desired, wallTimeMs);
   const isHeld = waitingFor.length > 0 && !isUp(units["slurmd.service"]);
   const problems = isHeld ? [`slurmd waits for the node's ${waitingFor.join(" and ")} to be set up`] : [];
-  const names = withSlurmNames(hosts, wish.controllerAddress);
-  const environment = slurmdEnvironment(wish.nodeName, wish.settings, wish.auth);
+  const names = withSlurmNames(hosts, desired.controllerAddress);
+  const environment = slurmdEnvironment(desired.nodeName, desired.settings, desired.auth);
   const isNewEnvironment = environment !== observed.environment;
   return {
     actions: [
       ...signer.before,
       ...(names === hosts ? [] : [{ kind: "write-hosts", text: names } as const]),
-      ...planRedirection(observed, wish),
+      ...planRedirection(observed, desired),
       ...(isNewEnvironment ? [{ kind: "write-environment", text: environment } as const] : []),
-      ...planLimits(observed, wish),
+      ...planLimits(observed, desired),
       ...(isHeld
         ? []
         : planSlurmd(
@@ -86,7 +87,7 @@ export function planSlurm(
             isNewEnvironment ? "restart-unit" : observed.registration,
           )),
       ...signer.after,
-      ...planReservation(observed, wish),
+      ...planReservation(observed, desired),
     ],
     problems: redirectProblem === undefined ? problems : [...problems, redirectProblem],
   };
@@ -98,7 +99,7 @@ export function planSlurm(
  */
 function planSigner(
   { keyFiles, jwks, units }: SlurmObserved,
-  { auth, keys }: SlurmWish,
+  { auth, keys }: DesiredSlurm,
   wallTimeMs: number,
 ): { readonly before: readonly SlurmAction[]; readonly after: readonly SlurmAction[] } {
   if (auth === "munge") {
@@ -129,15 +130,18 @@ function planStop(units: SlurmObserved["units"], unit: SlurmUnit): readonly Slur
 }
 
 /** Before slurmd starts; and those of jobs that run change while they run. */
-function planLimits({ limits, processors }: SlurmObserved, { settings }: SlurmWish): readonly SlurmAction[] {
-  const wished = jobLimits(settings, processors);
-  return isSameLimits(limits, wished) ? [] : [{ kind: "limit-jobs", limits: wished }];
+function planLimits(
+  { limits, processors }: SlurmObserved,
+  { settings }: DesiredSlurm,
+): readonly SlurmAction[] {
+  const desired = jobLimits(settings, processors);
+  return isSameLimits(limits, desired) ? [] : [{ kind: "limit-jobs", limits: desired }];
 }
 
 /** Last: whatever ails the kubelet, SLURM works. */
 function planReservation(
   { reservation, processors }: SlurmObserved,
-  { settings }: SlurmWish,
+  { settings }: DesiredSlurm,
 ): readonly SlurmAction[] {
   const text = kubeletReservation(settings, processors);
   return text === reservation ? [] : [{ kind: "reserve", text }];
@@ -164,7 +168,7 @@ function planSlurmd(
  */
 function planRedirection(
   { redirect, redirectProblem }: SlurmObserved,
-  { controllerAddress: to, meshNetwork: network }: SlurmWish,
+  { controllerAddress: to, meshNetwork: network }: DesiredSlurm,
 ): readonly SlurmAction[] {
   if (to === undefined || network === undefined || redirectProblem !== undefined) return [];
   const ruleset = planRedirect({ network, port: SLURM_CONTROLLER_PORT, to });

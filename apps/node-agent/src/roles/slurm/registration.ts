@@ -24,7 +24,7 @@ const AFTER_OUTAGE_MS = 60_000;
  * Without this, a node that was marked down would stay down, and jobs that ended in a failover or a reboot would keep their resources.
  */
 export class RegistrationWatch {
-  readonly #patience: number;
+  readonly #timeoutScale: number;
   /** Since when slurmctld answers, and does not know this node or has given it up, though slurmd runs. */
   #forgottenSince: Instant | undefined;
   /** Whether the controller that answered last knew this node then. */
@@ -47,14 +47,20 @@ export class RegistrationWatch {
   /** Reloads since the boot, and since when the next one is awaited. Undefined once slurmctld has shown the node without jobs. */
   #afterBoot: { readonly reloads: number; readonly since?: Instant } | undefined;
 
-  /** `patience`: how many times slower than usual the machine is. */
-  constructor(patience: number) {
-    this.#patience = patience;
+  /** `timeoutScale`: the multiplier for timeouts on a slow node. */
+  constructor(timeoutScale: number) {
+    this.#timeoutScale = timeoutScale;
   }
 
   /** Whether slurmctld answers and has no place for this node. */
   get isForgotten(): boolean {
     return this.#forgottenSince !== undefined;
+  }
+
+  /** Whether {@link due} can return a registration through the passing of time alone. */
+  get isPending(): boolean {
+    const since = this.#forgottenSince ?? this.#changedSince ?? this.#afterBoot?.since;
+    return since !== undefined || this.#isDropped || this.#missedPing === "due";
   }
 
   /** Call it before every change to slurmd. */
@@ -98,8 +104,8 @@ export class RegistrationWatch {
 
   due(now: Instant): Registration | undefined {
     if (this.#isDropped) return "restart-unit";
-    const patienceMs = FORGOTTEN_MS * this.#patience * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
-    if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= patienceMs) return "restart-unit";
+    const waitMs = FORGOTTEN_MS * this.#timeoutScale * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
+    if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= waitMs) return "restart-unit";
     const areJobsDue = this.#isDueAfterFailover(now) || this.#isDueAfterBoot(now);
     return areJobsDue || this.#missedPing === "due" ? "reload-unit" : undefined;
   }
@@ -121,12 +127,12 @@ export class RegistrationWatch {
   }
 
   #isDueAfterFailover(now: Instant): boolean {
-    return this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#patience;
+    return this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#timeoutScale;
   }
 
   #isDueAfterBoot(now: Instant): boolean {
     const { reloads = 0, since } = this.#afterBoot ?? {};
-    return since !== undefined && now - since >= JOBS_COUNT_MS * this.#patience * 2 ** reloads;
+    return since !== undefined && now - since >= JOBS_COUNT_MS * this.#timeoutScale * 2 ** reloads;
   }
 }
 

@@ -3,7 +3,7 @@ import type { ReplicationStatus } from "@cluster-os/replication";
 import { tokenKeyDigest, type ControllerObserved } from "./controller.ts";
 import { atWorkWithMunge, generationsOf, type KeysAtWork } from "./keys.ts";
 import type { SlurmObserved } from "./plan.ts";
-import type { SlurmWish } from "./wish.ts";
+import type { DesiredSlurm } from "./desired.ts";
 
 type ControllerStatus = NonNullable<SlurmNodeStatus["controller"]>;
 
@@ -20,7 +20,7 @@ export interface ControllerView extends JobUsage {
 export interface SlurmReportObserved {
   readonly machine: SlurmObserved;
   readonly controller: ControllerObserved;
-  readonly wish: SlurmWish | undefined;
+  readonly desired: DesiredSlurm | undefined;
   /** What stands in the way, in words. */
   readonly problems: readonly string[];
   /** This node as SLURM sees it; absent where it did not say. */
@@ -40,8 +40,8 @@ const MEMBERS_MAX = 9;
 
 /** This machine's part in SLURM, for its ClusterNode. The same observations give the same report. */
 export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
-  const { machine, wish, view, problems } = observed;
-  const generations = wish ? generationsOf(keysAtWork(machine, wish), wish.keys) : {};
+  const { machine, desired, view, problems } = observed;
+  const generations = desired ? generationsOf(keysAtWork(machine, desired), desired.keys) : {};
   const message = problems.join("; ").slice(0, MESSAGE_MAX);
   const isController = observed.controller.fencer?.state === "running";
   return {
@@ -53,7 +53,7 @@ export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
     ...(view && { view }),
     ...(isController &&
       observed.controller.configHash !== undefined && { configHash: observed.controller.configHash }),
-    ...(wish?.reportsAccounting && {
+    ...(desired?.reportsAccounting && {
       accounting: observed.controller.database?.isServing === true ? "Running" : "Stopped",
     }),
     ...refusalReport(observed),
@@ -61,13 +61,13 @@ export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
   };
 }
 
-/** Of the configuration that is wished for, whoever found out that slurmctld does not run with it. */
-function refusalReport({ controller, wish }: SlurmReportObserved): Pick<SlurmNodeStatus, "configRefused"> {
+/** Of the configuration that is desired, whoever found out that slurmctld does not run with it. */
+function refusalReport({ controller, desired }: SlurmReportObserved): Pick<SlurmNodeStatus, "configRefused"> {
   const refused = controller.configRecord?.refused;
-  return refused && refused.hash === wish?.controller?.config.hash ? { configRefused: refused } : {};
+  return refused && refused.hash === desired?.controller?.config.hash ? { configRefused: refused } : {};
 }
 
-function keysAtWork({ keyFiles, jwks }: SlurmObserved, { auth }: SlurmWish): KeysAtWork {
+function keysAtWork({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): KeysAtWork {
   return auth === "munge" ? atWorkWithMunge(keyFiles) : (jwks.atWork ?? { others: [] });
 }
 
@@ -83,13 +83,13 @@ export function isReportWhole({ machine, controller, view, controllerView }: Slu
   return controllerView !== undefined && state.kind === "open" && state.status.acknowledged !== undefined;
 }
 
-function controllerReport({ controller, wish, controllerView }: SlurmReportObserved): {
+function controllerReport({ controller, desired, controllerView }: SlurmReportObserved): {
   readonly controller?: ControllerStatus;
 } {
   const { fencer, state } = controller;
   const isRunning = fencer !== undefined && fencer.pid > 0;
   const status = state.kind === "open" ? state.status : undefined;
-  const known = Math.max(wish?.controller?.lease.epoch ?? 0, status?.report.promised ?? 0);
+  const known = Math.max(desired?.controller?.lease.epoch ?? 0, status?.report.promised ?? 0);
   const epoch = isRunning ? fencer.epoch : known;
   if (epoch === 0) return {};
   return {
@@ -97,7 +97,7 @@ function controllerReport({ controller, wish, controllerView }: SlurmReportObser
       epoch,
       running: isRunning,
       ...copyReport(status),
-      ...(isRunning && { ...tokenKeyReport(controller, wish), ...controllerView }),
+      ...(isRunning && { ...tokenKeyReport(controller, desired), ...controllerView }),
     },
   };
 }
@@ -105,10 +105,11 @@ function controllerReport({ controller, wish, controllerView }: SlurmReportObser
 /** A generation, and nothing that is made of the key. */
 function tokenKeyReport(
   controller: ControllerObserved,
-  wish: SlurmWish | undefined,
+  desired: DesiredSlurm | undefined,
 ): Pick<ControllerStatus, "tokenKeyGeneration"> {
-  if (!wish?.controller || controller.tokenKeyDigest !== tokenKeyDigest(wish.controller.tokenKey)) return {};
-  return { tokenKeyGeneration: wish.keys.current.generation };
+  if (!desired?.controller || controller.tokenKeyDigest !== tokenKeyDigest(desired.controller.tokenKey))
+    return {};
+  return { tokenKeyGeneration: desired.keys.current.generation };
 }
 
 /** The copy of the controller's state on this machine, as far as it is whole. */

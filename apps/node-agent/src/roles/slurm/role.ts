@@ -1,259 +1,281 @@
+import { isDeepStrictEqual } from "node:util";
 import type { SlurmNodeStatus } from "@cluster-os/api";
-import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import { anyOf, distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
+import { CHANGE_FIELD, describeError, type Instant } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import type { Self } from "../role.ts";
-import { ControllerRole, type ControllerMachine, type SlurmKube } from "./controller-role.ts";
+import { throttled } from "../../throttled.ts";
+import type { RoleContext } from "../role.ts";
+import { ControllerRole, type ControllerMachine, type Outcome } from "./controller-role.ts";
+import { desiredSlurm, NOT_A_MEMBER, type DesiredSlurm } from "./desired.ts";
 import { jobGpusOf } from "./job-gpus.ts";
 import { switchInMs } from "./keys.ts";
+import { inputsOf, type SlurmKube, type SlurmObjects } from "./objects.ts";
 import { blocksNext, describeAction, planSlurm, type SlurmAction, type SlurmObserved } from "./plan.ts";
 import { RegistrationWatch } from "./registration.ts";
+import { phaseOf, stateProblems, type SlurmState } from "./state.ts";
+import { activityOf, SlurmStatus, STATUS_MS, type SlurmQueries } from "./status.ts";
 import { isUp } from "./unit-state.ts";
-import { isReportWhole, slurmReport, type ControllerView } from "./report.ts";
-import type { NodeSight } from "./node-sight.ts";
-import type { SlurmState } from "./state.ts";
-import { NO_PART, wishOf, type ControllerWish, type SlurmSeen, type SlurmWish } from "./wish.ts";
 
-/** This machine, as far as SLURM's roles touch it. */
-export interface SlurmMachine extends ControllerMachine {
+/** The events on the node that concern SLURM. */
+export interface SlurmEvents {
+  /** A unit or a file that the role maintains has changed. */
+  readonly host: Trigger;
+  /** A job has started or ended on this node, or slurmd has restarted. */
+  readonly slurmd: Trigger;
+  /** The local slurmctld has saved or logged something, or the software environments have changed. */
+  readonly slurmctld: Trigger;
+}
+
+/** What the role reads and changes on the node. */
+export interface SlurmMachine extends ControllerMachine, SlurmQueries {
+  readonly events?: SlurmEvents;
   observe(signal: AbortSignal): Promise<SlurmObserved>;
+  /** Drops the cached observations whose changes cause no event. */
+  invalidate?(): void;
   act(action: SlurmAction, signal: AbortSignal): Promise<void>;
-  /** Tells the device plugin for pods which GPUs are the jobs'. */
+  /** Publishes the jobs' GPUs to the device plugin for pods. */
   publishGpus?(files: readonly string[] | undefined): Promise<void>;
-  /** This node as SLURM sees it. */
-  view(node: string, signal: AbortSignal): Promise<NodeSight>;
-  /** Nobody on this machine begins to talk to slurmctld, wherever on `network`, until that is disposed of. */
+  /** Blocks new connections to slurmctld on `network` until the result is disposed of. */
   pauseMessages(network: string): Promise<AsyncDisposable>;
-  /** Brings SLURM's drains to what is wished, and tells what slurmctld knows. */
-  manage(wish: Pick<ControllerWish, "drains" | "config">, signal: AbortSignal): Promise<ControllerView>;
 }
 
-export interface SlurmRoleOptions {
+export interface SlurmRoleOptions extends Pick<
+  RoleContext,
+  "self" | "selfChanged" | "notReadyForJobs" | "readinessChanged" | "timeoutScale" | "clock" | "logger"
+> {
+  readonly kube: SlurmKube;
   readonly machine: SlurmMachine;
-  /** This machine's copy of the controller's state. */
+  /** The local replica of the controller's state. */
   readonly state: SlurmState;
-  readonly self: (signal: AbortSignal) => Promise<Self>;
-  /** The roles that must prepare the node before slurmd starts. Default: none. */
-  readonly waitingFor?: () => readonly string[];
-  /** How many times slower than usual the machine is. */
-  readonly patience: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-/** An instant that is as near as this is waited for. */
+/** The period of fencing, of a release, and of retries after an error. `timeoutScale` does not apply. */
+const FENCING_MS = 500;
+const TAKEOVER_MS = 100;
+/** The pause after a change or a failed action. It also limits how fast a unit that keeps exiting is started again. */
+const RECHECK_MS = 3000;
+/** A round that starts this close to a key switch waits for it. */
 const SWITCH_MS = 1500;
 /**
- * Nothing new is said from so long before munge changes its key, so that what was said is read, until so long after it: clocks differ, and a busy
- * machine is late (0.8 s were seen). Milliseconds; a connection is tried again after a second.
+ * New connections are paused from this long before munge's key switch, so that pending messages are read, until this long after it,
+ * because clocks differ and a busy node is late (0.8 s was measured). A client retries after a second.
  */
-const QUIET_MS = { before: 250, after: 750 };
-/** SLURM answers for one node this often; a thousand nodes ask it. */
-const VIEW_MS = 15_000;
-/** And for all of them where it runs. */
-const MANAGE_MS = 4000;
-/** For so long after its start an agent that does not know everything of its machine again lets stand what it reported before. */
-const SETTLE_MS = 20_000;
-const UNKNOWN_VIEW = { states: ["UNKNOWN"], reason: "slurmctld does not know this node" };
-/** Nobody says what state it is in. */
-const SILENT_VIEW = { states: [], reason: "slurmctld has not responded for a minute" };
-/** A controller that moves answers again within this time; until then its silence is no news. */
-const SILENCE_MS = 60_000;
-/** The machine is looked at this often though nothing changed in the API. */
-const LOOK_MS = 3000;
+const PAUSE_MS = { before: 250, after: 750 };
 
-/** Brings this machine to its part in SLURM, and vouches for the controller where it is this machine's. */
+type Desired = ReturnType<typeof desiredSlurm>;
+
+/** Applies the desired state of SLURM to this node, and extends slurmctld's deadline while the node holds the Lease. */
 export class SlurmRole {
   readonly #options: SlurmRoleOptions;
   readonly #controller: ControllerRole;
-  #wish: SlurmWish | undefined;
-  #problems: readonly string[] = [];
-  #known = "";
-  /** At the last look, another key was to sign from an instant on. */
-  #awaitsSwitch = false;
-  #playedAt: Instant = Number.NEGATIVE_INFINITY;
-  /** Undefined until there was a round, and while what is reported is older than the last one. */
-  #lookedAt: Instant | undefined;
-  #firstLookAt: Instant | undefined;
-  #viewedAt: Instant = Number.NEGATIVE_INFINITY;
-  #managedAt: Instant = Number.NEGATIVE_INFINITY;
-  #view: SlurmNodeStatus["view"];
   readonly #registration: RegistrationWatch;
-  /** Since when slurmctld does not answer, though slurmd runs. */
-  #silentSince: Instant | undefined;
-  #controllerView: ControllerView | undefined;
-  #report: SlurmNodeStatus | undefined;
+  readonly #status: SlurmStatus;
+  readonly #reconciled = new Notifier();
+  readonly #updated = new Notifier();
+  /** Fires when {@link report} may have changed. */
+  readonly reportChanged: Trigger = this.#updated.trigger;
+  #computed: { readonly inputs: unknown; readonly desired: Desired } | undefined;
+  /** What the last round applied. */
+  #desired: DesiredSlurm | undefined;
+  /** Undefined until a round has applied a desired state. */
+  #problems: readonly string[] | undefined;
+  #resyncAt: Instant = -Infinity;
+  #updatedAt: Instant = -Infinity;
 
   constructor(options: SlurmRoleOptions) {
     this.#options = options;
     this.#controller = new ControllerRole(options);
-    this.#registration = new RegistrationWatch(options.patience);
+    this.#registration = new RegistrationWatch(options.timeoutScale);
+    this.#status = new SlurmStatus({ ...options, registration: this.#registration });
   }
 
-  /** What is reported of this machine; undefined before it is known. */
+  /** Undefined until it is known. */
   report(): SlurmNodeStatus | undefined {
-    return this.#report;
+    return this.#status.report;
   }
 
-  /** While it is so, time counts: rounds should come quickly. */
-  get isTakingOver(): boolean {
-    return this.#controller.isTakingOver(this.#wish?.controller);
+  /** The loops are independent, so that a slow action or query never delays fencing. Each round returns its next period. */
+  loops(): readonly LoopSpec[] {
+    const { kube, machine, state, selfChanged, readinessChanged } = this.#options;
+    const { host = anyOf(), slurmd = anyOf(), slurmctld = anyOf() } = machine.events ?? {};
+    const { holderChanged, slurmctldChanged } = this.#controller;
+    const desiredChanged = anyOf(
+      distinct(kube.changed, () => inputsOf(kube.seen())),
+      selfChanged,
+    );
+    const troubleChanged = distinct(state.changed, () =>
+      stateProblems(state.observe(), this.#desired?.controller?.lease),
+    );
+    const loop = (name: string, round: LoopSpec["round"], ...triggers: readonly Trigger[]): LoopSpec => ({
+      name,
+      everyMs: FENCING_MS,
+      round,
+      triggers,
+    });
+    return [
+      loop(
+        "slurm",
+        (signal) => this.reconcile(signal),
+        desiredChanged,
+        readinessChanged,
+        distinct(state.changed, () => phaseOf(state.observe())),
+        distinct(this.#updated.trigger, () => this.#registration.isPending && this.#updatedAt),
+        throttled(anyOf(host, slurmctldChanged, troubleChanged), RECHECK_MS),
+      ),
+      loop("slurm controller", (signal) => this.renew(signal), desiredChanged),
+      loop("slurm majority", (signal) => this.extendByMajority(signal), holderChanged),
+      loop("slurm state", (signal) => this.maintainReplica(signal), desiredChanged),
+      loop(
+        "slurm report",
+        (signal) => this.updateStatus(signal),
+        this.#reconciled.trigger,
+        slurmctldChanged,
+        distinct(kube.changed, () => activityOf(kube.seen())),
+        throttled(
+          anyOf(
+            state.changed,
+            noting(slurmd, () => this.#status.nodeChanged()),
+            noting(slurmctld, () => this.#status.controllerChanged()),
+          ),
+          1000,
+        ),
+      ),
+    ];
   }
 
-  /** One round: look at the API and the machine, and do what is to be done. */
-  async round(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    const { clock, self } = this.#options;
-    const seen = kube.seen();
-    if (!seen) return;
-    const wallTimeMs = clock.wallTime();
-    const waitingFor = this.#options.waitingFor?.() ?? [];
-    const known = [versionsOf(seen), this.#controller.progress(this.#wish?.controller), ...waitingFor].join();
-    const switchMs = this.#wish && switchInMs(this.#wish.keys, wallTimeMs);
-    const isNear = switchMs !== undefined && switchMs < SWITCH_MS;
-    const hasPassed = this.#awaitsSwitch && switchMs === undefined;
-    // Until slurmctld has ended and all is saved, nothing in the API tells how far that is.
-    const isLeaving = this.#controller.isLeaving(this.#wish?.controller);
-    const isDue = isNear || hasPassed || isLeaving || clock.now() - this.#playedAt >= LOOK_MS;
-    if (known === this.#known && !isDue) return;
-    await using quiet = new AsyncDisposableStack();
-    if (isNear) await this.#awaitSwitch(switchMs, quiet, signal);
-    this.#playedAt = clock.now();
-    const wish = wishOf(seen, await self(signal));
-    // What the API does not say changes nothing here; the controller's deadline comes all the same.
-    if (wish === undefined) return;
-    this.#wish = wish === NO_PART ? undefined : wish;
-    this.#awaitsSwitch =
-      this.#wish !== undefined && switchInMs(this.#wish.keys, clock.wallTime()) !== undefined;
-    const problems = await this.#playNode(waitingFor, signal);
-    await quiet.disposeAsync();
-    this.#problems = [...problems, ...(await this.#controller.play(kube, this.#wish, signal))];
-    this.#known = known;
-    this.#lookedAt ??= Number.NEGATIVE_INFINITY;
-    await this.#publishGpus(seen);
-  }
-
-  async #publishGpus(seen: SlurmSeen): Promise<void> {
-    await this.#options.machine.publishGpus?.(this.#wish ? jobGpusOf(seen, this.#wish.nodeName) : []);
-  }
-
-  /** Keeps this machine's copy of the controller's state. Call it often. */
-  async keepState(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    await this.#controller.keepState(kube.seen(), await this.#options.self(signal));
-  }
-
-  /** Renews the controller's Lease and lets slurmctld run for so long, where this machine holds it. Call it often. */
-  async vouch(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    const seen = kube.seen();
-    const wish = seen && wishOf(seen, await this.#options.self(signal));
-    // What the API does not say changes nothing here either: slurmctld goes on by what was heard last.
-    if (wish === undefined) return;
-    await this.#controller.vouch(kube, wish === NO_PART ? undefined : wish.controller, signal);
-  }
-
-  /** Call it when this process is asked to end, and nothing else runs here any more. */
-  bridge(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    return this.#controller.bridge(kube, signal);
-  }
-
-  /** Lets slurmctld go on without the API, for as long as a majority of the copies is for it. Call it often. */
-  goOn(signal: AbortSignal): Promise<void> {
-    return this.#controller.goOn(signal);
-  }
-
-  /**
-   * What it is like now, for the report. By itself, since SLURM may take its time to answer, or not answer at all: that is no news,
-   * and holds nothing up.
-   */
-  async look(signal: AbortSignal): Promise<void> {
-    const { machine, clock, self } = this.#options;
+  /** Reconciles keys, names, files, units and the controller. */
+  async reconcile(signal: AbortSignal): Promise<number> {
+    const { kube, machine, clock } = this.#options;
+    await using pause = new AsyncDisposableStack();
+    const untilSwitchMs = this.#switchInMs;
+    if (untilSwitchMs < SWITCH_MS) await this.#awaitSwitch(untilSwitchMs, pause, signal);
+    const objects = kube.seen();
+    const desired = await this.#compute(objects, signal);
+    // Incomplete objects change nothing here. The fencer enforces the controller's deadline regardless.
+    if (!objects || desired === undefined) return RESYNC_MS;
+    this.#desired = desired === NOT_A_MEMBER ? undefined : desired;
     const now = clock.now();
-    if (this.#lookedAt === undefined || now - this.#lookedAt < LOOK_MS) return;
-    this.#lookedAt = now;
-    this.#firstLookAt ??= now;
-    const observed = await machine.observe(signal);
-    const controller = await this.#controller.observe(signal);
-    const wish = this.#wish;
-    const isActive = wish !== undefined && observed.units["slurmd.service"] === "active";
-    if (!isActive) {
-      this.#registration.stopped();
-      [this.#silentSince, this.#view] = [undefined, undefined];
-    } else if (now - this.#viewedAt >= this.#viewMs) {
-      this.#viewedAt = now;
-      const sight = await machine.view((await self(signal)).name, signal);
-      this.#registration.note(sight, wish.controllerEpoch, now);
-      this.#note(sight, now);
+    // Triggered rounds do not postpone the resynchronization. Timers are not exact.
+    if (now >= this.#resyncAt - FENCING_MS) {
+      this.#resyncAt = now + RESYNC_MS;
+      machine.invalidate?.();
     }
-    if (!wish?.controller || controller.fencer?.state !== "running") this.#controllerView = undefined;
-    else if (now - this.#managedAt >= MANAGE_MS) await this.#manage(wish.controller, signal);
-    const seen = {
-      machine: observed,
-      controller,
-      wish,
-      problems: this.#problems,
-      ...(this.#view && { view: this.#view }),
-      controllerView: this.#controllerView,
-    };
-    const isSettling = this.#report === undefined && now - this.#firstLookAt < SETTLE_MS;
-    if (!isSettling || isReportWhole(seen)) this.#report = slurmReport(seen);
+    // The switch is an instant of the wall clock, which may be stepped.
+    const switchMs = this.#switchInMs;
+    const beforeSwitchMs =
+      switchMs === Infinity ? Infinity : Math.min(RECHECK_MS, switchMs - SWITCH_MS + FENCING_MS);
+    const node = await this.#reconcileNode(signal);
+    await pause.disposeAsync();
+    const controller = await this.#controller.reconcile(kube, this.#desired, signal);
+    this.#problems = [...node.problems, ...controller.problems];
+    this.#reconciled.notify();
+    await machine.publishGpus?.(this.#desired ? jobGpusOf(objects, this.#desired.nodeName) : []);
+    const isSettled = node.isSettled && controller.isSettled && !this.#registration.isPending;
+    const periodMs = this.#controller.isLeaving(this.#desired?.controller)
+      ? FENCING_MS
+      : isSettled
+        ? this.#resyncAt - now
+        : RECHECK_MS;
+    return Math.max(0, Math.min(periodMs, beforeSwitchMs));
+  }
+
+  /** Maintains the local replica of the controller's state. */
+  async maintainReplica(signal: AbortSignal): Promise<number> {
+    const { kube, self } = this.#options;
+    const node = await self(signal);
+    return (await this.#controller.maintainReplica(kube.seen(), node)) ? TAKEOVER_MS : RESYNC_MS;
+  }
+
+  /** Renews the controller's Lease and extends slurmctld's deadline, if this node holds the Lease. */
+  async renew(signal: AbortSignal): Promise<number> {
+    const { kube } = this.#options;
+    const desired = await this.#compute(kube.seen(), signal);
+    // With incomplete objects, the majority keeps extending the deadline under the last known state.
+    if (desired === undefined) return RESYNC_MS;
+    const controller = desired === NOT_A_MEMBER ? undefined : desired.controller;
+    await this.#controller.renew(kube, controller, signal);
+    if (!controller) return RESYNC_MS;
+    return this.#controller.isTakingOver(controller) ? TAKEOVER_MS : FENCING_MS;
+  }
+
+  /** Extends slurmctld's deadline through a majority of the replicas, which needs no API. */
+  async extendByMajority(signal: AbortSignal): Promise<number> {
+    await this.#controller.extendByMajority(signal);
+    return this.#controller.isHolder ? FENCING_MS : RESYNC_MS;
+  }
+
+  /** Keeps slurmctld running while node-agent restarts. Call it after the loops have ended. */
+  extendForRestart(signal: AbortSignal): Promise<void> {
+    return this.#controller.extendForRestart(this.#options.kube, signal);
+  }
+
+  /** Updates {@link report}. */
+  async updateStatus(signal: AbortSignal): Promise<number> {
+    const { kube, machine, clock } = this.#options;
+    const now = clock.now();
+    if (this.#problems === undefined) return RESYNC_MS;
+    if (now < this.#updatedAt + STATUS_MS) return this.#updatedAt + STATUS_MS - now;
+    this.#updatedAt = now;
+    const dueAt = await this.#status.update(
+      {
+        machine: await machine.observe(signal),
+        controller: await this.#controller.observe(signal),
+        objects: kube.seen(),
+        desired: this.#desired,
+        problems: this.#problems,
+      },
+      signal,
+    );
+    this.#updated.notify();
+    return Math.min(RESYNC_MS, dueAt - now);
+  }
+
+  /** Computes the desired state only when its inputs have changed, so that the fencing rounds parse nothing. */
+  async #compute(objects: SlurmObjects | undefined, signal: AbortSignal): Promise<Desired> {
+    if (!objects) return undefined;
+    const self = await this.#options.self(signal);
+    const inputs = [inputsOf(objects), self];
+    if (!this.#computed || !isDeepStrictEqual(inputs, this.#computed.inputs))
+      this.#computed = { inputs, desired: desiredSlurm(objects, self) };
+    return this.#computed.desired;
+  }
+
+  /** Infinity if no key switch is scheduled. */
+  get #switchInMs(): number {
+    return (this.#desired && switchInMs(this.#desired.keys, this.#options.clock.wallTime())) ?? Infinity;
   }
 
   /**
-   * Until another key signs: on the instant and not a look later. munge knows one key, so that what was signed before it and is read after
-   * it is refused, and SLURM does not say it again: of a job whose end is not believed it says for ever that it runs. Whoever connects
-   * signs once the connection stands, so for a moment nobody does.
+   * Waits until the exact time of the key switch. munge holds only one key, so a message that is signed before the switch and read
+   * after it is rejected. SLURM does not resend it: if a job's completion message is rejected, the job stays RUNNING forever.
+   * Clients sign only after they have connected, so new connections are paused briefly around the switch.
    */
-  async #awaitSwitch(switchMs: number, quiet: AsyncDisposableStack, signal: AbortSignal): Promise<void> {
+  async #awaitSwitch(switchMs: number, pause: AsyncDisposableStack, signal: AbortSignal): Promise<void> {
     const { machine, self, clock, logger } = this.#options;
     const switchAt = clock.now() + switchMs + 1;
-    const restMs = (): number => Math.max(0, switchAt - clock.now());
+    const remainingMs = (): number => Math.max(0, switchAt - clock.now());
     const { meshNetwork } = await self(signal);
-    if (this.#wish?.auth === "munge" && meshNetwork !== undefined) {
-      await delay(Math.max(0, restMs() - QUIET_MS.before), signal);
+    if (this.#desired?.auth === "munge" && meshNetwork !== undefined) {
+      await delay(Math.max(0, remainingMs() - PAUSE_MS.before), signal);
       try {
-        quiet.use(await machine.pauseMessages(meshNetwork));
-        quiet.defer(() => delay(QUIET_MS.after));
+        pause.use(await machine.pauseMessages(meshNetwork));
+        pause.defer(() => delay(PAUSE_MS.after));
       } catch (error) {
         logger.warn("cannot pause SLURM traffic for the key switch; messages may be lost", {
           error: describeError(error),
         });
       }
     }
-    await delay(restMs(), signal);
+    await delay(remainingMs(), signal);
   }
 
-  #note(sight: NodeSight, now: Instant): void {
-    this.#silentSince = sight === "silence" ? (this.#silentSince ?? now) : undefined;
-    const isSilentLong =
-      this.#silentSince !== undefined && now - this.#silentSince >= SILENCE_MS * this.#options.patience;
-    if (sight === "silence") this.#view = isSilentLong ? SILENT_VIEW : undefined;
-    else this.#view = sight === "unknown" ? UNKNOWN_VIEW : sight;
-  }
-
-  get #viewMs(): number {
-    const isKnown =
-      this.#view !== undefined && !this.#registration.isForgotten && this.#silentSince === undefined;
-    return isKnown ? VIEW_MS : LOOK_MS;
-  }
-
-  async #manage(wish: ControllerWish, signal: AbortSignal): Promise<void> {
-    const { machine, clock, logger } = this.#options;
-    this.#managedAt = clock.now();
-    try {
-      this.#controllerView = await machine.manage(wish, signal);
-    } catch (error) {
-      signal.throwIfAborted();
-      logger.warn("slurmctld is not responding", { error: describeError(error) });
-      // An outdated job usage would let the operator remove an environment that a new job needs.
-      const last = this.#controllerView;
-      this.#controllerView = last && { jobs: last.jobs, nodes: last.nodes, drains: last.drains };
-    }
-  }
-
-  async #playNode(waitingFor: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
-    const { machine, clock, logger } = this.#options;
+  async #reconcileNode(signal: AbortSignal): Promise<Outcome> {
+    const { machine, notReadyForJobs, clock, logger } = this.#options;
     const now = clock.now();
     const registration = this.#registration.due(now);
-    const observed = { ...(await machine.observe(signal)), registration, waitingFor };
-    const { actions, problems } = planSlurm(observed, this.#wish, clock.wallTime());
+    const observed = { ...(await machine.observe(signal)), registration, waitingFor: notReadyForJobs() };
+    const { actions, problems } = planSlurm(observed, this.#desired, clock.wallTime());
     this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
     if (registration) this.#registration.begun(registration, now);
     if (actions.some(({ kind }) => kind === "write-environment")) this.#registration.reconfigured();
@@ -269,27 +291,16 @@ export class SlurmRole {
         if (blocksNext(action)) break;
       }
     }
-    return [...problems, ...failures];
+    if (actions.length > 0) this.#status.nodeChanged();
+    return { problems: [...problems, ...failures], isSettled: actions.length === 0 };
   }
 }
 
-/** Tells whether anything changed in the API: versions, and never what is in the objects. */
-function versionsOf(seen: SlurmSeen): string {
-  const versionOf = (object: unknown): string =>
-    (object as { metadata?: { resourceVersion?: string } } | undefined)?.metadata?.resourceVersion ?? "";
-  // Renewals of the Lease are ours, and every few seconds.
-  const { holderIdentity = "", leaseTransitions = 0 } =
-    (seen.lease as { spec?: { holderIdentity?: string; leaseTransitions?: number } } | undefined)?.spec ?? {};
-  const release = JSON.stringify(
-    (seen.lease as { metadata?: { annotations?: unknown } } | undefined)?.metadata?.annotations ?? {},
-  );
-  return [
-    versionOf(seen.cluster),
-    versionOf(seen.config),
-    versionOf(seen.keys),
-    versionOf(seen.databaseLogin),
-    holderIdentity,
-    leaseTransitions,
-    release,
-  ].join();
+/** Calls `note` before each event of `source`. */
+function noting(source: Trigger, note: () => void): Trigger {
+  return (fire) =>
+    source(() => {
+      note();
+      fire();
+    });
 }

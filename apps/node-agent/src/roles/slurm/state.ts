@@ -1,4 +1,5 @@
 import type { SlurmLease } from "@cluster-os/api";
+import type { Trigger } from "@cluster-os/reconcile";
 import type { Nomination, ReplicationStatus } from "@cluster-os/replication";
 
 /** This machine's copy of what slurmctld saves, one among those on other machines. */
@@ -9,22 +10,24 @@ export type StateObserved =
       readonly kind: "open";
       readonly status: ReplicationStatus;
       /** Who is to keep copies, as it was told last. */
-      readonly wished: readonly string[];
+      readonly desiredReplicas: readonly string[];
     };
 
 export type StateAction =
   | { readonly kind: "open" }
   /** The set becomes this, one machine at a time. */
-  | { readonly kind: "wish-replicas"; readonly replicas: readonly string[] };
+  | { readonly kind: "set-replicas"; readonly replicas: readonly string[] };
 
 /** What runs and keeps the copy. What it does is observed; nothing here waits for other machines but `save`. */
 export interface SlurmState extends AsyncDisposable {
   observe(): StateObserved;
+  /** Fires when the result of `observe` changes, except for the mere extension of `heldUntil`. */
+  readonly changed: Trigger;
   /** Answers others from now on, at this machine's mesh address. */
   open(self: { readonly name: string; readonly address: string }): Promise<void>;
   /** Begins to take over: a majority's promise, the newest copy, and that copy in slurmctld's directory. */
   lead(nomination: Nomination): void;
-  wishReplicas(replicas: readonly string[]): void;
+  setReplicas(replicas: readonly string[]): void;
   /** Resolves when all that lies in slurmctld's directory is on a majority's disks. */
   save(signal: AbortSignal): Promise<void>;
   /** slurmctld has ended here: nobody need wait for what was promised to this machine. Before it begins again, `lead` once more. */
@@ -46,8 +49,8 @@ export function planState(
   }
   // Only its own holder's word, and none that would leave the holder out.
   if (lease?.holder !== self || !lease.replicas.includes(self)) return undefined;
-  if (state.wished.join() === lease.replicas.join()) return undefined;
-  return { kind: "wish-replicas", replicas: lease.replicas };
+  if (state.desiredReplicas.join() === lease.replicas.join()) return undefined;
+  return { kind: "set-replicas", replicas: lease.replicas };
 }
 
 /** What this machine is to its copy, in the epoch whose Lease it holds. */
@@ -72,6 +75,14 @@ export function standingIn(epoch: number, state: StateObserved): Standing {
     return role.kind === "leader" ? "leads" : "takes-over";
   // An epoch has one leader, and it is the holder's: so nobody else has written this copy.
   return report.position?.epoch === epoch ? "led" : "follows";
+}
+
+/** The part of the replica's state that decides the next step of a takeover or a release. */
+export function phaseOf(state: StateObserved): unknown {
+  if (state.kind === "closed") return undefined;
+  const { role, report, heldUntil, isReleased } = state.status;
+  const epoch = role.kind === "follower" ? undefined : role.epoch;
+  return [role.kind, epoch, report.promised, report.position?.epoch, heldUntil !== undefined, isReleased];
 }
 
 /** How much of the newest copy has yet to be fetched and put in place; undefined while that is not under way. */

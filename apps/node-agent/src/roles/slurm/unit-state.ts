@@ -1,7 +1,6 @@
-/** systemd's words, as far as they matter here. */
-export type UnitState = "active" | "activating" | "deactivating" | "inactive" | "failed";
+import type { UnitState } from "@cluster-os/host";
 
-/** It runs, or is about to. */
+/** Whether a unit runs or is starting. */
 export function isUp(state: UnitState): boolean {
   return state === "active" || state === "activating";
 }

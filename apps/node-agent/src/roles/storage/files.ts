@@ -11,6 +11,8 @@ import {
   StorageNodeStatus,
   StorageRecovery,
 } from "@cluster-os/api";
+import { fileChanged } from "@cluster-os/host";
+import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 
 const PRIVATE = { mode: 0o600 };
@@ -27,6 +29,10 @@ export class StorageFiles {
 
   constructor(root = "/") {
     this.#root = root;
+  }
+
+  changed(...paths: readonly string[]): Trigger {
+    return anyOf(...paths.map((path) => fileChanged(this.#path(path))));
   }
 
   readDesired(): Promise<StorageNodeSpec | undefined> {

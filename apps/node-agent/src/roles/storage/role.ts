@@ -1,8 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   DIRECTORIES_CONFIG_MAP,
+  DIRECTORIES_FILE,
   DIRECTORIES_KEY,
   readStorageSecret,
+  SHARED_HOME_FILE,
+  STORAGE_DESIRED_PATH,
+  STORAGE_MONITOR_KEY_PATH,
+  STORAGE_REPORT_PATH,
   storageNodeSecretName,
   StorageNodeSpec,
   StorageRecovery,
@@ -11,14 +16,20 @@ import {
   type StorageNodeStatus,
 } from "@cluster-os/api";
 import { RESOURCES, type ConfigMap, type Secret } from "@cluster-os/kube";
+import { distinct, Notifier } from "@cluster-os/reconcile";
+import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { Instant } from "@cluster-os/std";
 import { mayReplaceDesired, mountedCondition, nextPublished, type Published } from "@cluster-os/storage";
-import type { NodeRole, RoleCondition, RoleContext, RoleLoop, RoleStatus, Watched } from "../role.ts";
+import { parsedOnce } from "../parsed.ts";
+import type { NodeRole, RoleCondition, RoleContext, RoleStatus, Watched } from "../role.ts";
 import type { ReportFile, StorageFiles } from "./files.ts";
 
-const ROUND_MS = 1000;
-/** storage-agent replaces its report at least every ten seconds. */
+/** storage-agent replaces its report at least every 15 seconds. */
 const STALE_MS = 60_000;
+/** How often a report about the whole cluster is offered again while it is held back. */
+const REPUBLISH_MS = 5000;
+
+const readSpec = parsedOnce((secret: Secret) => readStorageSecret(secret, StorageNodeSpec));
 
 interface Watches {
   readonly desired: Watched<Secret | undefined>;
@@ -35,8 +46,13 @@ export class StorageRole implements NodeRole {
   readonly #context: RoleContext;
   readonly #files: StorageFiles;
   #watches: Watches | undefined;
+  /** The watches start in the first round, because their names depend on the node's. */
+  readonly #apiChanges = new Notifier();
+  readonly #reports = new Notifier();
+  /** The file system whose data is on this node, according to the last report. */
+  #dataFsid: string | undefined;
   /** When the report last changed, by the monotonic clock, so that a step of the wall clock does not age it. */
-  #heard: { readonly modifiedAt: number | undefined; readonly at: Instant } | undefined;
+  #lastChange: { readonly modifiedAt: number | undefined; readonly at: Instant } | undefined;
   #published: Published | undefined;
   #conditions: readonly RoleCondition[] | undefined;
 
@@ -45,11 +61,25 @@ export class StorageRole implements NodeRole {
     this.#files = files;
   }
 
-  loops(): readonly RoleLoop[] {
+  loops(): readonly LoopSpec[] {
+    const files = this.#files;
+    const sources = [this.#apiChanges.trigger, distinct(this.#reports.trigger, () => this.#dataFsid)];
     return [
-      { name: "storage-desired", everyMs: ROUND_MS, round: (signal) => this.#copyDesired(signal) },
-      { name: "storage-report", everyMs: ROUND_MS, round: () => this.#readReport() },
-      { name: "storage-recovery", everyMs: ROUND_MS, round: (signal) => this.#answerRecovery(signal) },
+      {
+        name: "storage-desired",
+        triggers: [...sources, files.changed(STORAGE_DESIRED_PATH, DIRECTORIES_FILE)],
+        round: (signal) => this.#copyDesired(signal),
+      },
+      {
+        name: "storage-report",
+        triggers: [files.changed(STORAGE_REPORT_PATH, STORAGE_DESIRED_PATH, SHARED_HOME_FILE)],
+        round: () => this.#readReport(),
+      },
+      {
+        name: "storage-recovery",
+        triggers: [...sources, files.changed(STORAGE_DESIRED_PATH, STORAGE_MONITOR_KEY_PATH)],
+        round: (signal) => this.#answerRecovery(signal),
+      },
     ];
   }
 
@@ -71,7 +101,7 @@ export class StorageRole implements NodeRole {
     if (directories !== undefined) await this.#files.writeDirectories(directories);
     const secret = watches.desired.value;
     if (!secret) return;
-    const next = readStorageSecret(secret, StorageNodeSpec);
+    const next = readSpec(secret);
     if (!next)
       throw new Error(
         `Secret ${secret.metadata.name} is damaged or from a newer version; keeping the local copy`,
@@ -87,16 +117,21 @@ export class StorageRole implements NodeRole {
     });
   }
 
-  async #readReport(): Promise<void> {
+  /** A report that grows stale causes no event, so this returns the time until it does. */
+  async #readReport(): Promise<number> {
     const file = await this.#files.readReport();
     const desired = await this.#files.readDesired();
     const hasSwitched = await this.#files.hasSwitchedHome();
     const report = file?.status;
-    const isStale = this.#isStale(file);
+    this.#dataFsid = report?.fsid;
+    this.#reports.notify();
+    const freshMs = this.#freshMs(file);
+    const isStale = freshMs < 0;
+    const nextMs = isStale ? RESYNC_MS : Math.min(RESYNC_MS, freshMs + 1);
     const isEnabled = desired?.disabled !== true;
     this.#conditions = isEnabled ? [mountedCondition({ report, isStale, hasSwitched })] : [];
     // A status without `fsid` says that the node has no data, so there is none before the first report.
-    if (!report && !isStale) return;
+    if (!report && !isStale) return nextMs;
     const { cluster, directories, ...own }: StorageNodeStatus = report ?? { mount: { state: "Starting" } };
     const speaksForCluster = !isStale && own.fsid === desired?.fsid;
     const status = {
@@ -106,18 +141,21 @@ export class StorageRole implements NodeRole {
       ...(desired && { desired: { fsid: desired.fsid, revision: desired.revision ?? 0 } }),
     };
     this.#published = nextPublished(this.#published, status, this.#context.clock.now());
+    const isHeldBack = !isDeepStrictEqual(this.#published.status, status);
+    return isHeldBack && (status.cluster ?? status.directories) ? Math.min(nextMs, REPUBLISH_MS) : nextMs;
   }
 
-  #isStale(file: ReportFile | undefined): boolean {
-    const { clock, patience } = this.#context;
+  /** For how much longer the report counts as current. Negative once it is stale. */
+  #freshMs(file: ReportFile | undefined): number {
+    const { clock, timeoutScale } = this.#context;
     const modifiedAt = file?.modifiedAt;
-    if (!this.#heard) {
+    if (!this.#lastChange) {
       const ageMs = modifiedAt === undefined ? 0 : Math.max(0, clock.wallTime() - modifiedAt);
-      this.#heard = { modifiedAt, at: clock.now() - ageMs };
-    } else if (modifiedAt !== undefined && modifiedAt !== this.#heard.modifiedAt) {
-      this.#heard = { modifiedAt, at: clock.now() };
+      this.#lastChange = { modifiedAt, at: clock.now() - ageMs };
+    } else if (modifiedAt !== undefined && modifiedAt !== this.#lastChange.modifiedAt) {
+      this.#lastChange = { modifiedAt, at: clock.now() };
     }
-    return clock.now() - this.#heard.at > STALE_MS * patience;
+    return this.#lastChange.at + STALE_MS * timeoutScale - clock.now();
   }
 
   async #answerRecovery(signal: AbortSignal): Promise<void> {
@@ -136,11 +174,13 @@ export class StorageRole implements NodeRole {
   async #watch(signal: AbortSignal): Promise<Watches> {
     if (this.#watches) return this.#watches;
     const { name } = await this.#context.self(signal);
-    this.#watches ??= {
+    if (this.#watches) return this.#watches;
+    const watches = {
       desired: this.#context.watch(RESOURCES.secret, storageNodeSecretName(name)),
       recovery: this.#context.watch(RESOURCES.secret, storageRecoverySecretName(name)),
       directories: this.#context.watch(RESOURCES.configMap, DIRECTORIES_CONFIG_MAP),
     };
-    return this.#watches;
+    for (const { changed } of Object.values(watches)) changed(this.#apiChanges.notify);
+    return (this.#watches = watches);
   }
 }

@@ -17,11 +17,20 @@ export class Authority implements Disposable {
 
   issue(node: string, organization: string = AGENTS_GROUP): Credentials {
     const subject = `/O=${organization}/CN=${agentUser(node)}`;
-    writeFileSync(join(this.#folder, "extensions"), "extendedKeyUsage = clientAuth\n");
     this.#openssl(["req", "-new", ...NEW_KEY, "-keyout", "key", "-out", "csr", "-subj", subject]);
+    return {
+      keyPem: this.#read("key"),
+      certificatePem: this.sign(this.#read("csr")),
+      caPem: this.#read("ca.crt"),
+    };
+  }
+
+  sign(csrPem: string): string {
+    writeFileSync(join(this.#folder, "csr"), csrPem);
+    writeFileSync(join(this.#folder, "extensions"), "extendedKeyUsage = clientAuth\n");
     const ca = ["-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial", "-days", "1"];
     this.#openssl(["x509", "-req", "-in", "csr", ...ca, "-extfile", "extensions", "-out", "crt"]);
-    return { keyPem: this.#read("key"), certificatePem: this.#read("crt"), caPem: this.#read("ca.crt") };
+    return this.#read("crt");
   }
 
   [Symbol.dispose](): void {

@@ -2,9 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { SlurmLease } from "@cluster-os/api";
+import type { SlurmConfig, SlurmLease } from "@cluster-os/api";
+import { Notifier } from "@cluster-os/reconcile";
 import { waitFor } from "@cluster-os/std/drivers";
-import type { Renewal } from "../../../src/roles/slurm/controller-role.ts";
+import type { Renewal } from "../../../src/roles/slurm/objects.ts";
 import { configOf, lease, seen } from "../fixtures.ts";
 import { Authority } from "./authority.ts";
 import { Machine } from "./machine.ts";
@@ -15,16 +16,35 @@ const PATIENCE_MS = 40_000;
 export class Cluster implements AsyncDisposable {
   readonly machines: ReadonlyMap<string, Machine>;
   readonly #folder: string;
-  lease: SlurmLease;
-  /** What is wished for. */
-  config = configOf("ClusterName=cluster\n");
+  readonly #changes = new Notifier();
+  #lease: SlurmLease;
+  #config = configOf("ClusterName=cluster\n");
   /** The API takes no writes, and tells nothing new. */
   isApiAway = false;
 
   constructor(folder: string, machines: ReadonlyMap<string, Machine>) {
     this.#folder = folder;
     this.machines = machines;
-    this.lease = lease({ epoch: 1, replicas: [...machines.keys()], mayFound: true });
+    this.#lease = lease({ epoch: 1, replicas: [...machines.keys()], mayFound: true });
+  }
+
+  get lease(): SlurmLease {
+    return this.#lease;
+  }
+
+  set lease(next: SlurmLease) {
+    this.#lease = next;
+    this.#changes.notify();
+  }
+
+  /** The desired configuration. */
+  get config(): SlurmConfig {
+    return this.#config;
+  }
+
+  set config(next: SlurmConfig) {
+    this.#config = next;
+    this.#changes.notify();
   }
 
   /** `kept` of the machines keep copies; the first one is the controller. */
@@ -89,6 +109,7 @@ export class Cluster implements AsyncDisposable {
     const settings = { cpus: 2, memoryMib: 1000, features: [] };
     const nodes = Object.fromEntries([...this.machines.keys()].map((one) => [one, settings]));
     return {
+      changed: this.#changes.trigger,
       seen: () => seen({ lease: this.lease, config: { ...this.config, nodes } }),
       renewController: async ({ leaseSeconds }: Renewal): Promise<void> => {
         if (this.isApiAway) throw new Error("connection refused");

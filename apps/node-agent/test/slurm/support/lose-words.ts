@@ -60,16 +60,16 @@ async function startSlurmctld(): Promise<void> {
 }
 
 /** One round of node-agent. Resolves with whether there was something to do. */
-async function round(wish: SlurmConfig): Promise<boolean> {
+async function round(desired: SlurmConfig): Promise<boolean> {
   const state = pid === 0 ? "waiting" : "running";
   const observed = { ...(await observeConfiguration()), fencer: fencer({ pid, state }) };
-  const [action] = planConfig(observed, wish, "leads");
+  const [action] = planConfig(observed, desired, "leads");
   if (action) await machine.actController(action, signal);
   return action !== undefined;
 }
 
-async function settle(wish: SlurmConfig): Promise<void> {
-  while (await round(wish)) signal.throwIfAborted();
+async function settle(desired: SlurmConfig): Promise<void> {
+  while (await round(desired)) signal.throwIfAborted();
 }
 
 async function losing(what: "reconfigure" | "signal", act: () => Promise<unknown>): Promise<void> {

@@ -2,16 +2,19 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Credentials } from "@cluster-os/replication/drivers";
 import { bootTimeMs, type FencerStatus } from "@cluster-os/fencer";
+import { repeat } from "@cluster-os/reconcile/drivers";
 import { parseConfigRecord, type ConfigRecord } from "@cluster-os/slurm";
-import { describeError, silentLogger } from "@cluster-os/std";
-import { delay, systemClock } from "@cluster-os/std/drivers";
+import { silentLogger } from "@cluster-os/std";
+import { systemClock, systemRng } from "@cluster-os/std/drivers";
 import { SLURM_PATHS } from "../../../src/roles/slurm/drivers/files.ts";
 import { ReplicatedState } from "../../../src/roles/slurm/drivers/state.ts";
 import type { ConfigFiles } from "../../../src/roles/slurm/configuration.ts";
 import { tokenKeyDigest } from "../../../src/roles/slurm/controller.ts";
-import type { MachineAction, SlurmKube } from "../../../src/roles/slurm/controller-role.ts";
+import type { MachineAction } from "../../../src/roles/slurm/controller-role.ts";
+import type { SlurmKube } from "../../../src/roles/slurm/objects.ts";
 import type { SlurmObserved } from "../../../src/roles/slurm/plan.ts";
 import { SlurmRole, type SlurmMachine } from "../../../src/roles/slurm/role.ts";
+import { NEVER } from "../../triggers.ts";
 import { fencer, RUNNING } from "../fixtures.ts";
 import { Slurmctld } from "./slurmctld.ts";
 
@@ -40,7 +43,7 @@ export class Machine implements SlurmMachine {
   readonly acts: string[] = [];
   slurmctld: Slurmctld | undefined;
   agent: Agent | undefined;
-  /** slurmctld's: until when somebody vouched for it. */
+  /** slurmctld's: until when its deadline was extended. */
   deadlineMs = 0;
   readonly #options: MachineOptions;
   #fencer: FencerStatus | undefined;
@@ -99,6 +102,9 @@ export class Machine implements SlurmMachine {
       tokenKeyDigest: this.#tokenKeyDigest,
     };
   }
+  observeFencing() {
+    return this.observeController();
+  }
   async actController(action: MachineAction) {
     this.acts.push(action.kind);
     if (action.kind === "apply-config" && action.config.files["slurm.conf"]?.includes("nonsense")) {
@@ -148,13 +154,12 @@ export class Machine implements SlurmMachine {
   }
 }
 
-/** node-agent, as far as SLURM goes, at a quicker pace. */
+/** The SLURM role with its own loops and triggers. */
 export class Agent implements AsyncDisposable {
   readonly state: ReplicatedState;
   readonly role: SlurmRole;
-  readonly troubles = new Set<string>();
   readonly #ending = new AbortController();
-  readonly #loop: Promise<void>;
+  readonly #loop: Promise<unknown>;
 
   constructor(machine: Machine, options: MachineOptions) {
     const { name, address, port, credentials, meshAddressOf, kubeOf } = options;
@@ -164,29 +169,23 @@ export class Agent implements AsyncDisposable {
     const surroundings = { ...shared, credentials: () => credentials, meshAddressOf };
     this.state = new ReplicatedState({ ...surroundings, directory, store, port, owner, holdMs: HOLD_MS });
     const self = async () => ({ name, address });
-    this.role = new SlurmRole({ ...shared, machine, state: this.state, self, patience: 1 });
-    this.#loop = this.#run(kubeOf(name));
+    const node = {
+      self,
+      selfChanged: NEVER,
+      notReadyForJobs: () => [],
+      readinessChanged: NEVER,
+      timeoutScale: 1,
+    };
+    this.role = new SlurmRole({ ...shared, ...node, kube: kubeOf(name), machine, state: this.state });
+    const loops = this.role
+      .loops()
+      .map((loop) => repeat({ ...loop, ...shared, rng: systemRng }, this.#ending.signal));
+    this.#loop = Promise.all(loops);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ending.abort();
     await this.#loop;
     await this.state[Symbol.asyncDispose]();
-  }
-
-  async #run(kube: SlurmKube): Promise<void> {
-    const { signal } = this.#ending;
-    while (!signal.aborted) {
-      try {
-        await this.role.keepState(kube, signal);
-        await this.role.round(kube, signal);
-        await this.role.goOn(signal);
-        await this.role.vouch(kube, signal);
-        await this.role.look(signal);
-      } catch (error) {
-        this.troubles.add(describeError(error));
-      }
-      await delay(20, signal).catch(() => undefined);
-    }
   }
 }

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { execa } from "execa";
+import { runProgram } from "@cluster-os/host";
 import {
   ACCOUNTS_GROUP,
   ADMINS_GROUP,
@@ -41,10 +41,10 @@ export async function readAccounts(): Promise<ObservedAccounts> {
 }
 
 /** Changes an account with the programs of the package passwd. None of these calls touches a home directory. */
-export async function changeAccount(action: AccountAction, timeout: number): Promise<void> {
+export async function changeAccount(action: AccountAction, timeoutMs: number): Promise<void> {
   const { name } = action;
   const run = async (program: string, ...args: readonly string[]): Promise<void> => {
-    await execa(program, args, { timeout });
+    await runProgram(program, args, { timeoutMs });
   };
   switch (action.kind) {
     case "add-account": {
@@ -62,7 +62,10 @@ export async function changeAccount(action: AccountAction, timeout: number): Pro
     case "set-ssh-keys":
       return writeSshKeys(name, action.sshKeys);
     case "set-password":
-      await execa("chpasswd", ["--encrypted"], { timeout, input: `${name}:${action.passwordHash ?? "!"}\n` });
+      await runProgram("chpasswd", ["--encrypted"], {
+        timeoutMs,
+        input: `${name}:${action.passwordHash ?? "!"}\n`,
+      });
       return;
     case "grant-admin":
       await run("groupadd", "--force", "--system", ADMINS_GROUP);

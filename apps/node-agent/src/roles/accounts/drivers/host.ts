@@ -1,11 +1,12 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { execa } from "execa";
 import { AccountList, HOME_SWITCH_FILE, parseSecretJson, SHARED_HOME_FILE } from "@cluster-os/api";
+import { directoryChanged, fileChanged, systemUnits } from "@cluster-os/host";
+import { anyOf } from "@cluster-os/reconcile";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { AccountsHost } from "../role.ts";
 import { changeAccount, readAccounts } from "./accounts.ts";
-import { writeRootKeys } from "./ssh-keys.ts";
+import { sshKeysChanged, writeRootKeys } from "./ssh-keys.ts";
 
 const SAVED_LIST_FILE = "/var/lib/cluster-os-accounts/accounts.json";
 /** Written by the homes unit. */
@@ -13,16 +14,22 @@ const LOCAL_FILES_RECORD = "/var/lib/cluster-os-accounts/has-local-files";
 const HOMES_UNIT = "cluster-os-homes.service";
 const TIMEOUT_MS = 30_000;
 
-export function systemHost(patience: number): AccountsHost {
-  const timeout = TIMEOUT_MS * patience;
+export function systemHost(timeoutScale: number): AccountsHost {
+  const timeoutMs = TIMEOUT_MS * timeoutScale;
   return {
+    changed: anyOf(
+      directoryChanged("/etc", (name) => ["passwd", "group", "shadow"].includes(name)),
+      sshKeysChanged,
+      fileChanged(HOME_SWITCH_FILE),
+      fileChanged(SHARED_HOME_FILE),
+    ),
     observe: readAccounts,
-    act: (action) => changeAccount(action, timeout),
+    act: (action) => changeAccount(action, timeoutMs),
     writeRootKeys,
-    async createHomes(cancelSignal) {
+    async createHomes(signal) {
       if (await exists(SHARED_HOME_FILE)) return true;
       if (await exists(HOME_SWITCH_FILE)) return false;
-      await execa("systemctl", ["restart", HOMES_UNIT], { timeout, cancelSignal });
+      await systemUnits.command("restart", HOMES_UNIT, { timeoutMs, signal });
       return !(await exists(HOME_SWITCH_FILE));
     },
     hasLocalFiles: () => exists(LOCAL_FILES_RECORD),

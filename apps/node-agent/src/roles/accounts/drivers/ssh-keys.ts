@@ -1,10 +1,17 @@
 /** The key files that /etc/ssh/sshd_config.d/60-cluster-os-users.conf names. Only root can write them. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { directoryChanged, fileChanged } from "@cluster-os/host";
+import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 
 const USER_KEYS_DIRECTORY = "/etc/ssh/authorized_keys.d";
 const ROOT_KEYS_FILE = "/etc/ssh/cluster-os-admin-keys";
+
+export const sshKeysChanged: Trigger = anyOf(
+  directoryChanged(USER_KEYS_DIRECTORY),
+  fileChanged(ROOT_KEYS_FILE),
+);
 
 export async function readSshKeys(user: string): Promise<readonly string[]> {
   const text = (await readFileIfExists(join(USER_KEYS_DIRECTORY, user)))?.toString("utf8") ?? "";

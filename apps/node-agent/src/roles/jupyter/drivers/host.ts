@@ -2,19 +2,32 @@ import { mkdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { FRONT_DOOR_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
+import { fileChanged, systemUnits } from "@cluster-os/host";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { actUnit, mainPid, unitStates } from "../../slurm/drivers/units.ts";
-import type { JupyterHost } from "../host.ts";
+import type { DoorUnit, JupyterHost } from "../host.ts";
 
 /** The local port of a socket in the state LISTEN, in /proc/net/tcp. */
 const LISTENER = /^\s*\d+: [0-9A-F]+:([0-9A-F]{4}) \S+ 0A /gm;
 
+const UNIT_TIMEOUT_MS = 30_000;
+
 export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
+  /** By unit and invocation ID. A query starts a process, and the main process stays the same within one invocation. */
+  let main: { readonly run: string; readonly pid: string } | undefined;
+  const processTitle = async (unit: DoorUnit, signal: AbortSignal): Promise<string> => {
+    const run = `${unit} ${systemUnits.invocation(unit)}`;
+    const pid =
+      main?.run === run ? main.pid : (await systemUnits.properties(unit, ["MainPID"], signal)).MainPID;
+    const title = await readText(`/proc/${pid}/cmdline`);
+    main = title ? { run, pid } : undefined;
+    return title ?? "";
+  };
   return {
-    unitState: async (unit, signal) => (await unitStates([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
-    actUnit: (verb, unit, signal) => actUnit(verb, unit, signal, true),
-    processTitle: async (unit, signal) =>
-      (await readText(`/proc/${await mainPid(unit, signal)}/cmdline`)) ?? "",
+    unitChanged: (unit) => systemUnits.changed(unit),
+    fileChanged: (name) => fileChanged(join(directory, name)),
+    unitState: async (unit, signal) => (await systemUnits.states([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
+    actUnit: (verb, unit, signal) => systemUnits.command(verb, unit, { signal, timeoutMs: UNIT_TIMEOUT_MS }),
+    processTitle,
     listeningPorts,
     answers,
     read: (name) => readText(join(directory, name)),

@@ -4,8 +4,9 @@ import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import type { LanAddress } from "@cluster-os/api";
 import { readGpus, readLinks } from "@cluster-os/hardware";
-import { delay, readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { execa } from "execa";
+import { fileChanged, runProgram, tryProgram } from "@cluster-os/host";
+import type { Trigger } from "@cluster-os/reconcile";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { DiskFacts, Gpu } from "./health.ts";
 
 export interface Lan extends LanAddress {
@@ -28,6 +29,10 @@ export class CheckedHost {
     this.#root = root;
   }
 
+  changed(path: string): Trigger {
+    return fileChanged(join(this.#root, path));
+  }
+
   async read(path: string): Promise<string | undefined> {
     return (await readFileIfExists(join(this.#root, path)))?.toString("utf8");
   }
@@ -39,8 +44,8 @@ export class CheckedHost {
 
   /** The output of a SLURM command, with times in Unix seconds. */
   async slurm(program: "squeue" | "scontrol", args: readonly string[], signal: AbortSignal): Promise<string> {
-    const options = { timeout: SLURM_MS, cancelSignal: signal, env: { SLURM_TIME_FORMAT: "%s" } };
-    return (await execa(join(this.#root, "usr/bin", program), args, options)).stdout;
+    const options = { timeoutMs: SLURM_MS, signal, env: { SLURM_TIME_FORMAT: "%s" } };
+    return runProgram(join(this.#root, "usr/bin", program), args, options);
   }
 
   /** Throws if the directory is not writable, as after a disk error. */
@@ -68,13 +73,12 @@ export class CheckedHost {
     if (this.#queried.has(address)) return hangs;
     this.#queried.add(address);
     const args = [`--id=${address}`, "--query-gpu=temperature.gpu", "--format=csv,noheader"];
-    const ended = new AbortController();
-    const query = execa(program, args, { reject: false, timeout: NVIDIA_SMI_MS, cancelSignal: signal });
-    const result = await Promise.race([
-      query.finally(() => this.#queried.delete(address)),
-      delay(NVIDIA_SMI_MS, AbortSignal.any([signal, ended.signal])).then(() => undefined),
-    ]).finally(() => ended.abort());
-    if (result?.exitCode === undefined) return hangs;
+    const onExit = (): void => void this.#queried.delete(address);
+    const result = await tryProgram(program, args, { timeoutMs: NVIDIA_SMI_MS, signal, onExit }).catch(
+      () => undefined,
+    );
+    signal.throwIfAborted();
+    if (!result) return hangs;
     if (/requires reset|is lost/i.test(result.stdout)) return "needs a reset";
     return HARMLESS_EXIT_CODES.includes(result.exitCode)
       ? undefined

@@ -1,6 +1,6 @@
 import { readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { execa } from "execa";
+import { runProgram } from "@cluster-os/host";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { COMPLETIONS, isPartOpen, planCompletions } from "../completions.ts";
 import { SLURM_PATHS } from "./files.ts";
@@ -22,9 +22,9 @@ export async function keepCompletions(signal: AbortSignal): Promise<void> {
   // slurmctld(8): it opens its logs anew. Until then it goes on in the part that was put aside. Only its own
   // user may tell it.
   const asSlurm = ["--reuid=slurm", "--regid=slurm", "--clear-groups"];
-  await execa("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {
-    cancelSignal: signal,
-    timeout: TIMEOUT_MS,
+  await runProgram("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {
+    signal,
+    timeoutMs: TIMEOUT_MS,
   });
   for (const name of plan?.remove ?? []) await rm(join(folder, name), { force: true });
 }

@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import { execa } from "execa";
+import { tryProgram } from "@cluster-os/host";
 import {
   hashOfFiles,
   parseConfigRecord,
@@ -9,6 +9,7 @@ import {
   trialFiles,
   type ConfigRecord,
 } from "@cluster-os/slurm";
+import { describeError } from "@cluster-os/std";
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { judgeReload, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
 import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
@@ -130,20 +131,16 @@ async function refusalIn(files: ConfigFiles["files"], signal: AbortSignal): Prom
 
 async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
   await writeTexts(SLURM_PATHS.candidate, trialFiles(files));
-  const { exitCode, timedOut, stderr } = await execa(TRIAL_PROGRAM, [SLURM_PATHS.candidate], {
-    reject: false,
-    stdout: "ignore",
-    timeout: TRIAL_MS,
-    cancelSignal: signal,
-    // The first process of its namespace hears nothing softer.
-    killSignal: "SIGKILL",
-    env: signerEnvironment(signerOf(files)),
-  });
-  signal.throwIfAborted();
+  const options = { timeoutMs: TRIAL_MS, signal, env: signerEnvironment(signerOf(files)) };
+  const { exitCode, stderr } = await tryProgram(TRIAL_PROGRAM, [SLURM_PATHS.candidate], options).catch(
+    (error: unknown) => {
+      signal.throwIfAborted();
+      return { exitCode: undefined, stderr: describeError(error) };
+    },
+  );
   if (exitCode === 0) return undefined;
   if (exitCode === REFUSED) return refusalOf(stderr);
-  const why = timedOut ? `no response within ${TRIAL_MS / 1000} s` : stderr.slice(-1024);
-  throw new Error(`cannot validate the configuration, will retry: ${why}`);
+  throw new Error(`cannot validate the configuration, will retry: ${stderr.slice(-1024)}`);
 }
 
 /** Whether the slurmctld that runs takes over what lies there now; false where it ended over it. Throws where that is not known yet. */

@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { execa } from "execa";
+import { runProgram, systemUnits } from "@cluster-os/host";
 import {
   DrainRecovery,
   JOB_IDS_ARGUMENTS,
@@ -20,13 +20,22 @@ import { describeError, type Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { EnvironmentFiles } from "../../environments/files.ts";
 import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
-import type { ControllerView, JobUsage } from "../report.ts";
-import type { NodeSight } from "../node-sight.ts";
-import type { ControllerWish } from "../wish.ts";
+import type { FencingObserved } from "../fencing.ts";
+import type { JobUsage } from "../report.ts";
+import type { ManageResult } from "../status.ts";
+import { isIdle, type NodeSight } from "../node-sight.ts";
+import type { DesiredController } from "../desired.ts";
 import { keepCompletions } from "./completions.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { DATABASE_UNIT, observeDatabase, reloadDatabaseKeys } from "./database.ts";
-import { readSecret, readTokenKeyDigest, SLURM_PATHS, writeSecret, writeTokenKeyDigest } from "./files.ts";
+import {
+  readHash,
+  readSecret,
+  readTokenKeyDigest,
+  SLURM_PATHS,
+  writeSecret,
+  writeTokenKeyDigest,
+} from "./files.ts";
 import { JobUsageReader } from "./job-usage.ts";
 import { readMailSettings } from "./mail.ts";
 import {
@@ -39,10 +48,9 @@ import {
 } from "./programs.ts";
 import type { RegisteredNodes } from "./registered.ts";
 import { REST_UNIT, restAddress } from "./rest.ts";
-import { unitStates } from "./units.ts";
 
 export async function observeController(signal: AbortSignal): Promise<Omit<ControllerObserved, "state">> {
-  const units = await unitStates([CONTROLLER_UNIT, REST_UNIT, DATABASE_UNIT], signal);
+  const units = await systemUnits.states([CONTROLLER_UNIT, REST_UNIT, DATABASE_UNIT], signal);
   const { [CONTROLLER_UNIT]: unit, [REST_UNIT]: rest, [DATABASE_UNIT]: database } = units;
   const status = unit === "inactive" ? undefined : await fencer.status(signal).catch(() => undefined);
   return {
@@ -53,6 +61,13 @@ export async function observeController(signal: AbortSignal): Promise<Omit<Contr
     rest: { unit: rest, address: await restAddress() },
     database: { unit: database, ...(await observeDatabase()) },
     mail: await readMailSettings(),
+  };
+}
+
+export async function observeFencing(signal: AbortSignal): Promise<Omit<FencingObserved, "state">> {
+  return {
+    fencer: await fencer.status(signal).catch(() => undefined),
+    configHash: await readHash(SLURM_PATHS.controller),
   };
 }
 
@@ -85,7 +100,7 @@ export async function haveSecretsRead(what: string, signal: AbortSignal): Promis
 export async function viewOf(node: string, signal: AbortSignal): Promise<NodeSight> {
   try {
     const args = ["show", "node", node, "--json"];
-    const { stdout } = await execa("scontrol", args, { cancelSignal: signal, timeout: TIMEOUT_MS });
+    const stdout = await runProgram("scontrol", args, { signal, timeoutMs: TIMEOUT_MS });
     const seen = parseNodes(stdout).find(({ name }) => name === node);
     if (!seen) return "unknown";
     const reason = seen.reason.slice(0, 256);
@@ -96,28 +111,23 @@ export async function viewOf(node: string, signal: AbortSignal): Promise<NodeSig
   }
 }
 
-/** Has slurmctld keep its nodes as they are wished, drained or not, and tells what it knows. Throws if it does not say. */
+/** Applies the desired drains and registrations, and returns the state of all nodes and jobs. Throws if slurmctld does not respond. */
 export async function manage(
-  wish: Pick<ControllerWish, "drains" | "config">,
+  desired: Pick<DesiredController, "drains" | "config">,
   registered: RegisteredNodes,
   logger: Logger,
   signal: AbortSignal,
-): Promise<ControllerView> {
-  const ask = async (program: string, args: readonly string[]): Promise<string> => {
-    const options = {
-      cancelSignal: signal,
-      timeout: TIMEOUT_MS,
-      env: { ...CONTROLLER_ENVIRONMENT, ...QUEUE_QUESTION.env },
-    };
-    return (await execa(program, args, options)).stdout;
-  };
+): Promise<ManageResult> {
+  const env = { ...CONTROLLER_ENVIRONMENT, ...QUEUE_QUESTION.env };
+  const ask = (program: string, args: readonly string[]): Promise<string> =>
+    runProgram(program, args, { signal, timeoutMs: TIMEOUT_MS, env });
   const showNodes = async () => parseNodes(await ask("scontrol", ["show", "nodes", "--json"]));
   let nodes = await showNodes();
   const queue = parseJobs(await ask("squeue", QUEUE_QUESTION.args));
-  const kept = await registered.keep(wish.config, nodes, signal);
+  const kept = await registered.keep(desired.config, nodes, signal);
   if (kept.isChanged) nodes = await showNodes();
-  const drains = drainsOf(wish.drains, kept.drains);
-  const slurmConf = wish.config.files["slurm.conf"] ?? "";
+  const drains = drainsOf(desired.drains, kept.drains);
+  const slurmConf = desired.config.files["slurm.conf"] ?? "";
   const actions = recovery.plan({ desired: drains, nodes, queue, slurmConf, now: systemClock.now() });
   for (const action of actions) {
     // SLURM refuses some, such as resuming a node with an invalid registration. That must not hold up the others.
@@ -127,7 +137,7 @@ export async function manage(
   }
   if (actions.length > 0) nodes = await showNodes();
   const { counts, running } = queue;
-  await haveNodesSaved(nodes, signal);
+  const wereSaved = await haveNodesSaved(nodes, signal);
   await haveStartsSaved(running, ask, signal);
   // It is tried again; what is told here does not depend on it.
   await keepCompletions(signal).catch((error: unknown) => {
@@ -137,10 +147,15 @@ export async function manage(
   const usage = await observeJobUsage(() => ask("squeue", JOB_IDS_ARGUMENTS)).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot find out which environments the jobs use", { error: describeError(error) });
-    return {};
+    return undefined;
   });
   const drained = nodes.filter(({ states }) => states.includes("DRAIN"));
+  const hasJobs = counts.running + counts.pending > 0 || !usage || (usage.jobIds?.highest ?? 0) > 0;
+  const registeredNames = new Set(nodes.map(({ name }) => name));
+  const areNodesIdle =
+    nodes.every(isIdle) && Object.keys(desired.config.nodes).every((name) => registeredNames.has(name));
   return {
+    isIdle: !hasJobs && areNodesIdle && wereSaved && kept.isSettled && actions.length === 0,
     jobs: counts,
     ...usage,
     nodes: summarise(nodes),
@@ -165,17 +180,18 @@ async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsag
 
 /** Each node once: what somebody wants counts before what a node needs. */
 function drainsOf(
-  wanted: ControllerWish["drains"],
-  needed: ControllerWish["drains"],
-): ControllerWish["drains"] {
+  wanted: DesiredController["drains"],
+  needed: DesiredController["drains"],
+): DesiredController["drains"] {
   return [...wanted, ...needed.filter(({ node }) => !wanted.some((drain) => drain.node === node))];
 }
 
-/** An update that changes nothing makes slurmctld save all its nodes. */
-async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<void> {
+/** An update that changes nothing makes slurmctld save all its nodes. Returns whether they were saved already. */
+async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<boolean> {
   const saved = await readFile(join(SLURM_PATHS.state, "node_state")).catch(() => undefined);
   const node = unsavedNode(nodes, saved);
   if (node) await scontrol(["update", `NodeName=${node.name}`, `Comment=${node.comment}`], signal);
+  return !node;
 }
 
 /** An update that changes nothing makes slurmctld save all its jobs. The job may have ended by now: then there was a save. */

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { systemUnits } from "@cluster-os/host";
 import {
   emptyAccountingCache,
   hasDatabase,
@@ -10,18 +11,17 @@ import {
 } from "@cluster-os/slurm";
 import { utf8 } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 import type { ConfigFiles } from "../configuration.ts";
 import { databaseDigest, type DatabaseObserved, type DatabaseSetting } from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
 import { readSecret, readTexts, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
-import { actUnit } from "./units.ts";
+import { attempt, UNIT_TIMEOUT_MS } from "./programs.ts";
 
 export const DATABASE_UNIT = "cluster-os-slurmdbd.service";
 const MARIADB_UNIT = "cluster-os-slurm-database.service";
 /** The environment of libexec/slurm-accounting. MariaDB's unit starts only if it exists. */
 const MANAGED_ENVIRONMENT = "/var/lib/slurm/database/managed.env";
-const READY_FILE = "/run/slurmdbd/ready";
+export const READY_FILE = "/run/slurmdbd/ready";
 
 /** sacctmgr asks slurmdbd, and that its database. */
 const ANSWER_MS = 10_000;
@@ -39,20 +39,21 @@ export async function startDatabase(
   await mkdir(dirname(SLURM_PATHS.database), { recursive: true, mode: 0o755 });
   if (managedCluster === undefined) {
     await rm(MANAGED_ENVIRONMENT, { force: true });
-    await actUnit("stop", MARIADB_UNIT, signal);
+    await systemUnits.command("stop", MARIADB_UNIT, { signal, wait: false });
   } else {
     const text = `MANAGED_CLUSTER=${managedCluster}\nMANAGED_CLUSTER_ID=${managedClusterId(managedCluster)}\n`;
     await writeFileIfChanged(MANAGED_ENVIRONMENT, text, { mode: 0o644 });
   }
   // slurmdbd.conf(5): no other mode than this one.
   await writeSecret(SLURM_PATHS.database, utf8(conf), "slurm", 0o600);
-  await actUnit("restart", DATABASE_UNIT, signal);
+  await systemUnits.command("restart", DATABASE_UNIT, { signal, wait: false });
 }
 
 /** slurmdbd reads the keys of auth/slurm only when it starts. */
 export async function reloadDatabaseKeys(signal: AbortSignal): Promise<void> {
   const environment = (await readFileIfExists(SLURM_PATHS.databaseEnvironment))?.toString("utf8");
-  if (environment === daemonEnvironment("slurm")) await actUnit("try-restart", DATABASE_UNIT, signal, true);
+  if (environment === daemonEnvironment("slurm"))
+    await systemUnits.command("try-restart", DATABASE_UNIT, { signal, timeoutMs: UNIT_TIMEOUT_MS });
 }
 
 /** Completes slurmctld's state, so that it can load these files (by default, the installed ones) while the managed database is down. */
@@ -77,13 +78,11 @@ export async function seedAccountingState(files?: ConfigFiles["files"]): Promise
 export async function prepareForDatabase(files: ConfigFiles["files"], signal: AbortSignal): Promise<void> {
   if (!hasExternalDatabase(files)) return;
   await writeTexts(SLURM_PATHS.candidate, files);
-  const { failed, stderr } = await execa("sacctmgr", ["--noheader", "--parsable2", "show", "cluster"], {
-    reject: false,
-    cancelSignal: signal,
-    timeout: ANSWER_MS,
+  const { failed, stderr } = await attempt("sacctmgr", ["--noheader", "--parsable2", "show", "cluster"], {
+    signal,
+    timeoutMs: ANSWER_MS,
     env: { SLURM_CONF: join(SLURM_PATHS.candidate, "slurm.conf"), ...signerEnvironment(signerOf(files)) },
   });
-  signal.throwIfAborted();
   if (failed)
     throw new Error(
       `the SLURM database is not responding, so the configuration that uses it is not applied yet: ${stderr.trim().slice(-1024)}; see journalctl --unit=${DATABASE_UNIT}`,

@@ -1,12 +1,12 @@
 import { readFile, stat } from "node:fs/promises";
 import { bootTimeMs } from "@cluster-os/fencer";
+import { systemUnits } from "@cluster-os/host";
 import { utf8 } from "@cluster-os/std";
 import { readFileIfExists, systemClock, waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { JwksSeen } from "../jwks.ts";
 import type { KeysAtWork } from "../keys.ts";
 import { haveSecretsRead } from "./controller.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
-import { actUnit, mainPid, unitStates } from "./units.ts";
 
 /** A daemon begins anew within a second; what takes longer is looked at again in the next round. */
 const RELOAD_MS = 3000;
@@ -46,13 +46,13 @@ export async function loadJwks({ signing = "", others }: KeysAtWork, signal: Abo
 async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortSignal): Promise<void> {
   const { ctimeMs } = await stat(SLURM_PATHS.jwks);
   const hasRead = async (): Promise<boolean> => {
-    const pid = await mainPid(unit, signal);
+    const pid = Number((await systemUnits.properties(unit, ["MainPID"], signal)).MainPID);
     return pid === 0 || ((await beganAt(pid)) ?? 0) > ctimeMs;
   };
   if (await hasRead()) return;
-  const { [unit]: state } = await unitStates([unit], signal);
+  const state = await systemUnits.state(unit, signal);
   // One that still begins, with the keys before, cannot be told.
-  await actUnit(state === "active" ? "reload" : "restart", unit, signal);
+  await systemUnits.command(state === "active" ? "reload" : "restart", unit, { signal, wait: false });
   const what = `${unit} to load the new auth/slurm keys (will retry; see journalctl --unit=${unit})`;
   await waitFor(hasRead, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
 }

@@ -1,4 +1,5 @@
 import { bootTimeMs } from "@cluster-os/fencer";
+import { systemUnits, tryProgram } from "@cluster-os/host";
 import type { Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { rm, stat } from "node:fs/promises";
@@ -7,19 +8,20 @@ import { controllerAddressIn, withSlurmNames } from "../files.ts";
 import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../plan.ts";
 import type { SlurmMachine } from "../role.ts";
 import { applyConfig, noteConfig, putInPlace } from "./configuration.ts";
-import { manage, observeController, useTokenKey, viewOf } from "./controller.ts";
+import { manage, observeController, observeFencing, useTokenKey, viewOf } from "./controller.ts";
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
 import { DATABASE_UNIT, seedAccountingState, startDatabase } from "./database.ts";
+import { slurmEvents } from "./events.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 import { publishGpus } from "./job-gpus.ts";
 import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
+import { observeLimits, setLimits } from "./limits.ts";
 import { writeMailSettings } from "./mail.ts";
 import { pauseMessages } from "./pause.ts";
-import { CONTROLLER_UNIT, fencer } from "./programs.ts";
+import { CONTROLLER_UNIT, fencer, UNIT_TIMEOUT_MS } from "./programs.ts";
 import { RegisteredNodes } from "./registered.ts";
 import { REST_UNIT, startRest } from "./rest.ts";
-import { observeRedirect, removeRedirect, writeRedirect } from "./redirect.ts";
-import { actUnit, limitUnit, statesAndLimits, staysUp } from "./units.ts";
+import { forgetRedirect, observeRedirect, removeRedirect, writeRedirect } from "./redirect.ts";
 
 /** What the package cluster-os-slurm brings: without it a machine takes no part in SLURM. */
 const FENCER_PROGRAM = "/usr/lib/cluster-os/bin/fencer";
@@ -35,9 +37,12 @@ export async function hasSlurm(): Promise<boolean> {
 export function slurmMachine(logger: Logger): SlurmMachine {
   const registered = new RegisteredNodes(logger);
   return {
+    events: slurmEvents(),
     observe,
+    invalidate: forgetRedirect,
     act,
     observeController,
+    observeFencing,
     pauseMessages,
     publishGpus,
     staysUp,
@@ -56,10 +61,10 @@ export function slurmMachine(logger: Logger): SlurmMachine {
           return undefined;
         case "start-controller":
           await seedAccountingState();
-          await actUnit("start", CONTROLLER_UNIT, signal, true);
+          await systemUnits.command("start", CONTROLLER_UNIT, { signal, timeoutMs: UNIT_TIMEOUT_MS });
           return undefined;
         case "stop-controller":
-          await actUnit("stop", CONTROLLER_UNIT, signal);
+          await systemUnits.command("stop", CONTROLLER_UNIT, { signal, wait: false });
           return undefined;
         case "use-token-key":
           await useTokenKey(action.key, signal);
@@ -68,13 +73,13 @@ export function slurmMachine(logger: Logger): SlurmMachine {
           await startDatabase(action.setting, signal);
           return undefined;
         case "stop-database":
-          await actUnit("stop", DATABASE_UNIT, signal);
+          await systemUnits.command("stop", DATABASE_UNIT, { signal, wait: false });
           return undefined;
         case "start-rest":
           await startRest(action.address, signal);
           return undefined;
         case "stop-rest":
-          await actUnit("stop", REST_UNIT, signal);
+          await systemUnits.command("stop", REST_UNIT, { signal, wait: false });
           return undefined;
         default:
           return action satisfies never;
@@ -83,7 +88,7 @@ export function slurmMachine(logger: Logger): SlurmMachine {
     extend: (epoch, deadlineMs, signal) => fencer.extend(epoch, deadlineMs, signal),
     bootTimeMs,
     view: viewOf,
-    manage: (wish, signal) => manage(wish, registered, logger, signal),
+    manage: (desired, signal) => manage(desired, registered, logger, signal),
   };
 }
 
@@ -97,7 +102,8 @@ async function observe(signal: AbortSignal): Promise<SlurmObserved> {
     jwks: await observeJwks(),
     hosts: hosts?.toString("utf8") ?? "",
     environment: environment?.toString("utf8"),
-    ...(await statesAndLimits(SLURM_UNITS, "slurmd.service", signal)),
+    units: await systemUnits.states(SLURM_UNITS, signal),
+    limits: await observeLimits(signal),
     reservation: await observeReservation(await localKubelet()),
     processors: cpus().length,
     ...(await observeRedirect()),
@@ -122,7 +128,7 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
       await writeFileIfChanged(SLURM_PATHS.environment, action.text, { mode: 0o644 });
       return;
     case "limit-jobs":
-      return limitUnit("slurmd.service", action.limits, signal);
+      return setLimits(action.limits, signal);
     case "reserve":
       return reserve(await localKubelet(), action.text, signal);
     case "release":
@@ -133,16 +139,34 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
       return removeRedirect();
     case "start-unit":
       // munged or sackd must run before anything is to be signed; slurmd itself may wait for its controller.
-      return actUnit("start", action.unit, signal, action.unit !== "slurmd.service");
+      return systemUnits.command("start", action.unit, {
+        signal,
+        wait: action.unit !== "slurmd.service",
+        timeoutMs: UNIT_TIMEOUT_MS,
+      });
     case "restart-unit":
-      return actUnit("restart", action.unit, signal, action.unit !== "slurmd.service");
+      return systemUnits.command("restart", action.unit, {
+        signal,
+        wait: action.unit !== "slurmd.service",
+        timeoutMs: UNIT_TIMEOUT_MS,
+      });
     case "reload-unit":
-      return actUnit("reload", action.unit, signal);
+      return systemUnits.command("reload", action.unit, { signal, wait: false });
     case "stop-unit":
-      return actUnit("stop", action.unit, signal);
+      return systemUnits.command("stop", action.unit, { signal, wait: false });
     default:
       return action satisfies never;
   }
+}
+
+/** The results of `systemctl is-system-running` on a node that is not shutting down. */
+const RUNNING_STATES = ["initializing", "starting", "running", "degraded", "maintenance"];
+
+function staysUp(signal: AbortSignal): Promise<boolean> {
+  return tryProgram("systemctl", ["is-system-running"], { signal, timeoutMs: 2000 }).then(
+    ({ stdout }) => RUNNING_STATES.includes(stdout.trim()),
+    () => false,
+  );
 }
 
 /** Reads the file again first, to keep what bootstrap wrote since the plan was made. */

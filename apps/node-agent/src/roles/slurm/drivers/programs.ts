@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { execa } from "execa";
 import { FencerClient, type FencerStatus } from "@cluster-os/fencer";
+import { systemUnits, tryProgram, type ProgramOptions } from "@cluster-os/host";
+import { describeError } from "@cluster-os/std";
 import { SLURM_PATHS } from "./files.ts";
-import { unitStates } from "./units.ts";
 
 export const CONTROLLER_UNIT = "cluster-os-slurmctld.service";
 const FENCER_SOCKET = "/run/cluster-os-slurmctld/fence.sock";
@@ -10,23 +10,44 @@ const FENCER_SOCKET = "/run/cluster-os-slurmctld/fence.sock";
 /** How long a program of SLURM may take, in milliseconds. */
 export const TIMEOUT_MS = 5000;
 
+/** How long to wait for a unit to start. */
+export const UNIT_TIMEOUT_MS = 30_000;
+
 export const fencer = new FencerClient(FENCER_SOCKET);
 
 /** How slurmctld stands; undefined where its unit is down. Throws where the fencer does not say: one that runs would keep what it has. */
 export async function slurmctldStatus(signal: AbortSignal): Promise<FencerStatus | undefined> {
-  const { [CONTROLLER_UNIT]: unit } = await unitStates([CONTROLLER_UNIT], signal);
+  const unit = await systemUnits.state(CONTROLLER_UNIT, signal);
   return unit === "inactive" || unit === "failed" ? undefined : fencer.status(signal);
 }
 
-export async function scontrol(
+export interface Attempt {
+  readonly failed: boolean;
+  readonly stderr: string;
+}
+
+/** Runs a SLURM command. A timeout counts as a failure of the command. */
+export async function attempt(
+  program: string,
+  args: readonly string[],
+  options: ProgramOptions,
+): Promise<Attempt> {
+  try {
+    const { exitCode, stderr } = await tryProgram(program, args, options);
+    const failed = exitCode !== 0;
+    return { failed, stderr: stderr || (failed ? `${program} exited with code ${exitCode}` : "") };
+  } catch (error) {
+    options.signal?.throwIfAborted();
+    return { failed: true, stderr: describeError(error) };
+  }
+}
+
+export function scontrol(
   args: readonly string[],
   signal: AbortSignal,
-  timeout = TIMEOUT_MS,
-): Promise<{ readonly failed: boolean; readonly stderr: string }> {
-  const options = { reject: false, timeout, cancelSignal: signal, env: CONTROLLER_ENVIRONMENT } as const;
-  const { failed, stderr, shortMessage } = await execa("scontrol", args, options);
-  signal.throwIfAborted();
-  return { failed, stderr: stderr || (failed ? (shortMessage ?? "scontrol failed") : "") };
+  timeoutMs = TIMEOUT_MS,
+): Promise<Attempt> {
+  return attempt("scontrol", args, { timeoutMs, signal, env: CONTROLLER_ENVIRONMENT });
 }
 
 /** The controller's own files: what slurmd keeps of them on this machine may be older, or not there yet. */

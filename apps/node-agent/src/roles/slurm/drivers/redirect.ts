@@ -9,8 +9,13 @@ const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" 
 
 /** What was written last, and how nft lists it: an nft with another spelling is to cause no writes. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
-/** A table that another program flushed is noticed after at most this long. */
-const listings = new Remembered<Ruleset | undefined>(15_000, systemClock);
+/** A listing starts nft, so it is kept until {@link forgetRedirect} or a write. */
+const listings = new Remembered<Ruleset | undefined>(Infinity, systemClock);
+
+/** Makes the next observation notice a table that another program has flushed. */
+export function forgetRedirect(): void {
+  listings.forget();
+}
 
 export async function writeRedirect(ruleset: Ruleset): Promise<void> {
   try {

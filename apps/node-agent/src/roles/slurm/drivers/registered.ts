@@ -1,5 +1,10 @@
 import type { SlurmConfig } from "@cluster-os/api";
-import type { RegisteredAction, RegisteredNode, WishedDrain } from "@cluster-os/slurm";
+import {
+  planRegistered,
+  type RegisteredAction,
+  type RegisteredNode,
+  type WishedDrain,
+} from "@cluster-os/slurm";
 import type { Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { RegistrationPace } from "../registered.ts";
@@ -22,11 +27,15 @@ export class RegisteredNodes {
     { hash, nodes: desired }: SlurmConfig,
     nodes: readonly RegisteredNode[],
     signal: AbortSignal,
-  ): Promise<{ readonly drains: readonly WishedDrain[]; readonly isChanged: boolean }> {
+  ): Promise<{
+    readonly drains: readonly WishedDrain[];
+    readonly isChanged: boolean;
+    readonly isSettled: boolean;
+  }> {
     const now = systemClock.now();
     const { drains, actions } = this.#pace.plan(desired, nodes, now);
     // A node that registered before slurmctld has the matching gres.conf would be rejected again.
-    if (actions.length > 0 && (await isPending(hash))) return { drains, isChanged: false };
+    if (actions.length > 0 && (await isPending(hash))) return { drains, isChanged: false, isSettled: false };
     for (const action of actions) {
       if (!(await this.#tell(argumentsOf(action), signal))) continue;
       this.#logger.info("updating a node's registration in SLURM", { ...action });
@@ -34,7 +43,9 @@ export class RegisteredNodes {
       if (action.kind === "set-features") this.#isReadDue = true;
     }
     if (this.#isReadDue) this.#isReadDue = !(await this.#tell(["reconfigure"], signal, RECONFIGURE_MS));
-    return { drains, isChanged: actions.length > 0 };
+    // The pace may hold back a change, which a later call then makes.
+    const isSettled = !this.#isReadDue && planRegistered(desired, nodes).actions.length === 0;
+    return { drains, isChanged: actions.length > 0, isSettled };
   }
 
   async #tell(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {

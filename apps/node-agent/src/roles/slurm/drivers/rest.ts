@@ -1,7 +1,7 @@
 import { SLURM_REST_PORT } from "@cluster-os/api";
+import { systemUnits } from "@cluster-os/host";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { SLURM_PATHS } from "./files.ts";
-import { actUnit } from "./units.ts";
 
 export const REST_UNIT = "cluster-os-slurmrestd.service";
 
@@ -18,5 +18,5 @@ export async function startRest(address: string, signal: AbortSignal): Promise<v
   // slurmrestd(8): it adds these to where its command line has it listen.
   const environment = `SLURMRESTD_LISTEN=${address}:${SLURM_REST_PORT}\n`;
   await writeFileIfChanged(SLURM_PATHS.restEnvironment, environment, { mode: 0o644 });
-  await actUnit("restart", REST_UNIT, signal);
+  await systemUnits.command("restart", REST_UNIT, { signal, wait: false });
 }

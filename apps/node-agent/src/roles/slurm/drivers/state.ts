@@ -1,19 +1,20 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AGENTS_GROUP, agentUser, SLURM_STATE_PORT } from "@cluster-os/api";
+import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { PROMISE_FILE, slurmReadingOrder, type Nomination } from "@cluster-os/replication";
 import {
   openFolderStore,
   openReplica,
   openTlsTransport,
   type CertificateSubject,
+  type Credentials,
   type Replica,
   type TlsTransportOptions,
 } from "@cluster-os/replication/drivers";
 import { bootTimeMs } from "@cluster-os/fencer";
-import { describeError, invariant } from "@cluster-os/std";
+import { describeError, invariant, type Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
-import type { StateSurroundings } from "../index.ts";
 import type { SlurmState, StateObserved } from "../state.ts";
 import { ownerOf, SLURM_PATHS, type Owner } from "./files.ts";
 
@@ -25,6 +26,17 @@ const NAME = "slurmctld";
  * node-agent would have less time to restart.
  */
 const HOLD_MS = 7000;
+
+/** Changes are detected through inotify and sent at once. These periods only repair a lost event or a damaged replica. */
+const IDLE_PERIODS = { announceMs: 5000, rescanMs: 30_000 };
+
+export interface StateSurroundings {
+  /** Undefined while there are none. */
+  readonly credentials: () => Credentials | undefined;
+  /** The mesh address of a node; undefined if it is not a member. */
+  readonly meshAddressOf: (name: string) => string | undefined;
+  readonly logger: Logger;
+}
 
 export interface SlurmStateOptions extends StateSurroundings {
   /** slurmctld's own directory, and where the copy is. */
@@ -55,18 +67,26 @@ export class ReplicatedState implements SlurmState {
   readonly #ending = new AbortController();
   readonly #opened = new AsyncDisposableStack();
   #replica: Replica | undefined;
-  #wished: readonly string[] = [];
+  #desiredReplicas: readonly string[] = [];
   #trouble: string | undefined;
+  readonly #steps = new Notifier();
+  readonly #changes = new Notifier();
+  readonly changed: Trigger = this.#changes.trigger;
 
   constructor(options: SlurmStateOptions) {
     this.#options = options;
+    const select = (): unknown => {
+      const status = this.#replica?.status();
+      return [this.#trouble, status && { ...status, heldUntil: status.heldUntil !== undefined }];
+    };
+    this.#opened.use(distinct(this.#steps.trigger, select)(this.#changes.notify));
   }
 
   observe(): StateObserved {
     const trouble = this.#trouble === undefined ? {} : { trouble: this.#trouble };
     if (this.#replica) {
       const status = { ...trouble, ...this.#replica.status() };
-      return { kind: "open", status, wished: this.#wished };
+      return { kind: "open", status, desiredReplicas: this.#desiredReplicas };
     }
     const isKept = existsSync(join(this.#options.store, PROMISE_FILE));
     return { kind: "closed", isKept, ...trouble };
@@ -81,6 +101,8 @@ export class ReplicatedState implements SlurmState {
     } catch (error) {
       this.#trouble = describeError(error);
       throw error;
+    } finally {
+      this.#steps.notify();
     }
   }
 
@@ -95,8 +117,8 @@ export class ReplicatedState implements SlurmState {
     });
   }
 
-  wishReplicas(replicas: readonly string[]): void {
-    this.#wished = replicas;
+  setReplicas(replicas: readonly string[]): void {
+    this.#desiredReplicas = replicas;
     this.#replica?.wishReplicas(replicas);
   }
 
@@ -125,10 +147,22 @@ export class ReplicatedState implements SlurmState {
     const transport = await openTlsTransport({ self, host, port, credentials, addressOf, replicaOf, logger });
     this.#opened.use(transport);
     const order = slurmReadingOrder;
-    const config = { holdMs: this.#options.holdMs };
+    const config = { ...IDLE_PERIODS, holdMs: this.#options.holdMs };
     const clock = { ...systemClock, now: bootTimeMs };
     return this.#opened.use(
-      openReplica({ self, name: NAME, directory, order, store, transport, owner, clock, config, logger }),
+      openReplica({
+        self,
+        name: NAME,
+        directory,
+        order,
+        store,
+        transport,
+        owner,
+        clock,
+        config,
+        logger,
+        onChange: this.#steps.notify,
+      }),
     );
   }
 }

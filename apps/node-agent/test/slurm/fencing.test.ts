@@ -8,14 +8,14 @@ import {
   GRACE_MS,
   heldDeadlineMs,
   renewalMs,
-  vouching,
-  type Vouching,
-} from "../../src/roles/slurm/vouching.ts";
-import type { ControllerWish } from "../../src/roles/slurm/wish.ts";
+  renewalScope,
+  type RenewalScope,
+} from "../../src/roles/slurm/fencing.ts";
+import type { DesiredController } from "../../src/roles/slurm/desired.ts";
 import { CONFIG, copy, fencer, lease } from "./fixtures.ts";
 
 const FENCER_SOURCE = join(import.meta.dirname, "../../../../libs/fencer/native/fencer.c");
-const WISH: ControllerWish = {
+const DESIRED: DesiredController = {
   config: CONFIG,
   lease: lease(),
   leaseSeconds: 8,
@@ -32,94 +32,96 @@ const WAITS: ControllerObserved = {
   ...RUNS,
   fencer: fencer({ state: "waiting", pid: 0, epoch: 0, starts: 0 }),
 };
-const FOUNDING: ControllerWish = { ...WISH, lease: lease({ mayFound: true }) };
-const RELEASE: ControllerWish = { ...WISH, lease: lease({ isReleaseWanted: true }) };
+const FOUNDING: DesiredController = { ...DESIRED, lease: lease({ mayFound: true }) };
+const RELEASE: DesiredController = { ...DESIRED, lease: lease({ isReleaseWanted: true }) };
 
-describe("slurm: what is vouched for", () => {
+describe("slurm: the scope of a renewal", () => {
   const cases: readonly {
     name: string;
     observed: ControllerObserved;
-    wish: ControllerWish | undefined;
+    desired: DesiredController | undefined;
     /** At first, and when it had its time. */
-    expected: readonly [Vouching, Vouching];
+    expected: readonly [RenewalScope, RenewalScope];
   }[] = [
     {
       name: "one that runs in the Lease's epoch",
       observed: RUNS,
-      wish: WISH,
+      desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "one that waits for it, on the newest state",
       observed: WAITS,
-      wish: WISH,
+      desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "none that waits without a majority",
       observed: { ...WAITS, state: copy("takes-over") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "none that waits beside a copy that is not open",
       observed: { ...WAITS, state: copy("closed") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "one that runs, beside a node-agent that begins anew",
       observed: { ...RUNS, state: copy("closed") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "one that runs, and the other copies are away",
       observed: { ...RUNS, state: copy("takes-over") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "nobody where another one leads",
       observed: { ...RUNS, state: copy("outvoted") },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["nothing", "nothing"],
     },
     {
       name: "none of another epoch",
       observed: { ...RUNS, fencer: fencer({ epoch: 2 }) },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "none that is being stopped",
       observed: { ...RUNS, fencer: fencer({ state: "stopping" }) },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "none that is to be released: only the time to save all",
       observed: RUNS,
-      wish: RELEASE,
+      desired: RELEASE,
       expected: ["lease", "nothing"],
     },
-    { name: "none without the Lease", observed: RUNS, wish: undefined, expected: ["nothing", "nothing"] },
+    { name: "none without the Lease", observed: RUNS, desired: undefined, expected: ["nothing", "nothing"] },
     {
       name: "none without a configuration",
       observed: { ...RUNS, configHash: undefined },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "none whose fencer does not answer",
       observed: { ...RUNS, fencer: undefined },
-      wish: WISH,
+      desired: DESIRED,
       expected: ["lease", "nothing"],
     },
   ];
-  for (const { name, observed, wish, expected } of cases) {
+  for (const { name, observed, desired, expected } of cases) {
     it(name, () =>
-      expect([vouching(observed, wish, 0), vouching(observed, wish, 60_000)]).to.deep.equal(expected),
+      expect([renewalScope(observed, desired, 0), renewalScope(observed, desired, 60_000)]).to.deep.equal(
+        expected,
+      ),
     );
   }
 
@@ -130,12 +132,12 @@ describe("slurm: what is vouched for", () => {
   });
 
   const held = { heldUntil: 20_000 };
-  for (const [name, state, wish, ranIn, expected] of [
-    ["goes on by a majority", copy("leads", held), WISH, 3, 19_500],
-    ["does not where none holds to this machine", copy("leads"), WISH, 3, undefined],
-    ["nor where its copy does not lead", copy("led", held), WISH, 3, undefined],
-    ["nor beside one that is not open", copy("closed"), WISH, 3, undefined],
-    ["nor where nobody has vouched for it in this epoch", copy("leads", held), WISH, 2, undefined],
+  for (const [name, state, desired, ranIn, expected] of [
+    ["goes on by a majority", copy("leads", held), DESIRED, 3, 19_500],
+    ["does not where none holds to this machine", copy("leads"), DESIRED, 3, undefined],
+    ["nor where its copy does not lead", copy("led", held), DESIRED, 3, undefined],
+    ["nor beside one that is not open", copy("closed"), DESIRED, 3, undefined],
+    ["nor where nobody has vouched for it in this epoch", copy("leads", held), DESIRED, 2, undefined],
     ["nor where it is to be released", copy("leads", held), RELEASE, 3, undefined],
     [
       "nor where another one may begin without asking the copies",
@@ -146,7 +148,7 @@ describe("slurm: what is vouched for", () => {
     ],
     ["nor where the Lease is another's", copy("leads", held), undefined, 3, undefined],
   ] as const) {
-    it(`slurmctld ${name}`, () => expect(heldDeadlineMs(state, wish, ranIn)).to.equal(expected));
+    it(`slurmctld ${name}`, () => expect(heldDeadlineMs(state, desired, ranIn)).to.equal(expected));
   }
 
   it("never until after the Lease ends for those who wait for it", () => {

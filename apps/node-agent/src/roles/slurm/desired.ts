@@ -1,10 +1,7 @@
 import {
   hasRestApi,
-  readSlurmConfig,
   readSlurmKeys,
   readSlurmLease,
-  SlurmClusterSpecSchema,
-  type SlurmClusterObject,
   type SlurmClusterSpec,
   type SlurmConfig,
   type SlurmKeys,
@@ -13,78 +10,63 @@ import {
 } from "@cluster-os/api";
 import { signerOf } from "@cluster-os/slurm";
 import type { Self } from "../role.ts";
-import { databaseWishOf, type DatabaseWish } from "./database.ts";
+import { desiredDatabase, type DesiredDatabase } from "./database.ts";
 import { mailSettingsOf } from "./mail.ts";
+import { configOf, specOf, type SlurmObjects } from "./objects.ts";
 
-/** What the API has of SLURM, as far as a node-agent looks at it. Nothing that is missing is known to be wished away. */
-export interface SlurmSeen {
-  readonly cluster?: SlurmClusterObject | undefined;
-  /** ConfigMap, Secret and Lease, as they came. */
-  readonly config?: unknown;
-  readonly keys?: unknown;
-  readonly lease?: unknown;
-  /** Secret with the login of SLURM's database; a site without one has none. */
-  readonly databaseLogin?: unknown;
-  /** Secret with the login for the mail relay, if it needs one. */
-  readonly mailLogin?: unknown;
-}
-
-/** What this machine is to be in SLURM. */
-export interface SlurmWish {
+/** The desired state of SLURM on this node. */
+export interface DesiredSlurm {
   readonly nodeName: string;
   readonly auth: SlurmClusterSpec["auth"];
   readonly keys: SlurmKeys;
   readonly settings: SlurmNodeSettings;
-  /** Mesh address of the machine that runs the controller; absent while one is being chosen. */
+  /** Mesh address of the node that runs the controller; absent during an election. */
   readonly controllerAddress?: string;
   /** Grows with every election of a controller; absent before the first. */
   readonly controllerEpoch?: number;
   readonly meshNetwork?: string;
-  /** Whether the CRDs have the accounting fields. An older one would refuse a status that contains them. */
+  /** Whether the CRDs have the accounting fields. An older one would reject a status that contains them. */
   readonly reportsAccounting?: true;
-  /** Only where this machine may run the controller. */
-  readonly controller?: ControllerWish;
+  /** Present only if this node holds the controller's Lease. */
+  readonly controller?: DesiredController;
 }
 
-export interface ControllerWish {
+export interface DesiredController {
   readonly config: SlurmConfig;
   readonly lease: SlurmLease;
-  /** For how long a renewal is to hold, in seconds; the Lease may still last longer. */
+  /** The duration of a renewal, in seconds. The Lease may still last longer. */
   readonly leaseSeconds: number;
   /** Nodes to be drained, and why. */
   readonly drains: readonly { readonly node: string; readonly reason: string }[];
   /** Signs the tokens of SLURM's REST API. */
   readonly tokenKey: Uint8Array;
-  /** Mesh address on which slurmrestd is to listen; absent where there is to be none. */
+  /** Mesh address on which slurmrestd listens; absent if it is not to run. */
   readonly restAddress?: string;
   /** Absent where jobs are not accounted for in a database. */
-  readonly database?: DatabaseWish;
+  readonly database?: DesiredDatabase;
   /** The settings of the mail relay, which may contain a password. */
   readonly mail?: string;
 }
 
-/** This machine takes no part in SLURM, by the API's own word. */
-export const NO_PART = "no part";
+/** The API states that this node does not participate in SLURM. */
+export const NOT_A_MEMBER = "not a member";
 
-/**
- * What the API wants of this machine; undefined where it does not say: something is missing, or cannot be read. That is no reason
- * to stop anything.
- */
-export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART | undefined {
-  if (!seen.cluster || seen.cluster.metadata.deletionTimestamp !== undefined) return NO_PART;
-  const config = readSlurmConfig(seen.config);
+/** Computes the desired state. Returns undefined if an object is missing or unreadable, which is no reason to stop anything. */
+export function desiredSlurm(seen: SlurmObjects, self: Self): DesiredSlurm | typeof NOT_A_MEMBER | undefined {
+  if (!seen.cluster || seen.cluster.metadata.deletionTimestamp !== undefined) return NOT_A_MEMBER;
+  const config = configOf(seen.config);
   const keys = readSlurmKeys(seen.keys);
-  const spec = SlurmClusterSpecSchema.safeParse(seen.cluster.spec ?? {}).data;
+  const spec = specOf(seen.cluster);
   if (!config || !keys || !spec) return undefined;
-  // The configuration of a SlurmCluster that was deleted: that of the one after it is yet to be rendered.
+  // The configuration is that of a deleted SlurmCluster. Its successor's has not been rendered yet.
   if (signerOf(config.files) !== spec.auth) return undefined;
   const settings = config.nodes[self.name];
-  if (!settings) return NO_PART;
+  if (!settings) return NOT_A_MEMBER;
   const lease = readSlurmLease(seen.lease);
   const { activeController, drains = [] } = seen.cluster.status ?? {};
   const hasRest = spec.rest.enabled || hasRestApi(config);
   const isHolder = lease?.holder === self.name;
-  // The Lease decides; the status only has the address of whom it names, and may be a moment behind.
+  // The Lease decides; the status only supplies the holder's address, and may lag.
   const address = isHolder
     ? self.address
     : isSameHolder(lease, activeController?.node)
@@ -114,11 +96,11 @@ export function wishOf(seen: SlurmSeen, self: Self): SlurmWish | typeof NO_PART 
 }
 
 function servicesOf(
-  seen: SlurmSeen,
+  seen: SlurmObjects,
   spec: SlurmClusterSpec,
   config: SlurmConfig,
-): Pick<ControllerWish, "database" | "mail"> {
-  const database = databaseWishOf(spec, seen.databaseLogin, config.files);
+): Pick<DesiredController, "database" | "mail"> {
+  const database = desiredDatabase(spec, seen.databaseLogin, config.files);
   const mail = mailSettingsOf(spec, seen.mailLogin);
   return { ...(database && { database }), ...(mail !== undefined && { mail }) };
 }

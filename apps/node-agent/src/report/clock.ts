@@ -1,0 +1,61 @@
+import type { Clock, Instant } from "@cluster-os/std";
+import { judgeClock, type ClockObserved } from "@cluster-os/time";
+
+/** chrony polls its sources every 16 to 64 seconds. */
+const QUERY_MS = 30_000;
+/** Each query starts chronyc, so a synchronized clock is checked less often. */
+const SYNCHRONIZED_QUERY_MS = 300_000;
+/** A larger jump of the wall clock against the monotonic clock is a step. */
+const STEP_MS = 500;
+
+export interface ClockSource {
+  readonly clock: (signal: AbortSignal) => Promise<ClockObserved>;
+  /** Changes when chrony stops or restarts. */
+  readonly chronyRun?: () => string | undefined;
+}
+
+interface Query {
+  readonly at: Instant;
+  readonly wallTime: number;
+  readonly run: string | undefined;
+  readonly result: ClockObserved;
+  readonly reported: ClockObserved;
+}
+
+/** Caches chrony's state. A restart of chrony or a step of the clock ends the long period of a synchronized clock. */
+export class ClockMonitor {
+  readonly #source: ClockSource;
+  readonly #clock: Clock;
+  #last: Query | undefined;
+
+  constructor(source: ClockSource, clock: Clock) {
+    this.#source = source;
+    this.#clock = clock;
+  }
+
+  async observe(signal: AbortSignal): Promise<ClockObserved> {
+    const last = this.#last;
+    const current = {
+      at: this.#clock.now(),
+      wallTime: this.#clock.wallTime(),
+      run: this.#source.chronyRun?.(),
+    };
+    if (last) {
+      const ageMs = current.at - last.at;
+      const isSteady =
+        judgeClock(last.result).status === "True" &&
+        current.run === last.run &&
+        Math.abs(current.wallTime - last.wallTime - ageMs) < STEP_MS;
+      if (ageMs <= (isSteady ? SYNCHRONIZED_QUERY_MS : QUERY_MS)) return last.reported;
+    }
+    const result = await this.#source.clock(signal);
+    // A chrony that restarts has no source for some seconds, so only the second such result in a row is reported.
+    const reported = last && hasSource(last.result) && !hasSource(result) ? last.result : result;
+    this.#last = { ...current, result, reported };
+    return reported;
+  }
+}
+
+function hasSource({ tracking }: ClockObserved): boolean {
+  return tracking?.isOwnClock === true || tracking?.source !== undefined;
+}

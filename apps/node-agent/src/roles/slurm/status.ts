@@ -1,0 +1,181 @@
+import { isDeepStrictEqual } from "node:util";
+import type { SlurmNodeStatus } from "@cluster-os/api";
+import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import type { ControllerObserved } from "./controller.ts";
+import type { DesiredController, DesiredSlurm } from "./desired.ts";
+import { isIdle, type NodeSight } from "./node-sight.ts";
+import type { SlurmObjects } from "./objects.ts";
+import type { SlurmObserved } from "./plan.ts";
+import { QuerySchedule } from "./query-schedule.ts";
+import type { RegistrationWatch } from "./registration.ts";
+import { isReportWhole, slurmReport, type ControllerView } from "./report.ts";
+
+export interface ManageResult extends ControllerView {
+  /** True if there is no job, every node is registered and idle, and nothing is left to do. */
+  readonly isIdle?: boolean;
+}
+
+/** The queries to slurmctld. Each starts processes. */
+export interface SlurmQueries {
+  /** This node's state in SLURM. */
+  view(node: string, signal: AbortSignal): Promise<NodeSight>;
+  /** Applies the desired drains and registrations, and returns the state of all nodes and jobs. */
+  manage(desired: Pick<DesiredController, "drains" | "config">, signal: AbortSignal): Promise<ManageResult>;
+}
+
+export interface SlurmStatusOptions {
+  readonly machine: SlurmQueries;
+  readonly registration: RegistrationWatch;
+  readonly timeoutScale: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface StatusInputs {
+  readonly objects: SlurmObjects | undefined;
+  readonly desired: DesiredSlurm | undefined;
+  readonly machine: SlurmObserved;
+  readonly controller: ControllerObserved;
+  readonly problems: readonly string[];
+}
+
+/** The shortest time between two updates, and the period of a node whose state slurmctld has not confirmed. */
+export const STATUS_MS = 3000;
+/** The shortest period of a registered node. A thousand nodes may query one slurmctld. */
+const VIEW_MS = 15_000;
+/** After a restart, the previous report stays for this long while the new one is incomplete. */
+const SETTLE_MS = 20_000;
+/** A failover ends within this time, so a shorter outage is not reported. */
+const OUTAGE_MS = 60_000;
+const UNKNOWN_VIEW = { states: ["UNKNOWN"], reason: "slurmctld does not know this node" };
+const UNREACHABLE_VIEW = { states: [], reason: "slurmctld has not responded for a minute" };
+
+/** What the SlurmCluster's status shows of jobs and nodes. A change there may concern this node. */
+export function activityOf(objects: SlurmObjects | undefined): unknown {
+  const { jobs, nodes, drains, activeController } = objects?.cluster?.status ?? {};
+  return [jobs, nodes, drains, activeController, objects?.config];
+}
+
+/** Builds the node's SLURM status, and decides when that needs a query to slurmctld. */
+export class SlurmStatus {
+  readonly #options: SlurmStatusOptions;
+  readonly #views = new QuerySchedule({ busyMs: VIEW_MS, idleMs: 300_000, settleMs: 10_000 });
+  readonly #manages = new QuerySchedule({ busyMs: 5000, idleMs: 120_000, settleMs: 4000 });
+  #startedAt: Instant | undefined;
+  #viewedAt: Instant = -Infinity;
+  #unreachableSince: Instant | undefined;
+  #activity: unknown;
+  #controllerInputs: unknown;
+  #renewal: { readonly time: string | undefined; readonly at: Instant } | undefined;
+  #view: SlurmNodeStatus["view"];
+  #controllerView: ControllerView | undefined;
+  #report: SlurmNodeStatus | undefined;
+
+  constructor(options: SlurmStatusOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined until it is known. */
+  get report(): SlurmNodeStatus | undefined {
+    return this.#report;
+  }
+
+  /** Notes that this node's state in SLURM may have changed. */
+  nodeChanged(): void {
+    this.#views.changed(this.#options.clock.now());
+  }
+
+  /** Notes that a job or any node may have changed in the local slurmctld. */
+  controllerChanged(): void {
+    this.#manages.changed(this.#options.clock.now());
+  }
+
+  /** Returns the time of the next update, if one is needed without an event. */
+  async update(inputs: StatusInputs, signal: AbortSignal): Promise<Instant> {
+    const now = this.#options.clock.now();
+    this.#startedAt ??= now;
+    const dueAt = Math.min(
+      await this.#updateView(inputs, now, signal),
+      await this.#manage(inputs, now, signal),
+    );
+    const observed = {
+      ...inputs,
+      ...(this.#view && { view: this.#view }),
+      controllerView: this.#controllerView,
+    };
+    const isSettling = this.#report === undefined && now - this.#startedAt < SETTLE_MS;
+    if (isSettling && !isReportWhole(observed)) return now + STATUS_MS;
+    this.#report = slurmReport(observed);
+    return dueAt;
+  }
+
+  async #updateView(
+    { objects, desired, machine }: StatusInputs,
+    now: Instant,
+    signal: AbortSignal,
+  ): Promise<Instant> {
+    const { registration, timeoutScale } = this.#options;
+    if (!desired || machine.units["slurmd.service"] !== "active") {
+      registration.stopped();
+      [this.#unreachableSince, this.#view] = [undefined, undefined];
+      return Infinity;
+    }
+    this.#detectActivity(objects, now);
+    if (now >= this.#viewDueAt) {
+      this.#viewedAt = now;
+      const sight = await this.#options.machine.view(desired.nodeName, signal);
+      registration.note(sight, desired.controllerEpoch, now);
+      this.#views.queried(now, typeof sight !== "string" && isIdle(sight));
+      this.#unreachableSince = sight === "silence" ? (this.#unreachableSince ?? now) : undefined;
+      const isOutage = now - (this.#unreachableSince ?? now) >= OUTAGE_MS * timeoutScale;
+      if (sight === "silence") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
+      else this.#view = sight === "unknown" ? UNKNOWN_VIEW : sight;
+    }
+    // A Lease that is no longer renewed causes no event.
+    return Math.min(this.#viewDueAt, now + VIEW_MS);
+  }
+
+  get #viewDueAt(): Instant {
+    const isConfirmed =
+      this.#view !== undefined &&
+      !this.#options.registration.isForgotten &&
+      this.#unreachableSince === undefined;
+    return isConfirmed ? this.#views.dueAt : this.#viewedAt + STATUS_MS;
+  }
+
+  /** Without renewals of the Lease, either the controller has failed or this node is cut off and misses the events. */
+  #detectActivity(objects: SlurmObjects | undefined, now: Instant): void {
+    const time = objects?.lease?.spec?.renewTime;
+    if (!this.#renewal || this.#renewal.time !== time) this.#renewal = { time, at: now };
+    const activity = activityOf(objects);
+    if (now - this.#renewal.at >= VIEW_MS - STATUS_MS || !isDeepStrictEqual(activity, this.#activity))
+      this.#views.changed(now);
+    this.#activity = activity;
+  }
+
+  async #manage({ desired, controller }: StatusInputs, now: Instant, signal: AbortSignal): Promise<Instant> {
+    const { machine, logger } = this.#options;
+    const { fencer, configHash } = controller;
+    if (!desired?.controller || fencer?.state !== "running") {
+      [this.#controllerView, this.#controllerInputs] = [undefined, undefined];
+      return Infinity;
+    }
+    const inputs = [desired.controller.drains, desired.controller.config, fencer.pid, configHash];
+    if (!isDeepStrictEqual(inputs, this.#controllerInputs)) this.#manages.changed(now);
+    this.#controllerInputs = inputs;
+    if (now < this.#manages.dueAt) return this.#manages.dueAt;
+    this.#manages.queried(now, false);
+    try {
+      const { isIdle: isClusterIdle = false, ...view } = await machine.manage(desired.controller, signal);
+      this.#manages.queried(now, isClusterIdle);
+      this.#controllerView = view;
+    } catch (error) {
+      signal.throwIfAborted();
+      logger.warn("slurmctld is not responding", { error: describeError(error) });
+      // An outdated job usage would let the operator remove an environment that a new job needs.
+      const last = this.#controllerView;
+      this.#controllerView = last && { jobs: last.jobs, nodes: last.nodes, drains: last.drains };
+    }
+    return this.#manages.dueAt;
+  }
+}
