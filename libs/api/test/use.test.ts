@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import {
+  apiVersionOf,
   baseObjects,
   BOOTSTRAP_MANAGER,
   clusterNodeObject,
@@ -8,6 +9,8 @@ import {
   findUse,
   MANAGED_BY,
   seededUserObject,
+  SLURM_TOKEN_API_VERSION,
+  SlurmCluster,
   USER_SOURCES,
   ZONE_LABEL,
   type ClusterNodeSpec,
@@ -20,7 +23,12 @@ function object(kind: string, name: string, metadata: Partial<ListedObject["meta
 const inDefault = (kind: string, name: string): ListedObject => object(kind, name, { namespace: "default" });
 const slurm = (running: number, pending: number, generation = 1) => ({
   ...object("SlurmCluster", "default", { labels: MANAGED_BY, generation }),
+  apiVersion: apiVersionOf(SlurmCluster),
   status: { jobs: { running, pending } },
+});
+const token = (namespace: string): ListedObject => ({
+  ...object("SlurmToken", "alice", { namespace }),
+  apiVersion: SLURM_TOKEN_API_VERSION,
 });
 /** A ClusterNode whose spec this manager wrote, as the API has it. */
 const node = (spec: ClusterNodeSpec, manager: string): ListedObject => {
@@ -73,7 +81,8 @@ describe("what shows that a cluster is in use", () => {
       object("CustomResourceDefinition", "widgets.example.org"),
       "CustomResourceDefinition widgets.example.org",
     ],
-    ["a token of SLURM's REST API", inDefault("SlurmToken", "alice"), "SlurmToken default/alice"],
+    ["a token of SLURM's REST API", token("default"), "SlurmToken default/alice"],
+    ["a token in a component's namespace", token("cluster-os-jupyter"), undefined],
     ["a node that somebody cordoned", node({ unschedulable: true }, "kubectl-edit"), EDITED_NODE],
     ["a node's label", node({ labels: { ...ZONE, rack: "1" } }, BOOTSTRAP_MANAGER), EDITED_NODE],
     ["a node's zone that somebody wrote", node({ labels: ZONE }, "kubectl-patch"), EDITED_NODE],

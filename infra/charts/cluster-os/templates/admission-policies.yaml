@@ -137,74 +137,6 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: cluster-os-slurm-operator
-  labels:
-    app.kubernetes.io/managed-by: cluster-os
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-      - apiGroups:
-          - coordination.k8s.io
-        apiVersions:
-          - "*"
-        operations:
-          - CREATE
-        resources:
-          - leases
-      - apiGroups:
-          - ""
-        apiVersions:
-          - "*"
-        operations:
-          - CREATE
-          - UPDATE
-        resources:
-          - secrets
-      - apiGroups:
-          - discovery.k8s.io
-        apiVersions:
-          - "*"
-        operations:
-          - CREATE
-          - UPDATE
-        resources:
-          - endpointslices
-      - apiGroups:
-          - cluster-os.dev
-        apiVersions:
-          - "*"
-        operations:
-          - CREATE
-        resources:
-          - slurmclusters
-  matchConditions:
-    - name: who
-      expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
-  validations:
-    - expression: request.resource.resource != "leases" || (request.namespace == "cluster-os" && request.name in ["slurm-operator","slurm-default-controller"])
-      message: slurm-operator may create only its own Lease and the controller's
-    - expression: 'request.resource.resource != "secrets" || (request.namespace == "cluster-os" && request.name == "slurm-default-munge" && object.type == "Opaque" || object.type == "cluster-os.dev/slurm-token" && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion == "cluster-os.dev/v1alpha1" && owner.kind == "SlurmToken" && owner.name == request.name) && object.?data.orValue({}).all(entry, entry in ["SLURM_JWT","SLURM_USER_NAME","SLURMRESTD_URL"]) && object.metadata.?labels.orValue({}).all(mark, mark in ["app.kubernetes.io/managed-by"] || mark in (oldObject == null ? {} : oldObject.metadata.?labels.orValue({}))) && object.metadata.?annotations.orValue({}).all(mark, mark in [] || mark in (oldObject == null ? {} : oldObject.metadata.?annotations.orValue({}))))'
-      message: slurm-operator may write only the Secrets of SLURM's keys and of SlurmTokens
-    - expression: request.resource.resource != "endpointslices" || (object.metadata.?labels.orValue({}).exists(label, label == "kubernetes.io/service-name") && object.metadata.labels["kubernetes.io/service-name"] == "slurmrestd" && object.?ports.orValue([]).all(port, port.?port.orValue(0) == 6820))
-      message: slurm-operator may write only the EndpointSlice of its own Service
-    - expression: request.resource.resource != "slurmclusters" || (object.?spec.?users.orValue([]).size() == 0 && object.?spec.?extraConfiguration.orValue([]).size() == 0)
-      message: slurm-operator may create only the default SlurmCluster
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: cluster-os-slurm-operator
-  labels:
-    app.kubernetes.io/managed-by: cluster-os
-spec:
-  policyName: cluster-os-slurm-operator
-  validationActions:
-    - Deny
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
   name: cluster-os-revoked-nodes
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -450,6 +382,74 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-workspace-operator
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-slurm-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - leases
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - secrets
+      - apiGroups:
+          - discovery.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - endpointslices
+      - apiGroups:
+          - cluster-os.dev
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - slurmclusters
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
+  validations:
+    - expression: request.resource.resource != "leases" || (request.namespace == "cluster-os" && request.name in ["slurm-operator","slurm-default-controller"])
+      message: slurm-operator may create only its own Lease and the controller's
+    - expression: 'request.resource.resource != "secrets" || (request.namespace == "cluster-os" && request.name == "slurm-default-munge" && object.type == "Opaque" || object.type == "cluster-os.dev/slurm-token" && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion == "cluster-os.dev/v1alpha1" && owner.kind == "SlurmToken" && owner.name == request.name) && object.?data.orValue({}).all(entry, entry in ["SLURM_JWT","SLURM_USER_NAME","SLURMRESTD_URL"]) && object.metadata.?labels.orValue({}).all(mark, mark in ["app.kubernetes.io/managed-by"] || mark in (oldObject == null ? {} : oldObject.metadata.?labels.orValue({}))) && object.metadata.?annotations.orValue({}).all(mark, mark in [] || mark in (oldObject == null ? {} : oldObject.metadata.?annotations.orValue({}))))'
+      message: slurm-operator may write only the Secrets of SLURM's keys and of SlurmTokens
+    - expression: request.resource.resource != "endpointslices" || (object.metadata.?labels.orValue({}).exists(label, label == "kubernetes.io/service-name") && object.metadata.labels["kubernetes.io/service-name"] == "slurmrestd" && object.?ports.orValue([]).all(port, port.?port.orValue(0) == 6820))
+      message: slurm-operator may write only the EndpointSlice of its own Service
+    - expression: request.resource.resource != "slurmclusters" || (object.?spec.?users.orValue([]).size() == 0 && object.?spec.?extraConfiguration.orValue([]).size() == 0)
+      message: slurm-operator may create only the default SlurmCluster
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-slurm-operator
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-slurm-operator
   validationActions:
     - Deny
 ---

@@ -1,11 +1,13 @@
 import { environmentsFeature } from "../environments/feature.ts";
 import { jupyterFeature } from "../jupyter/feature.ts";
+import { slurmFeature } from "../objects/slurm/feature.ts";
 import { storageFeature } from "../storage/index.ts";
 import { usersFeature } from "../users/index.ts";
 import type { AgentRules, Feature } from "./feature.ts";
 
-/** Every feature with a descriptor. The CRDs, the RBAC rules, the policies and the merge's check follow from this list. */
+/** Every feature. The CRDs, the RBAC rules, the policies and the merge's check follow from this list. */
 export const FEATURES: readonly Feature[] = [
+  slurmFeature,
   usersFeature,
   storageFeature,
   jupyterFeature,

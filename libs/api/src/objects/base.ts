@@ -2,8 +2,6 @@ import { loadBalancerPolicyObjects } from "../addons/load-balancer.ts";
 import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
-import { SlurmCluster } from "../resources/slurm-cluster.ts";
-import { SlurmToken } from "../resources/slurm-token.ts";
 import { crdOf } from "../resources/crd.ts";
 import type { ResourceDefinition } from "../resources/resource-definition.ts";
 import { recordPolicyObjects } from "./audit.ts";
@@ -15,15 +13,12 @@ import { mergerPolicyObjects } from "./merger.ts";
 import { operatorPolicyObjects } from "./operator-policy.ts";
 import { revocationPolicyObjects } from "./revocation.ts";
 import { serverAccessObjects } from "./server-access.ts";
-import { slurmOperatorPolicyObjects } from "./slurm/operator-policy.ts";
 import { workspaceOperatorPolicyObjects } from "./workspace-operator-policy.ts";
 
 /** Every custom resource of Cluster-OS. */
 export const RESOURCE_DEFINITIONS: readonly ResourceDefinition[] = [
   ClusterConfiguration,
   ClusterNode,
-  SlurmCluster,
-  SlurmToken,
   ...FEATURES.flatMap(({ definitions }) => definitions),
 ];
 
@@ -42,7 +37,6 @@ export function admissionPolicyObjects(): readonly PlainObject[] {
   return [
     ...agentPolicyObjects(),
     ...operatorPolicyObjects(),
-    ...slurmOperatorPolicyObjects(),
     ...revocationPolicyObjects(),
     ...recordPolicyObjects(),
     ...mergerPolicyObjects(),

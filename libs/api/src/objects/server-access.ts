@@ -1,7 +1,6 @@
 import { featureAgentRules } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode } from "../resources/cluster-node.ts";
-import { SlurmCluster } from "../resources/slurm-cluster.ts";
 import { grant, type AccessRule, type PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE, SERVERS_GROUP } from "./names.ts";
 
@@ -35,7 +34,6 @@ export function serverAccessObjects(): readonly PlainObject[] {
         // For the overview and Prometheus's service discovery.
         { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["list"] },
         { apiGroups: [group], resources: ["jupyterhubs", "sharedfilesystems"], verbs: ["get"] },
-        { apiGroups: [group], resources: [SlurmCluster.plural], verbs: ["get", "list", "watch"] },
         { apiGroups: [""], resources: ["nodes"], verbs: ["get", "list", "watch", "patch"] },
         { apiGroups: ["certificates.k8s.io"], resources: ["certificatesigningrequests"], verbs: MAKE },
         {

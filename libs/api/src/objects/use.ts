@@ -1,11 +1,8 @@
-import { quantity } from "@cluster-os/std";
 import type { ListedObject } from "../features/feature.ts";
 import { FEATURES } from "../features/features.ts";
 import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
 import { ClusterNode, type ClusterNodeSpec, type ClusterNodeStatus } from "../resources/cluster-node.ts";
-import { SlurmCluster } from "../resources/slurm-cluster.ts";
 import { apiVersionOf } from "../resources/resource-definition.ts";
-import type { SlurmClusterStatus } from "../resources/slurm/status.ts";
 import { BOOTSTRAP_MANAGER, MANAGED_BY, NAMESPACE, ZONE_LABEL } from "./names.ts";
 
 /** Namespaces that every cluster has, and in which nothing is a user's. */
@@ -30,7 +27,7 @@ const BORN: ReadonlySet<string> = new Set([
 const BROUGHT = /\.(cluster-os\.dev|cattle\.io)$/;
 
 /** Our own objects that people change: what counts is whether anybody did. */
-const EDITED: readonly string[] = [ClusterConfiguration.kind, ClusterNode.kind, SlurmCluster.kind];
+const EDITED: readonly string[] = [ClusterConfiguration.kind, ClusterNode.kind];
 
 /**
  * Whether a cluster is in use, by the objects that it lists outside of the system's namespaces: the first thing that a user made, in
@@ -54,8 +51,6 @@ function useOf(object: ListedObject): string | undefined {
   // A volume that Cluster-OS provisioned carries our label, but holds a user's data.
   if (kind === "PersistentVolume") return `${kind} ${name}`;
   if (kind === ClusterNode.kind && hasLocalFiles(object)) return `users' files on ${name}`;
-  const jobs = kind === SlurmCluster.kind ? jobsOf(object) : 0;
-  if (jobs > 0) return `${quantity(jobs, "job")} of SLURM`;
   if (EDITED.includes(kind) && isEdited(object)) return `the changed spec of ${kind} ${name}`;
   const isOurs = Object.entries(MANAGED_BY).every(([label, value]) => labels?.[label] === value);
   if (isOurs || isBorn(object)) return undefined;
@@ -90,9 +85,4 @@ function isBorn({ kind, metadata: { name, namespace } }: ListedObject): boolean 
 function hasLocalFiles(node: ListedObject): boolean {
   const { status } = node as ListedObject & { readonly status?: ClusterNodeStatus };
   return status?.accounts?.hasLocalFiles === true;
-}
-
-function jobsOf(object: ListedObject): number {
-  const { status } = object as ListedObject & { readonly status?: SlurmClusterStatus };
-  return (status?.jobs?.running ?? 0) + (status?.jobs?.pending ?? 0);
 }

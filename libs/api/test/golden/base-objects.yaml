@@ -54,14 +54,6 @@ rules:
     verbs:
       - get
   - apiGroups:
-      - cluster-os.dev
-    resources:
-      - slurmclusters
-    verbs:
-      - get
-      - list
-      - watch
-  - apiGroups:
       - ""
     resources:
       - nodes
@@ -108,6 +100,14 @@ rules:
       - create
       - patch
       - delete
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - slurmclusters
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -251,9 +251,18 @@ rules:
       - patch
       - delete
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - get
+      - list
+      - watch
+      - update
+  - apiGroups:
       - ""
     resources:
-      - secrets
+      - configmaps
     verbs:
       - get
       - list
@@ -261,7 +270,7 @@ rules:
   - apiGroups:
       - ""
     resources:
-      - configmaps
+      - secrets
     verbs:
       - get
       - list

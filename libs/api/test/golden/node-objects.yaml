@@ -52,16 +52,6 @@ rules:
   - apiGroups:
       - cluster-os.dev
     resources:
-      - slurmclusters
-    resourceNames:
-      - default
-    verbs:
-      - get
-      - list
-      - watch
-  - apiGroups:
-      - cluster-os.dev
-    resources:
       - clusternodes/status
     resourceNames:
       - n-mfzwizltoq
@@ -69,6 +59,16 @@ rules:
       - get
       - patch
       - update
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - slurmclusters
+    resourceNames:
+      - default
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
