@@ -3,6 +3,9 @@
 # lists in packages/ and every .deb in DEB_DIRECTORY, enables a node's services, and removes the machine's identity.
 # The package cluster-os-image is what creates SSH host keys at boot and lets a node boot without a network.
 # Run it as root in a chroot or a build VM, with this whole directory present. It can be run again, also with fewer packages.
+#
+# provision.sh --base [PACKAGE...]: the same for a lab node. It installs PACKAGE instead of the kernel, boot loaders and
+# firmware, and leaves the Cluster-OS packages and the config file to the lab.
 set -euo pipefail
 shopt -s nullglob
 
@@ -55,18 +58,32 @@ remove_cloud_kernel() {
   if [ ${#kernels[@]} != 0 ]; then apt_get purge "${kernels[@]}"; fi
 }
 
-install_packages() {
-  local lists=(common "$distribution") kubeadm=("$directory"/cluster-os-kubernetes_*.deb)
-  if [ ${#kubeadm[@]} != 0 ]; then lists+=(kubeadm); fi
-  if [ "$distribution" = debian ]; then add_firmware_component; fi
+# install_distribution LIST...: installs the lists of every node, and those named.
+install_distribution() {
   apt-get update
-  install_lists "${lists[@]}"
-  remove_cloud_kernel
+  install_lists common "$distribution" "$@"
   if [ -e "$here/ensure-slurm.sh" ]; then bash "$here/ensure-slurm.sh"; fi
   install_lists slurm
+}
+
+install_base() {
+  install_distribution kubeadm
+  if [ $# != 0 ]; then apt_get install "$@"; fi
+}
+
+install_node() {
+  local lists=() kubeadm=("$directory"/cluster-os-kubernetes_*.deb)
+  if [ ${#kubeadm[@]} != 0 ]; then lists+=(kubeadm); fi
+  if [ "$distribution" = debian ]; then
+    add_firmware_component
+    lists+=(debian-hardware)
+  fi
+  install_distribution "${lists[@]}"
+  remove_cloud_kernel
   # Development builds share a version number, so an installed package may differ from its file.
   apt_get install --reinstall --allow-downgrades "${debs[@]}"
   is_installed cluster-os || fail "$directory has no cluster-os package. Build it with: make node"
+  install -D -m 600 "$here/cluster-os.yaml" /etc/cluster-os/cluster-os.yaml
 }
 
 configure_services() {
@@ -79,7 +96,6 @@ configure_services() {
     prometheus{,-node-exporter}.service apt-daily.timer apt-daily-upgrade.timer; do
     if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
   done
-  install -D -m 600 "$here/cluster-os.yaml" /etc/cluster-os/cluster-os.yaml
   install -d /var/log/journal
   # The stick boots a disk that has this file. A chroot is not a disk yet.
   if is_booted; then touch /boot/cluster-os-installed; fi
@@ -88,13 +104,11 @@ configure_services() {
 # Ceph depends on lvm2, whose udev rule activates every volume group, already in the initramfs. Activation can write to a
 # disk, and keeps it busy so that it cannot be erased. The installer reads the disks itself and does not need udev's result.
 keep_volumes_inactive_in_installer() {
-  local file=/etc/udev/rules.d/61-cluster-os-installer.rules rules
+  local rules="$here/61-cluster-os-installer.rules"
+  local file="/etc/udev/rules.d/${rules##*/}"
   is_installed live-boot || return 0
-  rules='# In the installer, hides volumes and arrays from the rules that would activate them.
-SUBSYSTEM=="block", ENV{ID_FS_TYPE}=="LVM2_member|*_raid_member", IMPORT{cmdline}="cluster-os.install", ENV{ID_FS_TYPE}=""'
-  if [ "$(cat "$file" 2>/dev/null)" = "$rules" ]; then return; fi
-  mkdir -p "${file%/*}"
-  echo "$rules" >"$file"
+  if cmp --silent "$rules" "$file"; then return; fi
+  install -D -m 644 "$rules" "$file"
   update-initramfs -u -k all || { rm "$file" && fail "cannot update the initramfs"; }
 }
 
@@ -114,11 +128,16 @@ update_system_caches() {
   /usr/lib/systemd/systemd-update-done
 }
 
-[ $# = 1 ] || fail "usage: provision.sh DEB_DIRECTORY" 2
-[ -d "$1" ] || fail "$1 is not a directory. Name the directory with the Cluster-OS packages." 2
-directory=$(readlink -f "$1")
-debs=("$directory"/*.deb)
-[ ${#debs[@]} != 0 ] || fail "$directory has no .deb files. Build them with: make node" 2
+if [ "${1:-}" = --base ]; then
+  install=(install_base "${@:2}")
+else
+  [ $# = 1 ] || fail "usage: provision.sh DEB_DIRECTORY | provision.sh --base [PACKAGE...]" 2
+  [ -d "$1" ] || fail "$1 is not a directory. Name the directory with the Cluster-OS packages." 2
+  directory=$(readlink -f "$1")
+  debs=("$directory"/*.deb)
+  [ ${#debs[@]} != 0 ] || fail "$directory has no .deb files. Build them with: make node" 2
+  install=(install_node)
+fi
 [ "$(id -u)" = 0 ] || fail "installing packages needs root"
 # shellcheck source=/dev/null
 system=$(. /etc/os-release && echo "$ID ${VERSION_ID:-}")
@@ -129,7 +148,7 @@ esac
 
 block_services
 stop_node
-install_packages
+"${install[@]}"
 configure_services
 keep_volumes_inactive_in_installer
 import_container_images

@@ -63,7 +63,7 @@ export function debianTreePath(): Promise<string> {
   return script("tools/root-tree/build.sh", "--packages-path");
 }
 
-/** The Debian tree with all of infra/lab/layers. */
+/** The Debian tree of the lab's nodes. */
 export function layeredDebianTree(): Promise<string> {
   return script("tools/root-tree/build.sh");
 }

@@ -13,14 +13,16 @@ case "${1:-} $#" in
   "image 1" | "usb 1" | "usb 2") target=$1 ;;
   *) fail "usage: build.sh image | build.sh usb [CONFIG]" 2 ;;
 esac
+# zstd level 15 would save another 4% and take seven times as long.
 case "${CLUSTER_OS_IMAGE_QUICK:-0}" in
-  0) quick=false level=15 ;;
+  0) quick=false level=9 ;;
   1) quick=true level=1 ;;
   *) fail "CLUSTER_OS_IMAGE_QUICK must be 0 or 1" 2 ;;
 esac
 config=${2:+$(readlink -m -- "$2")}
 
 . "$(dirname "$(readlink -f "$0")")/lib.sh"
+. "$here/../root-tree/lib.sh"
 . "$here/../deps/lib.sh"
 PATH="$PWD/node_modules/.bin:$PATH"
 
@@ -29,7 +31,7 @@ mode=644
 if [ -n "$config" ]; then mode=$(node --conditions=@cluster-os/source "$here/check-config.ts" "$config"); fi
 [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
 
-cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/disk-image"
+cache="$caches/disk-image"
 mkdir -p "$cache" dist
 exec 9>"$cache/.lock"
 flock --nonblock 9 || { echo "Waiting for another image build ..." && flock 9; }
@@ -45,7 +47,6 @@ mkdir -m 700 "$DRAFT" "$outputs"
 # isolated NAME TITLE COMMAND...: a step whose mounts and processes end with it.
 isolated() { step "image-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
 
-hash() { sha256sum | cut -d ' ' -f 1; }
 hash_files() { openssl dgst -sha256 -r "$@" | cut -d ' ' -f 1 | hash; }
 
 # cached NAME TITLE INPUTS COMMAND...: sets $result to the directory that COMMAND creates at its last argument. The command
@@ -56,26 +57,28 @@ cached() {
     isolated "$1" "$2" "${@:4}" "$DRAFT/$1"
     mv -T "$DRAFT/$1" "$result"
     touch "$result"
-    tools/root-tree/forget-old.sh "$cache" "$1-*" 1 "$result"
+    tools/root-tree/forget-old.sh "$cache" "$1-*" 0 "$result"
   fi
-}
-
-# Prints apt sources for Debian 13 on the mirrors that this host uses.
-debian_sources() {
-  local targets mirror security
-  # shellcheck disable=SC2016
-  targets=$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Created-By: Packages')
-  mirror=${CLUSTER_OS_DEBIAN_MIRROR:-$(awk '$1 == "Debian" { print $2; exit }' <<<"$targets")}
-  security=$(awk '$1 == "Debian-Security" { print $2; exit }' <<<"$targets")
-  printf 'deb %s %s main non-free-firmware\n' \
-    "${mirror:=http://deb.debian.org/debian}" trixie "$mirror" trixie-updates \
-    "${security:-http://deb.debian.org/debian-security}" trixie-security
 }
 
 # add_layer NAME TITLE DEB...: provisions the packages on top of $LAYERS.
 add_layer() {
-  cached "$1" "$2" "$LAYERS $provisioning $(hash_files "${@:3}")" "$here/provision-layer.sh" "$DRAFT/sources.list" "$cache/apt" "${@:3}"
+  cached "$1" "$2" "$LAYERS $provisioning $(hash_files "${@:3}")" "$here/provision-layer.sh" "$cache/apt" "${@:3}"
   LAYERS="$result:$LAYERS"
+}
+
+build_debian() {
+  step image-tools "Building the tools tree" tools/vm-image/build.sh tools
+  TOOLS=$(tools/vm-image/build.sh --path tools)
+  step image-base "Installing Debian (several minutes)" tools/root-tree/build.sh --base
+
+  local base inputs lists=(debian-hardware)
+  [ "${KUBERNETES:-}" = k3s ] || lists+=(kubeadm)
+  base=$(tools/root-tree/build.sh --base-path)
+  inputs=$(hash_paths "${lists[@]/#/infra/image/packages/}" infra/image/*.rules tools/disk-image/debian-layer.sh tools/root-tree/{derive,lib}.sh)
+  # The week is an input, so that new images get Debian's security updates.
+  cached debian "Installing the kernel and firmware" "${base##*/} $inputs $(date -u +%G-%V)" "$here/debian-layer.sh" "${lists[@]}"
+  LAYERS=$result
 }
 
 build_tree() {
@@ -86,26 +89,16 @@ build_tree() {
   for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_amd64.deb"); done
   for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${KUBERNETES:+ KUBERNETES=$KUBERNETES}"; done
   step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
-  step image-tools "Building the tools tree" tools/vm-image/build.sh tools
-  TOOLS=$(tools/vm-image/build.sh --path tools)
+  build_debian
 
-  debian_sources >"$DRAFT/sources.list"
-  local lists=("$recipe"/packages/{common,debian,slurm})
-  [ "${KUBERNETES:-}" = k3s ] || lists+=("$recipe/packages/kubeadm")
-  packages=$(sed -e '/^#/d' -e '/^$/d' "${lists[@]}" | LC_ALL=C sort -u | paste -s -d ,)
-  # The week is an input, so that new images get Debian's security updates.
-  cached debian "Installing Debian (several minutes)" "$packages $(date -u +%G-%V) $(hash_files "$here/debian-layer.sh")" \
-    "$here/debian-layer.sh" "$packages" "$DRAFT/sources.list"
-  LAYERS=$result
-
-  provisioning=$(hash_files "$recipe"/*.sh "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
+  provisioning=$(hash_files "$recipe"/*.{sh,rules} "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
   add_layer node "Installing the node packages" "${node_debs[@]}"
   # Each layer installs the template again, so only the top one depends on it.
   provisioning+=$(hash_files "$recipe/cluster-os.yaml")
   add_layer image "Installing cluster-os-image" "$PWD/dist/cluster-os-image_${version}_amd64.deb"
 }
 
-compress() { tool pigz --keep "$1"; }
+compress() { tool pigz --keep "$@"; }
 
 build_image() {
   local raw="$outputs/cluster-os-node.raw"
@@ -119,7 +112,7 @@ build_usb() {
   cached live "Compressing the system" "$LAYERS $level $(hash_files "$here/live.sh" "$recipe/boot/find-medium.sh")" "$here/live.sh" "$level"
   local inputs=("$result" "${config:-$recipe/cluster-os.yaml}")
   isolated stick "Writing the stick image" "$here/stick.sh" "${inputs[@]}" "$outputs/cluster-os-usb.img"
-  $quick || step image-gzip "Compressing it" compress "$outputs/cluster-os-usb.img"
+  $quick || step image-gzip "Compressing it" compress --fast "$outputs/cluster-os-usb.img"
   $quick || isolated iso "Writing the ISO" "$here/iso.sh" "${inputs[@]}" "$outputs/cluster-os-installer.iso"
   publish cluster-os-usb.img{,.gz} cluster-os-installer.iso
 }

@@ -26,7 +26,9 @@ describe("the disk image build", () => {
   };
 
   it("has scripts without syntax errors", async () => {
-    const scripts = globSync("{infra/image,tools/disk-image}/**/*.sh", { cwd: REPOSITORY });
+    const scripts = globSync("{infra/{image,lab},tools/{disk-image,root-tree,vm-image}}/**/*.sh", {
+      cwd: REPOSITORY,
+    });
     expect(scripts).to.include("infra/image/provision.sh");
     for (const script of scripts) expect((await run("bash", ["-n", script])).stderr, script).to.equal("");
   });

@@ -1,24 +1,21 @@
 #!/bin/bash
-# debian-layer.sh PACKAGES SOURCES OUT: installs Debian 13 with PACKAGES (separated by commas) from the apt sources in the
-# file SOURCES into the new directory OUT. This layer is a cache: provision.sh would install the same packages.
+# debian-layer.sh LIST... OUT: writes the base tree, with Debian's updates and the named lists of infra/image/packages, to the
+# new directory OUT. This layer is a cache: provision.sh would install the same packages.
 set -euo pipefail
-packages=$1 sources=$2 out=$3
+. "$(dirname "$(readlink -f "$0")")/../root-tree/lib.sh"
+lists=("${@:1:$#-1}") out=${!#}
 
-# INITRD=No defers the initramfs to the last hook, so that it is built once. The mount namespace ends with mmdebstrap.
+base=$("$repository/tools/root-tree/build.sh" --base)
+mapfile -t packages < <(cd "$repository/infra/image/packages" && lines "${lists[@]}")
+
+# The initramfs takes long, so it is built once, at the end, and with the udev rule that provision.sh would add to it.
 # shellcheck disable=SC2016
-INITRD=No exec unshare --mount --propagation private mmdebstrap \
-  --mode=root --variant=minbase --format=directory --include="$packages" \
-  --aptopt='APT::Sandbox::User "root"' \
-  --aptopt='APT::Install-Recommends "false"' \
-  --aptopt='Acquire::Languages "none"' \
-  --aptopt='Acquire::Retries "3"' \
-  --dpkgopt='force-unsafe-io' \
-  --dpkgopt='path-exclude=/usr/share/man/*' \
-  --dpkgopt='path-exclude=/usr/share/info/*' \
-  --dpkgopt='path-exclude=/usr/share/locale/*' \
-  --dpkgopt='path-exclude=/usr/share/doc/*' \
-  --dpkgopt='path-include=/usr/share/doc/*/copyright' \
-  --dpkgopt='path-include=/usr/share/doc/cluster-os*' \
-  --setup-hook='mkdir -p "$1/etc/initramfs-tools/conf.d" && echo RESUME=none >"$1/etc/initramfs-tools/conf.d/resume"' \
-  --customize-hook='chroot "$1" update-initramfs -c -k "$(ls "$1/usr/lib/modules")"' \
-  trixie "$out" "$sources"
+exec "$repository/tools/root-tree/derive.sh" "$base" "$out" bash -euo pipefail -c '
+  printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d
+  chmod 755 /usr/sbin/policy-rc.d
+  apt-get update --error-on=any
+  INITRD=No apt-get --yes dist-upgrade "$@"
+  rm /usr/sbin/policy-rc.d
+  install -D -m 644 -t /etc/udev/rules.d /run/build/infra/image/61-cluster-os-installer.rules
+  update-initramfs -c -k "$(ls /usr/lib/modules)"
+' debian-layer "${packages[@]}"

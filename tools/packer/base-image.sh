@@ -18,9 +18,7 @@ flock --shared 9
 debian=$(find "$cache/disk-image" -maxdepth 1 -name 'debian-*' -printf '%T@ %p\n' | sort -n | tail -n 1 | cut -d ' ' -f 2-)
 if [ -z "$debian" ]; then
   debian="$work/debian"
-  echo "deb $(debian_mirror) trixie main non-free-firmware" >"$work/sources.list"
-  packages=$(sed -e '/^#/d' -e '/^$/d' infra/image/packages/{common,debian,kubeadm,slurm} | sort -u | paste -s -d ,)
-  tools/disk-image/debian-layer.sh "$packages" "$work/sources.list" "$debian"
+  tools/disk-image/debian-layer.sh debian-hardware kubeadm "$debian"
 fi
 
 # A layer on top makes it boot like a cloud image: cloud-init configures systemd-networkd and creates the host keys.
@@ -36,6 +34,9 @@ echo 'GRUB_CMDLINE_LINUX="console=tty0 console=ttyS0,115200"' >"$top/etc/default
 for unit in containerd haproxy munge sackd slurmctld slurmd slurmdbd slurmrestd; do
   mknod "$top/etc/systemd/system/multi-user.target.wants/$unit.service" c 0 0
 done
+# provision.sh has to add this rule itself, as it does on Debian's image.
+install -d -m 755 "$top/etc/udev/rules.d"
+mknod "$top/etc/udev/rules.d/61-cluster-os-installer.rules" c 0 0
 
 LAYERS="$top:$debian" unshare --mount --propagation private tools/disk-image/disk.sh "$work/base.raw"
 tool qemu-img convert -f raw -O qcow2 "$work/base.raw" "$work/base.qcow2"
