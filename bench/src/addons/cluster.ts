@@ -53,6 +53,8 @@ async function timesOf(lab: Lab, args: readonly string[], step: RegExp): Promise
 
 function clusterOs(lab: Lab, args: readonly string[]) {
   const root = join(import.meta.dirname, "../../..");
-  const options = { cwd: root, env: { CLUSTER_OS_LAB: lab.name }, preferLocal: true, localDir: root };
+  // Each node imports its own images, so that one of them can be deleted first.
+  const env = { CLUSTER_OS_LAB: lab.name, CLUSTER_OS_LAB_SHARE_IMAGES: "0" };
+  const options = { cwd: root, env, preferLocal: true, localDir: root };
   return execa("cluster-os", args, { ...options, stdin: "ignore" });
 }

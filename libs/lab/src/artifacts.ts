@@ -20,6 +20,8 @@ export interface NspawnArtifacts extends CommonArtifacts {
   readonly driver: "nspawn";
   /** A folder of this host that all machines see at /mnt/shared, as they would see a file server's. None, if left out. */
   readonly sharedFolder?: string;
+  /** A script that imports the packages' container images once for all nodes. Without it, each node does so when it boots. */
+  readonly importImages?: string;
 }
 
 /** Machines with a kernel of their own. */
@@ -56,7 +58,17 @@ export async function findArtifacts(
   const [baseTree = "", tools = ""] = await Promise.all(
     treeBuilds(driver, env).map((build) => findTree(repository, ...build)),
   );
-  if (driver === "nspawn") return { driver, baseTree, debs, cacheFolder: join(cache, "lab-root") };
+  if (driver === "nspawn") {
+    const importImages = join(repository, "infra/image/import-container-images.sh");
+    const sharesImages = env["CLUSTER_OS_LAB_SHARE_IMAGES"] !== "0";
+    return {
+      driver,
+      baseTree,
+      debs,
+      cacheFolder: join(cache, "lab-root"),
+      ...(sharesImages && { importImages }),
+    };
+  }
   return {
     driver,
     baseTree,
@@ -82,7 +94,7 @@ export function treeBuilds(
   ];
 }
 
-/** Emulated machines have SLURM only if CLUSTER_OS_VM_SLURM=1 says so: it makes their disks twice as large. */
+/** Emulated nodes get cluster-os-slurm only with CLUSTER_OS_VM_SLURM=1. */
 function hasSlurm(env: NodeJS.ProcessEnv): boolean {
   return env["CLUSTER_OS_VM_SLURM"] === "1";
 }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { readCgroupFacts } from "./drivers/cgroup-files.ts";
 import { cleanLab } from "./drivers/clean.ts";
+import { isSameFileSystem } from "./drivers/container-images.ts";
 import { readHostFacts } from "./drivers/host.ts";
 import { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 import { prepareImage } from "./drivers/image.ts";
@@ -98,7 +99,11 @@ export class Lab {
     if (await this.#clean()) step("removed what an earlier attempt left");
     const make = await this.#prepare(options, cgroupMode, step);
     // Only now is the free space known: earlier machines are removed, and the packages are installed.
-    if (options.features?.length) await this.#checkHost(options);
+    if (make.driver === "nspawn") {
+      const sharesImages =
+        make.images !== undefined && (await isSameFileSystem(make.images, this.#store.folder));
+      await this.#checkHost(options, !sharesImages);
+    }
     await this.#store.create();
     const lab: LabState = {
       version: 2,
@@ -212,21 +217,18 @@ export class Lab {
     return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.folder };
   }
 
-  async #checkHost({
-    nodes,
-    driver,
-    memoryMib,
-    cgroupMode,
-    lan,
-    features = [],
-  }: Wanted): Promise<CgroupMode> {
+  /** Until the images are imported, the check assumes that the nodes can share them. */
+  async #checkHost(
+    { nodes, driver, memoryMib, cgroupMode, lan, features = [] }: Wanted,
+    copiesImages = false,
+  ): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
     const facts = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
     const problems = findProblems(
       facts,
-      { driver, machines: nodes, features, ...memory },
+      { driver, machines: nodes, features, copiesImages, ...memory },
       this.#store.folder,
     );
     if (problems.length > 0) {
@@ -243,12 +245,12 @@ export class Lab {
     cgroupMode: CgroupMode,
     step: (what: string) => void,
   ): Promise<LabState["make"]> {
-    const layers = await prepareRoot({
+    const { layers, images } = await prepareRoot({
       baseTree: options.baseTree,
       debs: options.debs,
       cacheFolder: options.cacheFolder,
       onInstall: (what) => step(`preparing to install ${what}`),
-      ...(options.driver === "qemu" ? { finish: options.finish } : {}),
+      ...(options.driver === "qemu" ? { finish: options.finish } : { importImages: options.importImages }),
     });
     if (options.driver === "nspawn") {
       step("prepared the machines' file system");
@@ -256,6 +258,7 @@ export class Lab {
       return {
         driver: "nspawn",
         layers,
+        ...(images !== undefined && { images }),
         cgroupMode,
         ...(sharedFolder === undefined ? {} : { sharedFolder }),
       };

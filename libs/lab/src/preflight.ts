@@ -28,6 +28,8 @@ export interface Demand {
   readonly memoryBytes?: number;
   /** The feature packages on the machines, such as "storage". */
   readonly features?: readonly string[];
+  /** Whether each node stores its own container images instead of sharing those in the cache. */
+  readonly copiesImages?: boolean;
 }
 
 export interface Problem {
@@ -35,13 +37,15 @@ export interface Problem {
   readonly hint: string;
 }
 
+const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 
-/** The free space asked for: a machine writes its images, journal and etcd. */
-export const BYTES_PER_MACHINE = 700 * 2 ** 20;
-
-/** What a feature adds on each machine: the OSD's file (CLUSTER_OS_STORAGE_SIZE in infra/lab), and JupyterHub's images. */
-const FEATURE_BYTES: Readonly<Record<string, number>> = { storage: 3 * GIB, jupyter: GIB };
+/** What every node writes: its journal, etcd and the containers' own files. */
+export const BYTES_PER_MACHINE = 700 * MIB;
+/** The OSD's file: CLUSTER_OS_STORAGE_SIZE in infra/lab. */
+const OSD_BYTES = 3 * GIB;
+/** Imported container images, each as a blob and unpacked. */
+const IMAGE_BYTES = { core: 750 * MIB, jupyter: 700 * MIB };
 
 /** Below this, the kubelet evicts pods and deletes finished containers with their logs. */
 const EVICTION_BYTES = GIB;
@@ -49,8 +53,10 @@ const EVICTION_BYTES = GIB;
 const STORAGE_RESERVE_BYTES = 4 * GIB;
 
 /** The free space that the machines need. Containers see the host's disk as their own, so a reserve must stay free on it. */
-function diskBytes({ driver, machines, features = [] }: Demand): number {
-  const each = features.reduce((sum, name) => sum + (FEATURE_BYTES[name] ?? 0), BYTES_PER_MACHINE);
+function diskBytes({ driver, machines, features = [], copiesImages = false }: Demand): number {
+  const images = IMAGE_BYTES.core + (features.includes("jupyter") ? IMAGE_BYTES.jupyter : 0);
+  const each =
+    BYTES_PER_MACHINE + (copiesImages ? images : 0) + (features.includes("storage") ? OSD_BYTES : 0);
   const reserve = features.includes("storage") ? STORAGE_RESERVE_BYTES : EVICTION_BYTES;
   return machines * each + (driver === "nspawn" ? reserve : 0);
 }

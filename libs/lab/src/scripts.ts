@@ -104,8 +104,11 @@ mount --bind "$5" "$4/var/lib/containerd"
 : >"$4/mnt/finish"
 mount --bind "$6" "$4/mnt/finish"
 chroot "$4" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 /bin/sh /mnt/finish
-umount "$4/var/lib/containerd"
-cp -a "$5/." "$4/var/lib/containerd/"
+umount --recursive "$4"
+umask 022
+mkdir -p "$2/var/lib"
+chmod 711 "$5"
+mv --no-target-directory "$5" "$2/var/lib/containerd"
 `;
 
 /**

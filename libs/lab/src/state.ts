@@ -20,6 +20,8 @@ export const NspawnMake = z.object({
   driver: z.literal("nspawn"),
   /** The read-only folders of the machines' root, the uppermost first. */
   layers: z.array(z.string()),
+  /** containerd's data directory with the packages' images, which each node starts with. */
+  images: z.string().optional(),
   cgroupMode: CgroupMode,
   /** The folder of this host that all of them see at /mnt/shared. */
   sharedFolder: z.string().optional(),

@@ -60,10 +60,16 @@ describe("findProblems", () => {
       expected: ["3 machines need 3124 MiB (free some space, or put"],
     },
     {
-      name: "too little space for OSDs and notebook images",
+      name: "too little space for OSDs",
       facts: { freeBytes: 18 * GIB },
       demand: { ...DEMAND, machines: 4, features: ["storage", "jupyter", "environments"] },
-      expected: ["4 machines need 23280 MiB (free some space, use --features none,"],
+      expected: ["4 machines need 19184 MiB (free some space, use --features none,"],
+    },
+    {
+      name: "too little space for each node's own container images",
+      facts: { freeBytes: 19 * GIB },
+      demand: { ...DEMAND, machines: 4, features: ["storage", "jupyter"], copiesImages: true },
+      expected: ["4 machines need 24984 MiB"],
     },
     {
       name: "just enough space for OSDs",

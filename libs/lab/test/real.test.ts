@@ -64,6 +64,16 @@ describe("a real lab", function () {
     );
   });
 
+  it("registers a login with logind, and runs neither udev nor cloud-init", async () => {
+    const node = await machine(1);
+    const login = ["systemd-run", "--quiet", "--pipe", "--uid=daemon", "--property=PAMName=login"];
+    expect(await node.run([...login, "systemctl", "--user", "is-active", "default.target"])).to.equal(
+      "active\n",
+    );
+    const units = ["systemd-udev*", "cloud-*", "iwd*", "lvm2*"];
+    expect(await node.run(["systemctl", "list-units", "--no-legend", ...units])).to.equal("");
+  });
+
   it("tells a machine nothing but the given file", async () => {
     const [left, right] = [await machine(1), await machine(2)];
     for (const one of [left, right]) {

@@ -27,7 +27,6 @@ export async function findTree(
 
 /** Kubernetes first: it changes seldom, so its layer is used again. */
 const PACKAGES = { kubeadm: ["cluster-os-kubernetes", "cluster-os"], k3s: ["cluster-os-k3s", "cluster-os"] };
-/** What stands on Debian packages that only the lab's tree has. */
 const SLURM_PACKAGE = "cluster-os-slurm";
 
 const FEATURE_PREFIX = "cluster-os-";

@@ -1,5 +1,5 @@
 import { mkdir, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { planCgroups } from "../cgroups.ts";
@@ -8,7 +8,9 @@ import type { LabNames } from "../names.ts";
 import { nspawnCommand, REAL_FOLDERS, SHARED_FOLDER } from "../nspawn.ts";
 import type { MachineState, NspawnMake, ProcessRef } from "../state.ts";
 import { makeCgroups, readCgroupFacts } from "./cgroup-files.ts";
+import { cloneImages } from "./container-images.ts";
 import { NAMESPACES } from "./ip.ts";
+import { isThere } from "./layers.ts";
 import { findLeader, isAlive, readIfThere, readProcess } from "./processes.ts";
 import type { LabStore, MachineFolders } from "./store.ts";
 
@@ -29,7 +31,7 @@ const LEADER_TIMEOUT_MS = 20_000;
 export async function bootMachine({ names, store, make, number }: BootOptions): Promise<MachineState> {
   const folders = store.machine(number);
   await requireLayers(make);
-  await makeFolders(folders);
+  await makeFolders(folders, make.images);
   const facts = await readCgroupFacts();
   const plans = planCgroups(
     facts.hierarchies,
@@ -62,8 +64,13 @@ async function requireLayers(make: NspawnMake): Promise<void> {
   }
 }
 
-async function makeFolders(folders: MachineFolders): Promise<void> {
+async function makeFolders(folders: MachineFolders, images: string | undefined): Promise<void> {
   for (const path of [folders.upper, folders.work, folders.root]) await mkdir(path, { recursive: true });
+  await mkdir(folders.real, { recursive: true, mode: 0o711 });
+  const containerd = resolve(folders.real, "containerd");
+  // If the images have left the cache, the node imports them when it boots.
+  if (images !== undefined && !(await isThere(containerd)) && (await isThere(images)))
+    await cloneImages(images, containerd);
   for (const { name, mode } of REAL_FOLDERS) await mkdir(join(folders.real, name), { recursive: true, mode });
 }
 

@@ -1,11 +1,12 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { mkdir, mkdtemp, open, readdir, rename, stat, statfs, utimes } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
 import { LabError } from "../lab-error.ts";
 import { FINISH_SCRIPT, INSTALL_SCRIPT } from "../scripts.ts";
+import { cloneImages } from "./container-images.ts";
 import { acquireLock } from "./lock.ts";
 import { allPids, readIfThere } from "./processes.ts";
 import { removeFolder } from "./store.ts";
@@ -19,49 +20,93 @@ export interface RootOptions {
   readonly cacheFolder: string;
   /** A script that is run in the result, and what it writes kept as one more layer. */
   readonly finish?: string;
+  /** A script that imports the packages' container images. Its result stays outside the layers. */
+  readonly importImages?: string | undefined;
   /** Called before a package is installed; not for those found in the cache. */
   readonly onInstall?: ((deb: string) => void) | undefined;
 }
 
-/** Layers that no chain in use needs are removed, but for this many of the latest. */
-const KEPT_LAYERS = 8;
+export interface Root {
+  /** The read-only directories of a node's root, the uppermost first. */
+  readonly layers: string[];
+  /** containerd's data directory after `importImages`, if the packages have images for it. */
+  readonly images?: string;
+}
+
+/** The most recently used layers stay: enough for a node with every feature, and a few variants. */
+const KEPT_LAYERS = 12;
+
+const CONTAINERD_DATA = "var/lib/containerd";
+const IMAGE_DIRECTORIES = ["usr/lib/cluster-os/images", "usr/lib/cluster-os/pod-images"];
+/** Part of cluster-os-kubernetes. k3s imports its images when it starts. */
+const IMPORTER = "usr/lib/cluster-os/libexec/import-images";
 
 /**
  * The read-only folders that make up a machine's root, the uppermost first: each package is installed once per content
  * and base into a layer of its own. Installing runs the packages' scripts, in a chroot, as an image build does.
  */
-export async function prepareRoot(options: RootOptions): Promise<string[]> {
+export async function prepareRoot(options: RootOptions): Promise<Root> {
   await requireFolder(options.baseTree);
   const layers = [options.baseTree];
   let key = basename(options.baseTree);
-  await mkdir(options.cacheFolder, { recursive: true });
-  await using _lock = await acquireLock(`layers ${options.cacheFolder}`, {
+  const cacheFolder = resolve(options.cacheFolder);
+  await mkdir(cacheFolder, { recursive: true });
+  await using _lock = await acquireLock(`layers ${cacheFolder}`, {
     what: "the lab's package layers",
     timeoutMs: 300_000,
   });
-  for (const deb of options.debs) {
-    key = await layerKey(key, deb);
-    const layer = join(options.cacheFolder, key);
+  const used: string[] = [];
+  const cached = async (
+    name: string,
+    what: string,
+    write: (layer: string) => Promise<void>,
+  ): Promise<string> => {
+    const layer = join(cacheFolder, name);
     if (!(await isThere(layer))) {
-      options.onInstall?.(basename(deb));
-      await install(deb, layers, layer, options.cacheFolder);
+      options.onInstall?.(what);
+      await write(layer);
     }
     const now = new Date();
     await utimes(layer, now, now);
-    layers.unshift(layer);
-  }
-  if (options.finish !== undefined) {
-    key = await layerKey(`${key} ${FINISH_SCRIPT}`, options.finish);
-    const layer = join(options.cacheFolder, key);
-    if (!(await isThere(layer))) {
-      options.onInstall?.("the packages' first-boot setup");
-      await finish(options.finish, layers, layer, options.cacheFolder);
+    used.push(layer);
+    return layer;
+  };
+  const finished = async (script: string, what: string, images?: string): Promise<string> =>
+    cached(await layerKey(`${key} ${FINISH_SCRIPT}`, script), what, (layer) =>
+      writeLayer(
+        { name: basename(script), program: FINISH_SCRIPT, layers, layer, cacheFolder },
+        async (draft) => {
+          if (images !== undefined) await cloneImages(images, join(draft, "data"));
+          return [join(draft, "data"), script];
+        },
+      ),
+    );
+
+  let images: string | undefined;
+  for (const deb of options.debs) {
+    key = await layerKey(key, deb);
+    const top = await cached(key, basename(deb), (layer) => install(deb, layers, layer, cacheFolder));
+    layers.unshift(top);
+    // Each import continues from the one before it, so that a changed package does not store the earlier images again.
+    if (options.importImages !== undefined && (await addsImages(top, layers))) {
+      const what = `the container images of ${basename(deb)}`;
+      images = join(await finished(options.importImages, what, images), CONTAINERD_DATA);
     }
-    layers.unshift(layer);
   }
-  await prune(options.cacheFolder, layers);
+  if (options.finish !== undefined)
+    layers.unshift(await finished(options.finish, "the packages' first-boot setup"));
+  await prune(cacheFolder, used);
   for (const path of layers) requirePlainPath(path);
-  return layers;
+  return { layers, ...(images !== undefined && { images }) };
+}
+
+async function addsImages(top: string, layers: readonly string[]): Promise<boolean> {
+  const hasAny = async (paths: readonly string[]): Promise<boolean> =>
+    (await Promise.all(paths.map(isThere))).includes(true);
+  return (
+    (await hasAny(IMAGE_DIRECTORIES.map((path) => join(top, path)))) &&
+    hasAny(layers.map((layer) => join(layer, IMPORTER)))
+  );
 }
 
 async function layerKey(below: string, deb: string): Promise<string> {
@@ -72,18 +117,6 @@ async function layerKey(below: string, deb: string): Promise<string> {
     throw new LabError(`cannot read the package ${deb}`, { cause, hint: "build the packages: make node" });
   }
   return digest.digest("hex");
-}
-
-async function finish(
-  script: string,
-  layers: readonly string[],
-  layer: string,
-  cacheFolder: string,
-): Promise<void> {
-  await writeLayer(
-    { name: basename(script), program: FINISH_SCRIPT, layers, layer, cacheFolder },
-    (draft) => [join(draft, "data"), script],
-  );
 }
 
 async function install(
@@ -115,16 +148,24 @@ interface LayerOptions {
 
 async function writeLayer(
   { name, program, layers, layer, cacheFolder }: LayerOptions,
-  more: (draft: string) => readonly string[],
+  more: (draft: string) => readonly string[] | Promise<readonly string[]>,
 ): Promise<void> {
   const draft = await mkdtemp(join(cacheFolder, "draft."));
   const log = join(cacheFolder, `${name}.log`);
   try {
     for (const part of ["upper", "work", "root", "data"]) await mkdir(join(draft, part));
     await writeScript(join(draft, "program"), program);
-    const steps = ["--mount", "--propagation", "slave", "/bin/sh", join(draft, "program")];
+    // The PID namespace stops any daemon that a failed script leaves.
+    const steps = [
+      "--mount",
+      "--propagation=slave",
+      "--pid",
+      "--kill-child",
+      "/bin/sh",
+      join(draft, "program"),
+    ];
     const places = [layers.join(":"), join(draft, "upper"), join(draft, "work"), join(draft, "root")];
-    const { exitCode, all } = await execa("unshare", [...steps, ...places, ...more(draft)], {
+    const { exitCode, all } = await execa("unshare", [...steps, ...places, ...(await more(draft))], {
       reject: false,
       all: true,
       stdin: "ignore",
