@@ -226,7 +226,13 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os: watch configmaps *",
     ],
     "workspace-operator": [
-      ...each("cluster", "list watch create", "namespaces"),
+      ...each("cluster", "list watch create patch", "namespaces"),
+      ...each(
+        "cluster",
+        "create patch",
+        "mutatingadmissionpolicies mutatingadmissionpolicybindings",
+        "cluster-os-user-pods",
+      ),
       ...each("cluster", "list watch delete", "serviceaccounts"),
       ...each("cluster", "list watch create delete", "rolebindings clusterrolebindings"),
       ...each("cluster", "bind", "clusterroles", "cluster-admin,edit"),

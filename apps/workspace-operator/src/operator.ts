@@ -19,6 +19,7 @@ import {
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
 import { addAccessController } from "./access/index.ts";
+import { addPodDefaultsController } from "./access/pod-defaults.ts";
 import type { WorkspaceContext } from "./context.ts";
 import { addEnvironmentController } from "./environments/index.ts";
 import { addJupyterHubOperator } from "./jupyter/index.ts";
@@ -36,6 +37,7 @@ export function createOperator(options: OperatorContext): Manager {
   const context = createContext(options);
   addUserControllers(context);
   addAccessController(context);
+  addPodDefaultsController(context);
   addStorageControllers(context);
   addVolumeControllers(context);
   addEnvironmentController(context);

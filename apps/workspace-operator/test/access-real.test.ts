@@ -3,8 +3,8 @@ import {
   clusterUserObject,
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
+  USER_UID_ANNOTATION,
   userNamespace,
-  userPodDefaults,
   userServiceAccount,
   userServiceAccountName,
   WORKSPACE_OPERATOR_USER,
@@ -20,6 +20,7 @@ import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { addAccessController } from "../src/access/index.ts";
+import { addPodDefaultsController } from "../src/access/pod-defaults.ts";
 import { createContext } from "../src/operator.ts";
 import { addUserControllers } from "../src/users/index.ts";
 
@@ -40,14 +41,29 @@ const ofAda = (kind: string, spec: object) => ({
   spec,
 });
 const container = (name: string, securityContext?: object) => ({ name, image: "web", securityContext });
+const UID = 1500;
+const OWNER = { runAsUser: UID, runAsGroup: UID };
+const CONFINED = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 const pod = (spec: object) =>
-  ofAda("Pod", { containers: [container("web", { capabilities: { drop: ["ALL"] } })], ...spec });
+  ofAda("Pod", { securityContext: OWNER, containers: [container("web", CONFINED)], ...spec });
+const named = (object: AnyObject, name: string, namespace = "user-ada") => ({
+  ...object,
+  metadata: { name, namespace },
+});
+/** Each is a container's securityContext, and a part of the message that rejects it. */
+const REJECTED_CONTAINERS = [
+  [{ ...CONFINED, runAsUser: 0 }, `in its securityContext to ${UID}`],
+  [{ ...CONFINED, runAsUser: UID + 1 }, `in its securityContext to ${UID}`],
+  [{ ...CONFINED, runAsGroup: 0 }, `in its securityContext to ${UID}`],
+  [{ ...CONFINED, capabilities: { drop: ["ALL"], add: ["CHOWN"] } }, "remove capabilities.add"],
+  [{ ...CONFINED, allowPrivilegeEscalation: true }, "allowPrivilegeEscalation to false"],
+] as const;
 const outcome = (client: KubeClient, object: AnyObject) =>
   client.create(resourceOf(object), object).then(() => "accepted", describeError);
 
 describe("users' access to Kubernetes, on a real API server", function () {
   this.timeout(600_000);
-  const stopping = new AbortController();
+  let stopping = new AbortController();
   let api: ApiServer;
   let admin: KubeClient;
   let operator: KubeClient;
@@ -84,6 +100,34 @@ describe("users' access to Kubernetes, on a real API server", function () {
     });
   }
 
+  function startOperator(...more: readonly (typeof addAccessController)[]): void {
+    const context = createContext({
+      client: operator,
+      metrics: new KubeMetrics(),
+      identity: "test",
+      listen: { port: 0, host: "127.0.0.1" },
+      patience: 10,
+      onLost: () => undefined,
+      clock: systemClock,
+      rng: seededRng(5),
+      logger: silentLogger,
+    });
+    for (const add of [addUserControllers, addAccessController, ...more]) add(context);
+    stopping = new AbortController();
+    running = context.manager.run(stopping.signal);
+  }
+
+  /** Adds an ephemeral container. The role `edit` does not allow that, but an administrator can grant it. */
+  async function debug(name: string, ephemeral: object): Promise<string> {
+    const present = ((await specOf(name))["ephemeralContainers"] ?? []) as readonly object[];
+    const spec = { ephemeralContainers: [...present, ephemeral] };
+    return admin
+      .patch(RESOURCES.pod, { name, namespace: "user-ada" }, { spec }, { subresource: "ephemeralcontainers" })
+      .then(() => "accepted", describeError);
+  }
+  const specOf = async (name: string, namespace = "user-ada") =>
+    (await admin.get(RESOURCES.pod, { name, namespace }))["spec"] as Record<string, object>;
+
   before(async function () {
     const started = await startCluster();
     if ("missing" in started) {
@@ -96,21 +140,8 @@ describe("users' access to Kubernetes, on a real API server", function () {
     ada = new KubeClient(await connectAs(api, subjectOf("ada")));
     for (const role of ["view", "edit"]) await aggregate(role);
     await admin.create(RESOURCES.namespace, namespace(USER_IDENTITIES_NAMESPACE));
-    const context = createContext({
-      client: operator,
-      metrics: new KubeMetrics(),
-      identity: "test",
-      listen: { port: 0, host: "127.0.0.1" },
-      patience: 10,
-      onLost: () => undefined,
-      clock: systemClock,
-      rng: seededRng(5),
-      logger: silentLogger,
-    });
-    addUserControllers(context);
-    addAccessController(context);
-    running = context.manager.run(stopping.signal);
-    await addWithKubeconfig("ada");
+    startOperator();
+    await addWithKubeconfig("ada", { uid: UID });
     await becomes("yes", "ada", "create deployments -n user-ada");
   });
 
@@ -142,11 +173,31 @@ describe("users' access to Kubernetes, on a real API server", function () {
 
   const ports = [{ port: 80 }];
   for (const [what, object, expected] of [
-    ["default capabilities", pod({ initContainers: [container("init")] }), "all initContainers need"],
+    ["no UID", pod({ securityContext: {} }), `in spec.securityContext to ${UID}`],
+    ["only runAsNonRoot", pod({ securityContext: { runAsNonRoot: true } }), "must run as that user"],
+    ["no GID", pod({ securityContext: { runAsUser: UID } }), "must run as that user"],
+    ["another UID", pod({ securityContext: { ...OWNER, runAsUser: UID + 1 } }), "must run as that user"],
+    ["another fsGroup", pod({ securityContext: { ...OWNER, fsGroup: 0 } }), "remove fsGroup"],
+    ["another group", pod({ securityContext: { ...OWNER, supplementalGroups: [UID, 1] } }), "remove fsGroup"],
     [
-      "MKNOD added back",
-      pod({ containers: [container("web", { capabilities: { drop: ["ALL"], add: ["MKNOD"] } })] }),
-      "all containers need",
+      "default capabilities",
+      pod({ initContainers: [container("init", { allowPrivilegeEscalation: false })] }),
+      "capabilities.drop to [ALL]",
+    ],
+    [
+      "default escalation",
+      pod({ containers: [container("web", { capabilities: CONFINED.capabilities })] }),
+      "allowPrivilegeEscalation to false",
+    ],
+    [
+      "a read-only root",
+      pod({ containers: [container("web", { ...CONFINED, readOnlyRootFilesystem: true })] }),
+      "remove securityContext.readOnlyRootFilesystem",
+    ],
+    [
+      "the user's own group",
+      named(pod({ securityContext: { ...OWNER, fsGroup: UID } }), "group"),
+      "accepted",
     ],
     ["the host's PIDs", pod({ hostPID: true }), "violates PodSecurity"],
     ["a host path", pod({ volumes: [{ name: "v", hostPath: { path: "/srv" } }] }), "violates PodSecurity"],
@@ -174,39 +225,107 @@ describe("users' access to Kubernetes, on a real API server", function () {
     });
   }
 
-  it("with the defaults, unedited containers are accepted without MKNOD and NET_RAW", async () => {
-    done(await api.kubectl(["create", "-f", "-"], { input: userPodDefaults() }));
-    const containers = [
-      container("a"),
-      container("b", { readOnlyRootFilesystem: true, capabilities: { drop: ["KILL"] } }),
-    ];
-    const plain = (namespace: string) => ({
-      ...pod({ containers, initContainers: [container("c", { runAsUser: 5 })] }),
-      metadata: { name: "plain", namespace },
+  async function rejectsInEveryList(): Promise<void> {
+    for (const [securityContext, message] of REJECTED_CONTAINERS) {
+      const one = container("other", securityContext);
+      for (const list of ["containers", "initContainers"])
+        expect(await outcome(ada, pod({ [list]: [one] })), list).to.contain(message);
+      expect(await debug("web", one)).to.contain(message);
+    }
+  }
+
+  it("checks containers, init containers and ephemeral containers alike", rejectsInEveryList);
+
+  describe("after an upgrade that brings the defaults", () => {
+    const plain = ofAda("Pod", {
+      containers: [
+        container("a"),
+        container("b", { readOnlyRootFilesystem: true, capabilities: { drop: ["KILL"] } }),
+      ],
+      initContainers: [container("c", { runAsUser: UID })],
     });
-    const contexts = async (namespace: string) =>
-      (
-        await api.kubectl([
-          "get",
-          "pod/plain",
-          "-n",
-          namespace,
-          "-o=jsonpath={.spec['containers','initContainers','ephemeralContainers'][*].securityContext}",
-        ])
-      ).stdout;
-    await until("the defaults", () => ada.create(RESOURCES.pod, plain("user-ada")));
-    done(await api.kubectl(["debug", "plain", "-n", "user-ada", "--image=web", "--profile=baseline"]));
-    const drop = ["MKNOD", "NET_RAW"];
-    expect((await contexts("user-ada")).split(" ").map((text) => JSON.parse(text) as unknown)).to.deep.equal([
-      { capabilities: { drop } },
-      { capabilities: { drop: ["KILL", ...drop] }, readOnlyRootFilesystem: false },
-      { capabilities: { drop }, runAsUser: 5 },
-      { capabilities: { drop } },
-    ]);
-    await admin.create(RESOURCES.pod, plain("default"));
-    expect(await contexts("default"))
-      .to.contain("KILL")
-      .and.not.contain("MKNOD");
+    const changeNamespace = (metadata: object) =>
+      admin.patch(RESOURCES.namespace, { name: "user-ada" }, { metadata });
+    let unannotated: string;
+
+    before("the namespace has no UID, and a pod that predates the policy", async () => {
+      stopping.abort();
+      await running;
+      await changeNamespace({
+        labels: { [USER_ACCESS_LABEL]: null },
+        annotations: { [USER_UID_ANNOTATION]: null, note: "kept" },
+      });
+      await until("the old pod", () => ada.create(RESOURCES.pod, named(plain, "old")));
+      await until("its old debugger", async () => (await debug("old", container("first"))) === "accepted");
+      await changeNamespace({ labels: { [USER_ACCESS_LABEL]: "ada" } });
+      // The pod `web` exists, so this request never creates one.
+      await until("the policy", async () => {
+        unannotated = await outcome(ada, pod({}));
+        return unannotated.includes("denied");
+      });
+      startOperator(addPodDefaultsController);
+      await until("the UID and the defaults", () => ada.create(RESOURCES.pod, named(plain, "plain")));
+    });
+
+    it("rejects pods until the operator has annotated the namespace", async () => {
+      expect(unannotated).to.contain(`no valid annotation ${USER_UID_ANNOTATION} yet`);
+      const { metadata } = await admin.get(RESOURCES.namespace, { name: "user-ada" });
+      expect(metadata.annotations).to.deep.equal({ [USER_UID_ANNOTATION]: String(UID), note: "kept" });
+    });
+
+    it("confines an unedited pod to its owner", async () => {
+      expect(await debug("plain", container("d"))).to.equal("accepted");
+      const spec = await specOf("plain");
+      const sysctls = [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }];
+      expect(spec["securityContext"]).to.deep.equal({ ...OWNER, sysctls });
+      const all = ["containers", "initContainers", "ephemeralContainers"].flatMap(
+        (list) => spec[list] as readonly { readonly securityContext: object }[],
+      );
+      expect(all.map(({ securityContext }) => securityContext)).to.deep.equal([
+        CONFINED,
+        { ...CONFINED, readOnlyRootFilesystem: false },
+        { ...CONFINED, runAsUser: UID },
+        { ...CONFINED, ...OWNER },
+      ]);
+    });
+
+    it("admits kubectl run and kubectl debug", async () => {
+      const asAda = { user: subjectOf("ada") };
+      done(await api.kubectl(["run", "run", "-n=user-ada", "--image=web"], asAda));
+      done(await api.kubectl(["debug", "run", "-n=user-ada", "--image=web", "--profile=baseline"]));
+      expect((await specOf("run"))["securityContext"]).to.include(OWNER);
+    });
+
+    it("still rejects explicit values", async () => {
+      await rejectsInEveryList();
+      expect(await outcome(ada, pod({ securityContext: { runAsUser: 0 } }))).to.contain(
+        "must run as that user",
+      );
+      expect(await outcome(ada, pod({ hostNetwork: true }))).to.contain("violates PodSecurity");
+      // This API server allows no privileged pod at all. The defaults must not add a second, confusing error.
+      expect(await outcome(ada, pod({ containers: [container("web", { privileged: true })] })))
+        .to.contain("privileged: Forbidden")
+        .and.not.contain("allowPrivilegeEscalation");
+    });
+
+    it("still allows updating, debugging and deleting the old pod", async () => {
+      const old = { name: "old", namespace: "user-ada" };
+      await ada.patch(RESOURCES.pod, old, { metadata: { labels: { a: "b" } } });
+      expect(await debug("old", container("second"))).to.equal("accepted");
+      const debuggers = (await specOf("old"))["ephemeralContainers"] as readonly Record<string, unknown>[];
+      expect(Object.fromEntries(debuggers.map((one) => [one["name"], one["securityContext"]]))).to.deep.equal(
+        {
+          first: undefined,
+          second: { ...CONFINED, ...OWNER },
+        },
+      );
+      await ada.delete(RESOURCES.pod, old);
+    });
+
+    it("leaves pods in other namespaces unchanged", async () => {
+      await admin.create(RESOURCES.pod, named(plain, "plain", "default"));
+      expect((await specOf("plain", "default"))["securityContext"]).to.deep.equal({});
+    });
   });
 
   it("does not restrict other namespaces", async () => {
@@ -248,6 +367,21 @@ describe("users' access to Kubernetes, on a real API server", function () {
     const labels = { [USER_ACCESS_LABEL]: "x" };
     expect(await outcome(operator, namespace("user-x"))).to.contain("only the access of users");
     expect(await outcome(operator, namespace("other", labels))).to.contain("only users' namespaces");
+    const patch = (name: string, metadata: object) =>
+      operator.patch(RESOURCES.namespace, { name }, { metadata }).then(() => "accepted", describeError);
+    expect(await patch("default", { annotations: { a: "b" } })).to.contain("only the access of users");
+    await admin.patch(
+      RESOURCES.namespace,
+      { name: "user-ada" },
+      { metadata: { annotations: { note: "kept" } } },
+    );
+    expect(await patch("default", { labels })).to.contain("only the UID");
+    for (const change of [
+      { labels: { a: "b" } },
+      { annotations: { a: "b" } },
+      { annotations: { note: null } },
+    ])
+      expect(await patch("user-ada", change)).to.contain("only the UID");
     const binding = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRoleBinding",

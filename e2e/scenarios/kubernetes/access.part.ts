@@ -36,19 +36,16 @@ function withKubeconfig(cluster: KubernetesCluster): void {
       await eventually(`${context} works`, () => ada.run([...LIST_PODS, `--context=${context}`]));
   });
 
-  it("a user's container has no MKNOD or NET_RAW, and its image is mounted nodev", async () => {
+  it("a user's container runs as that user without capabilities, and its image is mounted nodev", async () => {
     const securityContext = { readOnlyRootFilesystem: true };
     const containers = [{ name: "probe", image: PROBE_IMAGE, args: ["sleep"], securityContext }];
     await ada.apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "plain" }, spec: { containers } });
     await ada.run(["wait", "pod/plain", "--for=condition=Ready", WAIT]);
     const read = (file: string) => ada.run(["exec", "plain", "--", "/probe", "read", `/proc/1/${file}`]);
-    const bounding = BigInt(`0x${/CapBnd:\s(\w+)/.exec(await read("status"))?.[1]}`);
-    const has = (bit: bigint) => ((bounding >> bit) & 1n) === 1n;
-    expect({ chown: has(0n), netRaw: has(13n), mknod: has(27n) }).to.deep.equal({
-      chown: true,
-      netRaw: false,
-      mknod: false,
-    });
+    const uid = (await kubectl("get", "clusteruser", ada.user, "-o=jsonpath={.status.uid}")).trim();
+    const status = await read("status");
+    for (const line of [`Uid:(\\s${uid}){4}`, `Gid:(\\s${uid}){4}`, "CapBnd:\\s0+", "NoNewPrivs:\\s1"])
+      expect(status).to.match(new RegExp(`^${line}$`, "m"));
     expect(await read("mounts")).to.match(/^overlay \/ overlay \S*nodev/m);
     for (const machine of cluster.machines)
       expect(await machine.run(["findmnt", "/var/lib/containerd/io.containerd.grpc.v1.cri"])).to.contain(
@@ -71,6 +68,10 @@ function withKubeconfig(cluster: KubernetesCluster): void {
     const dryRun = "--dry-run=server";
     expect(await refusal("run", "p", `--image=${PROBE_IMAGE}`, "--privileged", dryRun)).to.contain(
       "violates PodSecurity",
+    );
+    const asRoot = `--overrides=${JSON.stringify({ spec: { securityContext: { runAsUser: 0 } } })}`;
+    expect(await refusal("run", "p", `--image=${PROBE_IMAGE}`, asRoot, dryRun)).to.contain(
+      "must run as that user",
     );
     expect(await refusal("label", "namespace", userNamespace(ada.user), "a=b", dryRun)).to.contain(
       "Forbidden",

@@ -1,10 +1,10 @@
-import { USER_ACCESS_LABEL, USER_IDENTITIES_NAMESPACE } from "@cluster-os/api";
+import { USER_ACCESS_LABEL, USER_IDENTITIES_NAMESPACE, USER_UID_ANNOTATION } from "@cluster-os/api";
 import { feed, resourceOf, RESOURCES, when, type KubeClient } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
 import { planAccess, type AccessPlan } from "./plan.ts";
 
-const RESYNC_MS = 30_000;
+const RESYNC_MS = 300_000;
 
 export function addAccessController({ client, clusterUsers, watch, addController }: WorkspaceContext): void {
   const selection = { labelSelector: USER_ACCESS_LABEL };
@@ -33,7 +33,7 @@ export function addAccessController({ client, clusterUsers, watch, addController
 /** One user's failure does not hold up another's revocation. */
 async function execute(
   client: KubeClient,
-  { remove, create }: AccessPlan,
+  { remove, create, annotate }: AccessPlan,
   signal: AbortSignal,
 ): Promise<void> {
   const calls = [
@@ -49,6 +49,16 @@ async function execute(
       client
         .create(resourceOf(object), object, { signal })
         .catch(when((error) => error.isConflict, undefined)),
+    ),
+    ...annotate.map(({ name, uid }) =>
+      client
+        .patch(
+          RESOURCES.namespace,
+          { name },
+          { metadata: { annotations: { [USER_UID_ANNOTATION]: uid } } },
+          { signal },
+        )
+        .catch(when((error) => error.isNotFound, undefined)),
     ),
   ];
   await Promise.allSettled(calls);

@@ -5,8 +5,10 @@ import {
   POD_SECURITY_LABEL,
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
+  USER_UID_ANNOTATION,
   userNameOf,
   userNamespace,
+  userServiceAccountName,
   type ClusterUserObject,
 } from "@cluster-os/api";
 import { keyOf, type AnyObject, type KubeObject } from "@cluster-os/kube";
@@ -25,9 +27,11 @@ export interface AccessObserved {
 export interface AccessPlan {
   readonly remove: readonly KubeObject[];
   readonly create: readonly AnyObject[];
+  /** Namespaces that lack their owner's UID. */
+  readonly annotate: readonly { readonly name: string; readonly uid: string }[];
 }
 
-/** Namespaces are never changed or deleted: they hold the users' data, and an administrator's edits stand. */
+/** Namespaces are never deleted, because they hold the users' data. An administrator's edits stay, except to the UID. */
 export function planAccess({ users, serviceAccounts, namespaces, bindings }: AccessObserved): AccessPlan {
   const enabled = new Map(users.filter(isEnabledUser).map((user) => [user.metadata.uid, user]));
   const revoked: KubeObject[] = [];
@@ -37,7 +41,26 @@ export function planAccess({ users, serviceAccounts, namespaces, bindings }: Acc
     if (user) desired.push(...accessOf(user, account.metadata.name, namespaces));
     else revoked.push(account);
   }
-  return { remove: [...without(bindings, desired), ...revoked], create: without(desired, bindings) };
+  return {
+    remove: [...without(bindings, desired), ...revoked],
+    create: without(desired, bindings),
+    annotate: missingUids(users, namespaces),
+  };
+}
+
+/** Includes users without a kubeconfig, because their Deployments still create pods. */
+function missingUids(
+  users: readonly ClusterUserObject[],
+  namespaces: readonly KubeObject[],
+): AccessPlan["annotate"] {
+  const uids = new Map<string | undefined, string>();
+  for (const user of users)
+    if (user.status?.uid !== undefined)
+      uids.set(userServiceAccountName(userNameOf(user)), String(user.status.uid));
+  return namespaces.flatMap(({ metadata: { name, labels, annotations } }) => {
+    const uid = uids.get(labels?.[USER_ACCESS_LABEL]);
+    return uid === undefined || uid === annotations?.[USER_UID_ANNOTATION] ? [] : [{ name, uid }];
+  });
 }
 
 /** A namespace is granted only after it was observed with this user's label, so an unrelated one is never handed out. */
@@ -45,16 +68,21 @@ function accessOf(user: ClusterUserObject, account: string, namespaces: readonly
   if (user.spec?.admin === true) return [binding(account, "cluster-admin")];
   const name = userNamespace(userNameOf(user));
   const existing = namespaces.find(({ metadata }) => metadata.name === name)?.metadata;
+  const uid = String(user.status?.uid);
   if (!existing) {
     const labels = {
       ...labelsOf(account),
       [POD_SECURITY_LABEL]: "baseline",
       "pod-security.kubernetes.io/warn": "baseline",
     };
-    return [{ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } }];
+    const annotations = { [USER_UID_ANNOTATION]: uid };
+    return [{ apiVersion: "v1", kind: "Namespace", metadata: { name, labels, annotations } }];
   }
   const isUsable =
-    existing.labels?.[USER_ACCESS_LABEL] === account && existing.deletionTimestamp === undefined;
+    existing.labels?.[USER_ACCESS_LABEL] === account &&
+    existing.deletionTimestamp === undefined &&
+    // The UID of an earlier user of this name must be replaced first.
+    (existing.annotations?.[USER_UID_ANNOTATION] ?? uid) === uid;
   // With the role `admin`, users could pass their rights to a ServiceAccount that outlives a revocation.
   return isUsable ? [binding(account, "edit", name)] : [];
 }

@@ -8,6 +8,13 @@ export interface PolicyRule {
   readonly operations: readonly ("CREATE" | "UPDATE" | "DELETE")[];
 }
 
+export interface PolicyValidation {
+  readonly expression: string;
+  readonly message: string;
+  /** CEL for a more specific message. `message` is the fallback. */
+  readonly messageExpression?: string;
+}
+
 /** A ValidatingAdmissionPolicy for some users' requests, and the binding that makes it count. */
 export function admissionPolicy(options: {
   readonly name: string;
@@ -18,7 +25,7 @@ export function admissionPolicy(options: {
   readonly namespaceLabel?: string;
   /** Objects that the validations know as `params`: all with this label. Each must be satisfied; none is fine. */
   readonly params?: { readonly kind: "ConfigMap"; readonly namespace: string; readonly label: string };
-  readonly validations: readonly { readonly expression: string; readonly message: string }[];
+  readonly validations: readonly PolicyValidation[];
 }): readonly PlainObject[] {
   const { name, who, rules, namespaceLabel, params, validations } = options;
   const apiVersion = "admissionregistration.k8s.io/v1";

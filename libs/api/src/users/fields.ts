@@ -58,7 +58,9 @@ export const AccountName = z.string().max(31).regex(NAME);
 export const FIRST_UID = 10_000;
 export const LAST_UID = 59_999;
 
-export const Uid = z.int().min(1000).max(LAST_UID);
+/** Lower UIDs belong to system accounts. */
+export const LOWEST_UID = 1000;
+export const Uid = z.int().min(LOWEST_UID).max(LAST_UID);
 
 export const FullName = shaped(
   /^[^:,\p{Cc}]*$/u,

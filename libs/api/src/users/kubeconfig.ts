@@ -7,6 +7,8 @@ import { clusterUserObject, userNameOf, type ClusterUserObject } from "./cluster
 export const USER_IDENTITIES_NAMESPACE = "cluster-os-users";
 /** Marks a user's ServiceAccount, namespace and role binding. Its value is the ServiceAccount's name. */
 export const USER_ACCESS_LABEL = "cluster-os.dev/user";
+/** Annotation of a user's namespace: the UID and GID with which its pods must run. Users cannot edit their namespace object. */
+export const USER_UID_ANNOTATION = "cluster-os.dev/uid";
 export const USER_NAMESPACE_PREFIX = "user-";
 export const POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce";
 

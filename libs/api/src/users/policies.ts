@@ -6,6 +6,7 @@ import {
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
   USER_NAMESPACE_PREFIX,
+  USER_UID_ANNOTATION,
 } from "./kubeconfig.ts";
 import { CONTAINER_RULES, CONTAINER_VALIDATIONS } from "./pod-defaults.ts";
 
@@ -20,6 +21,9 @@ const VOLUME_TYPES = [
   "secret",
 ];
 const TARGET = "(object == null ? oldObject : object)";
+/** CEL: the annotations of `from`, except the UID, are the same in `to`. */
+const keepsAnnotations = (from: string, to: string): string =>
+  `${from}.metadata.?annotations.orValue({}).all(key, key == "${USER_UID_ANNOTATION}" || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
 
 /** These apply to every requester, because controllers create pods on a user's behalf. */
 const IN_USER_NAMESPACES = { who: "true", namespaceLabel: USER_ACCESS_LABEL };
@@ -60,6 +64,7 @@ export const USER_POLICIES: readonly PlainObject[] = [
     who: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
     rules: [
       { apiGroups: [""], resources: ["namespaces", "serviceaccounts"], operations: ["CREATE", "DELETE"] },
+      { apiGroups: [""], resources: ["namespaces"], operations: ["UPDATE"] },
       {
         apiGroups: ["rbac.authorization.k8s.io"],
         resources: ["rolebindings", "clusterrolebindings"],
@@ -72,8 +77,18 @@ export const USER_POLICIES: readonly PlainObject[] = [
         message: "workspace-operator manages only the access of users",
       },
       {
-        expression: `request.resource.resource != "namespaces" || (request.name.startsWith("${USER_NAMESPACE_PREFIX}") && object.metadata.labels["${POD_SECURITY_LABEL}"] == "baseline")`,
+        expression: `request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("${USER_NAMESPACE_PREFIX}") && object.metadata.labels["${POD_SECURITY_LABEL}"] == "baseline")`,
         message: "workspace-operator creates only users' namespaces, at the baseline level",
+      },
+      {
+        expression: `request.operation != "UPDATE" || (${[
+          ...["labels", "ownerReferences", "finalizers"].map(
+            (field) => `object.metadata.?${field} == oldObject.metadata.?${field}`,
+          ),
+          keepsAnnotations("object", "oldObject"),
+          keepsAnnotations("oldObject", "object"),
+        ].join(" && ")})`,
+        message: "workspace-operator changes only the UID of a user's namespace",
       },
       {
         expression: `object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "${USER_IDENTITIES_NAMESPACE}")`,

@@ -108,7 +108,7 @@ async function installPodDefaults({ machine, context }: Server): Promise<void> {
   });
   if (/no matches for kind|\(NotFound\)/.test(result.stderr))
     context.stderr.write(
-      "warning: until Kubernetes is upgraded, containers in users' namespaces must set securityContext.capabilities.drop: [MKNOD, NET_RAW]\n",
+      "warning: until Kubernetes is upgraded, pods in users' namespaces must set their own securityContext; see docs/guides/kubernetes.md\n",
     );
   else outputOf("install the defaults for users' pods", result, context.program);
 }

@@ -47,7 +47,11 @@ rules:
   # The access of users who have a kubeconfig.
   - apiGroups: [""]
     resources: [namespaces]
-    verbs: [list, watch, create]
+    verbs: [list, watch, create, patch]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
+    resourceNames: [cluster-os-user-pods]
+    verbs: [create, patch]
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, delete]
