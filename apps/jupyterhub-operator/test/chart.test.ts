@@ -64,7 +64,7 @@ describe("the Helm chart jupyterhub", function () {
     const container = rendered.pod("hub")?.containers[0];
     expect(container?.env).to.deep.include({ name: "CLUSTER_OS_PATIENCE", value: "1.5" });
     expect(container?.startupProbe).to.include({ periodSeconds: 2, timeoutSeconds: 15 });
-    expect(container?.livenessProbe).to.include({ periodSeconds: 30, timeoutSeconds: 15 });
+    expect(container?.livenessProbe).to.include({ periodSeconds: 45, timeoutSeconds: 15 });
   });
 
   for (const name of ["hub", "proxy"]) {
@@ -73,7 +73,7 @@ describe("the Helm chart jupyterhub", function () {
       expect(pod?.securityContext).to.include({ runAsNonRoot: true });
       expect(pod?.nodeSelector).to.include({ "cluster-os.dev/jupyter-build": "0123456789ab" });
       const toleration = pod?.tolerations?.find(({ key }) => key === "node.kubernetes.io/unreachable");
-      expect(toleration?.tolerationSeconds).to.equal(10);
+      expect(toleration?.tolerationSeconds).to.equal(15);
     });
   }
 

@@ -2,10 +2,13 @@
 
 import os
 import signal
+import socket
 import sys
+import time
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from jupyterhub.app import JupyterHub
 from jupyterhub.dbutil import upgrade_if_needed
@@ -20,6 +23,7 @@ from .job_api import JobReportHandler
 from .lock import hold_lock
 from .pages import ADMINISTRATORS
 from .spawner import START_SECONDS, ClusterSpawner
+from .web_client import PATIENCE
 
 OPERATOR = "cluster-os-operator"
 CULLER = "idle-culler"
@@ -47,7 +51,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.JupyterHub.template_paths = [str(Path(__file__).parent / "templates")]
     c.JupyterHub.tornado_settings = {"slow_spawn_timeout": 0, "cookie_options": {"secure": True}}
     # A restarted proxy has no routes until the hub's next check.
-    c.JupyterHub.last_activity_interval = 10
+    c.JupyterHub.last_activity_interval = round(10 * PATIENCE)
     c.JupyterHub.allow_named_servers = True
     c.JupyterHub.named_server_limit_per_user = 2
     c.ConfigurableHTTPProxy.should_start = False
@@ -71,8 +75,8 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     # ClusterSpawner gives up first, and says why.
     c.Spawner.start_timeout = START_SECONDS + 60
     # After a restart, the hub stops every server that does not answer within this time.
-    c.Spawner.http_timeout = 120
-    c.Spawner.poll_interval = 10
+    c.Spawner.http_timeout = round(120 * PATIENCE)
+    c.Spawner.poll_interval = round(10 * PATIENCE)
 
     _add_services(c, cluster, environ)
     return c
@@ -117,6 +121,18 @@ def _add_services(c: Config, cluster: Cluster, environ: Mapping[str, str]) -> No
     c.JupyterHub.load_roles = roles
 
 
+def wait_for_proxy(api_url: str) -> None:
+    """JupyterHub exits if the proxy is late, and on a slow node a restart costs minutes."""
+    url = urlsplit(api_url)
+    while True:
+        try:
+            socket.create_connection((url.hostname, url.port or 80), timeout=3 * PATIENCE).close()
+            return
+        except OSError as error:
+            print(f"Waiting for the proxy at {api_url}: {error}", file=sys.stderr)
+            time.sleep(PATIENCE)
+
+
 def run(runtime: Runtime) -> None:
     # Process 1 of a container ignores signals that have no handler. JupyterHub installs its own later.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
@@ -124,6 +140,7 @@ def run(runtime: Runtime) -> None:
     config = read_config(runtime.config_file)
     cluster = Cluster(config, runtime, Accounts(config.accounts_url, runtime.token_file))
     settings = hub_settings(cluster, os.environ)
+    wait_for_proxy(runtime.proxy_api_url)
     hold_lock(runtime.state_directory / "hub.lock")
     os.chdir(runtime.state_directory)
     Hub.instance(config=settings)

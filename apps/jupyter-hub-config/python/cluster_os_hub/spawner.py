@@ -17,8 +17,8 @@ from .slurm_spawner import SlurmSpawner
 from .web_client import PATIENCE, Unavailable, request
 
 #: How long a server may take to start, mostly in SLURM's queue or pulling an image.
-START_SECONDS = 3600
-TRIAL_SECONDS = 300
+START_SECONDS = round(max(3600, 900 * PATIENCE))
+TRIAL_SECONDS = round(300 * PATIENCE)
 #: How long the server may take to answer once its pod or job runs.
 ANSWER_SECONDS = 300 * PATIENCE
 #: How long a start waits for a service that does not answer. A failover takes less.
@@ -31,7 +31,7 @@ _removals: set[asyncio.Task[None]] = set()
 
 def pause_seconds(waited_seconds: float) -> float:
     """Checks of a slow start become rarer, because they take CPU time from it."""
-    return min(1.0, max(0.1, waited_seconds / 20))
+    return min(PATIENCE, max(0.1, waited_seconds / 20))
 
 
 class ClusterSpawner(Spawner):
@@ -90,6 +90,7 @@ class ClusterSpawner(Spawner):
             "JUPYTERHUB_ROOT_DIR": home,
             "JUPYTER_PATH": str(self.cluster.runtime.environments / "jupyter"),
             "NOTEBOOK_CPUS": str(profile.cpus),
+            "CLUSTER_OS_PATIENCE": str(PATIENCE),
         }
         launch = Launch(profile, uid, home, environment)
         self.load_state({"spawner": profile.spawner})

@@ -16,18 +16,25 @@ import { Refusal } from "./refusal.ts";
 
 const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
 const NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
-const CALL = { timeoutMs: 10_000 };
+const CALL_TIMEOUT_MS = 10_000;
 const MAX_CONFLICTS = 10;
 
 export class AccountStore {
   readonly #client: KubeClient;
+  readonly #call: { readonly timeoutMs: number };
 
   constructor(client: KubeClient) {
     this.#client = client;
+    this.#call = { timeoutMs: CALL_TIMEOUT_MS * client.patience };
+  }
+
+  /** The timeout multiplier. */
+  get patience(): number {
+    return this.#client.patience;
   }
 
   async users(): Promise<readonly ClusterUserObject[]> {
-    return (await this.#client.list(USERS, CALL)).items;
+    return (await this.#client.list(USERS, this.#call)).items;
   }
 
   async enabledUser(name: string): Promise<ClusterUserObject | undefined> {
@@ -35,15 +42,15 @@ export class AccountStore {
   }
 
   async createUser(user: ClusterUserObject): Promise<void> {
-    await this.#client.create(USERS, user, CALL);
+    await this.#client.create(USERS, user, this.#call);
   }
 
   async nodes(): Promise<readonly ClusterNodeObject[]> {
-    return (await this.#client.list(NODES, CALL)).items;
+    return (await this.#client.list(NODES, this.#call)).items;
   }
 
   secret(name: string): Promise<Secret | undefined> {
-    return this.#client.find(RESOURCES.secret, { name, namespace: NAMESPACE }, CALL);
+    return this.#client.find(RESOURCES.secret, { name, namespace: NAMESPACE }, this.#call);
   }
 
   /**
@@ -60,8 +67,8 @@ export class AccountStore {
       if (data === undefined) return false;
       const metadata = { name, namespace: NAMESPACE, labels: MANAGED_BY };
       const write = live
-        ? this.#client.replace(RESOURCES.secret, { ...live, data }, CALL)
-        : this.#client.create(RESOURCES.secret, { apiVersion: "v1", kind: "Secret", metadata, data }, CALL);
+        ? this.#client.replace(RESOURCES.secret, { ...live, data }, this.#call)
+        : this.#client.create(RESOURCES.secret, { apiVersion: "v1", kind: "Secret", metadata, data }, this.#call);
       if (await write.catch(when(({ isConflict }) => isConflict, undefined))) return true;
     }
     throw new Refusal(503, "The accounts are being changed by someone else. Try again.");

@@ -47,6 +47,8 @@ import { chartValues, releaseDigest, type Values } from "./values.ts";
 
 const FINALIZER = "cluster-os.dev/jupyterhub";
 const RELEASE_TIMEOUT_MS = 240_000;
+/** A first installation has nothing to roll back to, and a repeat would only start a slow hub from the beginning. */
+const INSTALL_TIMEOUT_MS = 600_000;
 /** The objects of the release are polled, which costs less memory than a watch for each kind. */
 const DRIFT_POLL_MS = 60_000;
 const REDEPLOY = `kubectl annotate --overwrite jupyterhub ${JUPYTERHUB_NAME} ${JUPYTERHUB_REDEPLOY_ANNOTATION}=$(date +%s)`;
@@ -68,7 +70,7 @@ interface Desired {
 export function addReleaseController(context: JupyterContext, parts: ReleaseParts): void {
   const reconciler = new ReleaseReconciler(context, parts);
   // Helm waits once for the upgrade and once for its rollback.
-  const timeoutMs = 2 * RELEASE_TIMEOUT_MS + 120_000;
+  const timeoutMs = 2 * INSTALL_TIMEOUT_MS + 120_000;
   const controller = context.addController(
     "release",
     (_key, signal) => reconciler.reconcile(signal),
@@ -173,7 +175,8 @@ class ReleaseReconciler {
     signal: AbortSignal,
   ): Promise<Outcome> {
     const { clock, events, jupyterHubs, patience } = this.#context;
-    const { helm, pods, timeoutMs = RELEASE_TIMEOUT_MS } = this.#parts;
+    const usualMs = lastWorking(history) ? RELEASE_TIMEOUT_MS : INSTALL_TIMEOUT_MS;
+    const { helm, pods, timeoutMs = usualMs } = this.#parts;
     const failures = before.status?.release?.digest === digest ? (before.status.release.failures ?? 0) : 0;
     const started = { digest, ...(failures > 0 && { failures }) };
     const releasing = finding("Released", "Unknown", "Releasing", "Helm is deploying the spec.");

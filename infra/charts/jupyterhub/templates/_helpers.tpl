@@ -20,7 +20,7 @@ component: {{ . }}
 {{- toJson $config }}
 {{- end }}
 
-{{/* What the pods of the hub and the proxy have in common. Takes the values of one of them. */}}
+{{/* What the pods of the hub and the proxy have in common. Takes the values of one of them, and `patience`. */}}
 {{- define "jupyterhub.pod" -}}
 priorityClassName: system-cluster-critical
 securityContext:
@@ -38,7 +38,7 @@ tolerations:
   - key: node.kubernetes.io/{{ . }}
     operator: Exists
     effect: NoExecute
-    tolerationSeconds: 10
+    tolerationSeconds: {{ mulf 10 $.patience | int }}
   {{- end }}
   {{- range .tolerations }}
   - {{ toJson . }}

@@ -24,7 +24,7 @@ spec:
     spec:
       serviceAccountName: hub
       terminationGracePeriodSeconds: 20
-      {{- include "jupyterhub.pod" .Values.hub | nindent 6 }}
+      {{- include "jupyterhub.pod" (merge (pick .Values.clusterOs "patience") .Values.hub) | nindent 6 }}
       containers:
         - name: hub
           {{- include "jupyterhub.container" .Values.hub | nindent 10 }}
@@ -62,9 +62,9 @@ spec:
             failureThreshold: 600
           livenessProbe:
             httpGet: { path: /hub/health, port: http }
-            periodSeconds: {{ mul 2 $timeout }}
+            periodSeconds: {{ mul 3 $timeout }}
             timeoutSeconds: {{ $timeout }}
-            failureThreshold: 6
+            failureThreshold: 4
           volumeMounts:
             - { name: tree, mountPath: /usr/lib/cluster-os/jupyter, readOnly: true }
             - { name: data, mountPath: /srv/jupyterhub }

@@ -19,7 +19,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 5
-      {{- include "jupyterhub.pod" .Values.proxy.chp | nindent 6 }}
+      {{- include "jupyterhub.pod" (merge (pick .Values.clusterOs "patience") .Values.proxy.chp) | nindent 6 }}
       containers:
         - name: chp
           {{- include "jupyterhub.container" .Values.proxy.chp | nindent 10 }}
@@ -40,6 +40,7 @@ spec:
             {{- end }}
           env:
             - {{- include "jupyterhub.secretEnv" "CONFIGPROXY_AUTH_TOKEN" | nindent 14 }}
+            - { name: NODE_OPTIONS, value: --max-semi-space-size=2 }
           ports:
             - name: http
               containerPort: 8000
@@ -52,6 +53,6 @@ spec:
             failureThreshold: 300
           livenessProbe:
             httpGet: { path: /_chp_healthz, port: http }
-            periodSeconds: {{ mul 2 $timeout }}
+            periodSeconds: {{ mul 3 $timeout }}
             timeoutSeconds: {{ $timeout }}
-            failureThreshold: 6
+            failureThreshold: 4
