@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { withOperatorReplicas } from "@cluster-os/api";
 import { expect } from "chai";
 import { execa } from "execa";
 import { POD_PROGRAMS } from "../deb/bundle.ts";
@@ -25,7 +26,11 @@ interface Container {
 }
 interface ChartObject {
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
   readonly rules?: readonly Rule[];
   readonly spec?: {
     readonly replicas?: number;
@@ -137,6 +142,17 @@ describe("the Helm chart cluster-os", function () {
     });
   }
 
+  it("is installed with at most one replica of an operator per node", () => {
+    const replicas = (nodeCount: number) =>
+      withOperatorReplicas(objects, nodeCount).flatMap(({ spec }) => spec?.replicas ?? []);
+    expect([0, 1, 2, 9].map((count) => replicas(count).join())).to.deep.equal([
+      "1,1,1",
+      "1,1,1",
+      "2,2,2",
+      "2,2,2",
+    ]);
+  });
+
   const each = (scope: string, verbs: string, resources: string, names = "*"): string[] =>
     resources
       .split(" ")
@@ -158,7 +174,10 @@ describe("the Helm chart cluster-os", function () {
     "clusternode-operator": [
       ...each("cluster", "list watch", "clusterconfigurations services endpointslices"),
       ...each("cluster", "patch", "clusterconfigurations/status services/status"),
-      ...each("cluster", "list watch", "deployments", "cluster-os-metrics-server"),
+      ...each("cluster", "list watch patch", "deployments", "cluster-os-metrics-server"),
+      ...each("cluster", "list watch", "deployments", "hub"),
+      ...each("cluster-os", "list watch", "deployments"),
+      "cluster-os: patch deployments/scale clusternode-operator,slurm-operator,workspace-operator",
       ...each("cluster", "list watch", "daemonsets", "cluster-os-network-policy"),
       ...each("cluster", "list watch create patch delete", "apiservices", "v1beta1.metrics.k8s.io"),
       "cluster: get clusternodes *",
@@ -208,7 +227,7 @@ describe("the Helm chart cluster-os", function () {
       "default: create events *",
       "default: patch events *",
       "cluster-os: create leases *",
-      "cluster-os: get leases slurm-operator",
+      ...each("cluster-os", "get list watch", "leases", "slurm-operator"),
       "cluster-os: update leases slurm-operator",
       "cluster-os: get leases slurm-default-controller",
       "cluster-os: list leases slurm-default-controller",
@@ -279,7 +298,7 @@ describe("the Helm chart cluster-os", function () {
       "cluster: create events *",
       "cluster: patch events *",
       "cluster-os: create leases *",
-      "cluster-os: get leases workspace-operator",
+      ...each("cluster-os", "get list watch", "leases", "workspace-operator"),
       "cluster-os: update leases workspace-operator",
       "cluster-os: get secrets *",
       "cluster-os: create secrets *",
@@ -308,7 +327,7 @@ describe("the Helm chart cluster-os", function () {
       ...each("cluster", "get", "rolebindings", "jupyterhub-operator"),
       ...each("cluster", "bind", "clusterroles", "cluster-os:jupyterhub-release"),
       ...each("cluster-os", "create", "leases secrets"),
-      ...each("cluster-os", "get update", "leases", "jupyterhub-operator"),
+      ...each("cluster-os", "get list watch update", "leases", "jupyterhub-operator"),
       ...each("cluster-os", "get update", "secrets", "user-passwords,password-links,jupyterhub-setup"),
       ...each("cluster-os", "get", "secrets", "slurm-default-munge"),
       ...each("cluster-os", "get patch", "secrets", "jupyter-ca,jupyter-front-door"),

@@ -10,7 +10,7 @@ interface Seen {
 }
 
 /**
- * A stream of Leases in which nothing moved for so long is not to be believed, in milliseconds: leaders renew theirs every two
+ * A stream of Leases in which nothing moved for so long is not to be believed, in milliseconds: leaders renew theirs every four
  * seconds. An API server that loses its power says no goodbye, and its watch is missed only later than a lease lasts.
  */
 const DEAF_MS = (AGENT_LEASE_SECONDS * 1000) / 2;

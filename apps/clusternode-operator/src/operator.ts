@@ -6,6 +6,7 @@ import {
   Informer,
   LeaderElector,
   Manager,
+  OPERATOR_ELECTION_TIMES,
   patientElection,
   RESOURCES,
   type Change,
@@ -97,10 +98,10 @@ export function createOperator(options: OperatorOptions): Manager {
     namespace: NAMESPACE,
     name: OPERATOR_NAME,
     identity,
-    times: patientElection(patience),
+    times: patientElection(patience, OPERATOR_ELECTION_TIMES),
     onLost,
   });
-  const manager = new Manager({ logger, elector, metrics, listen });
+  const manager = new Manager({ logger, elector, hasColdStandby: true, metrics, listen });
   manager.addInformer(clusterNodes, nodes, leases);
   manager.addController({
     name: controller.name,
@@ -108,7 +109,7 @@ export function createOperator(options: OperatorOptions): Manager {
       return controller.isHealthy;
     },
     start: () => {
-      // Who did not lead may have been cut off without a consequence: what it saw then is no reason to judge anybody.
+      // The other caches may have taken long to fill, so silence counts from now.
       heartbeats.restart(clock.now());
       controller.start();
     },

@@ -1,16 +1,18 @@
 import {
   CLUSTER_CONFIGURATION_DEFAULTS,
   clusterConfigurationObject,
+  JUPYTER_LABEL,
   NODE_LAN_ANNOTATION,
   OPERATOR_USER,
 } from "@cluster-os/api";
-import { KubeClient } from "@cluster-os/kube";
+import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
+import { METRICS_SERVER } from "../src/addons/metrics-api.ts";
 import { createOperator } from "../src/operator.ts";
 
 const LAN = JSON.stringify({ addresses: ["192.0.2.1"], reservedPorts: {} });
@@ -102,6 +104,37 @@ describe("the add-ons' controllers on a real API server", function () {
     await prints(get, /kube-system\/cluster-os-metrics-server/);
     await setStatus("deployment/cluster-os-metrics-server", { readyReplicas: 0 });
     await prints(get, /\(NotFound\)/);
+  });
+
+  it("starts metrics-server once the hub is ready, and cannot change its pods", async () => {
+    const server = "deployment/cluster-os-metrics-server";
+    const get = `get ${server} -n=kube-system -o=jsonpath=paused={.spec.paused}`;
+    const jupyter = { ...NODE, metadata: { name: "jupyter", labels: { [JUPYTER_LABEL]: "installed" } } };
+    done(await api.kubectl(["create", "-f-"], { input: jupyter }));
+    done(await patch(server, { spec: { paused: true } }, "-n=kube-system"));
+    done(await api.kubectl(["create", "namespace", "jupyterhub"]));
+    done(await api.kubectl(["create", "deployment", "hub", "--image=hub", "-n=jupyterhub"]));
+    await prints(get, /^paused=true$/);
+    const ready = { status: { replicas: 1, readyReplicas: 1 } };
+    done(await patch("deployment/hub", ready, "--subresource=status", "-n=jupyterhub"));
+    await prints(get, /^paused=$/);
+    const change = { spec: { template: { spec: { serviceAccountName: "default" } } } };
+    const outcome = await client
+      .patch(RESOURCES.deployment, METRICS_SERVER, change)
+      .then(() => "accepted", String);
+    expect(outcome).to.contain("may not change the pods");
+    done(await api.kubectl(["delete", "node", "jupyter"]));
+  });
+
+  it("runs a second replica of each operator only while there is a second node", async () => {
+    const get = "get deployments -n=cluster-os -o=jsonpath={.items[*].spec.replicas}";
+    await prints(get, /^1 1 1$/);
+    done(await patch("deployment/slurm-operator", { spec: { replicas: 0 } }, "-n=cluster-os"));
+    const input = ["n2", "n3"].map((name) => ({ ...NODE, metadata: { name } }));
+    done(await api.kubectl(["create", "-f-"], { input }));
+    await prints(get, /^2 0 2$/);
+    done(await api.kubectl(["delete", "nodes", "n2", "n3"]));
+    await prints(get, /^1 0 1$/);
   });
 
   it("warns about a NetworkPolicy until every node enforces it", async () => {

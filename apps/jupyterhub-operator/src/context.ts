@@ -16,7 +16,7 @@ export type WatchOptions<T extends KubeObject> = Pick<
   "selection" | "indexers" | "keep" | "keepManagedFields"
 >;
 
-/** What the parts of jupyterhub-operator share. Informers run in every replica, controllers only in the leader. */
+/** What the parts of jupyterhub-operator share. Informers and controllers run only in the leader. */
 export interface JupyterContext {
   readonly manager: Manager;
   readonly client: KubeClient;

@@ -12,6 +12,7 @@ import {
   Informer,
   LeaderElector,
   Manager,
+  OPERATOR_ELECTION_TIMES,
   patientElection,
   resourceOfDefinition,
 } from "@cluster-os/kube";
@@ -73,10 +74,10 @@ export function createContext(options: OperatorContext): JupyterContext {
     namespace: NAMESPACE,
     name: JUPYTERHUB_OPERATOR_NAME,
     identity,
-    times: patientElection(patience),
+    times: patientElection(patience, OPERATOR_ELECTION_TIMES),
     onLost,
   });
-  const manager = new Manager({ logger, elector, metrics, listen, graceMs: GRACE_MS });
+  const manager = new Manager({ logger, elector, hasColdStandby: true, metrics, listen, graceMs: GRACE_MS });
   const events = new EventRecorder({
     ...common,
     controller: `cluster-os.dev/${JUPYTERHUB_OPERATOR_NAME}`,

@@ -186,6 +186,7 @@ export function createOperator(context: OperatorContext): Manager {
     elector.isLeader ? slurmClusters.store.get(SLURM_CLUSTER_NAME)?.status : undefined,
   ))
     metrics.show(observable);
+  // The standby runs its informers, so that it has timed the controller's silence when it takes over.
   const manager = new Manager({ logger, elector, metrics, listen });
   manager.addInformer(
     slurmClusters,

@@ -13,6 +13,7 @@ import {
   Informer,
   LeaderElector,
   Manager,
+  OPERATOR_ELECTION_TIMES,
   patientElection,
   resourceOfDefinition,
 } from "@cluster-os/kube";
@@ -54,10 +55,10 @@ export function createContext(options: OperatorContext): WorkspaceContext {
     namespace: NAMESPACE,
     name: WORKSPACE_OPERATOR_NAME,
     identity,
-    times: patientElection(patience),
+    times: patientElection(patience, OPERATOR_ELECTION_TIMES),
     onLost,
   });
-  const manager = new Manager({ logger, elector, metrics, listen });
+  const manager = new Manager({ logger, elector, hasColdStandby: true, metrics, listen });
   const events = new EventRecorder({
     ...common,
     controller: `cluster-os.dev/${WORKSPACE_OPERATOR_NAME}`,

@@ -36,7 +36,8 @@ describe("the Deployment of jupyterhub-operator", () => {
   it("is probed less often and with longer timeouts on slow machines", () => {
     const probe = "spec.template.spec.containers[0].livenessProbe";
     expect(operatorDeployment({ image: NEW, replicas: 1 }, 2.5)).to.nested.include({
-      [`${probe}.periodSeconds`]: 25,
+      [`${probe}.periodSeconds`]: 75,
+      "spec.template.spec.tolerations[1].tolerationSeconds": 75,
       [`${probe}.timeoutSeconds`]: 13,
     });
   });

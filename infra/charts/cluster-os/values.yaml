@@ -7,7 +7,7 @@ operators:
     # Empty: the chart's appVersion.
     tag: ""
     pullPolicy: IfNotPresent
-  # Of each: one leads, the other is ready to.
+  # Of each operator, and at most one per node. One leads, and the others stand by.
   replicas: 2
   # debug, info, warn or error.
   logLevel: info

@@ -34,6 +34,7 @@ export * from "./objects/cluster-configuration.ts";
 export * from "./objects/join-key.ts";
 export type { AccessRule, PlainObject } from "./objects/kubernetes-object.ts";
 export * from "./objects/names.ts";
+export * from "./objects/replicas.ts";
 export * from "./objects/node-objects.ts";
 export * from "./objects/node-roles.ts";
 export * from "./objects/operator-policy.ts";

@@ -148,11 +148,12 @@ describe("leader election", () => {
   let clients: KubeClient[];
   let electors: LeaderElector[];
   let lost: string[];
+  let requests: string[];
   let lostAt: number;
 
   beforeEach(async () => {
     fake = await FakeApiServer.start([RESOURCES.lease]);
-    [clients, electors, lost] = [[], [], []];
+    [clients, electors, lost, requests] = [[], [], [], []];
   });
   afterEach(async () => {
     await Promise.all(electors.map((elector) => elector.stop()));
@@ -161,7 +162,9 @@ describe("leader election", () => {
   });
 
   function candidate(identity: string, times = PATIENT, isMisplaced?: () => boolean): LeaderElector {
-    const client = new KubeClient(fake.connection);
+    const client = new KubeClient(fake.connection, {
+      onRequest: ({ method }) => void requests.push(`${identity} ${method}`),
+    });
     const elector = new LeaderElector({
       client,
       namespace: "n",
@@ -214,6 +217,48 @@ describe("leader election", () => {
     expect(performance.now() - begun).to.be.lessThan(PATIENT.leaseMs / 2);
     expect(lease().spec?.leaseTransitions).to.equal(1);
     expect(lost).to.deep.equal([]);
+  });
+
+  it("releases the Lease after a renewal whose response it never saw", async () => {
+    const first = candidate("a", { leaseMs: 60_000, renewDeadlineMs: 50_000, retryMs: 10_000 });
+    await first.elected();
+    fake.world.mergePatch("leases", "n/l", { spec: { renewTime: microTime(1) } });
+    await first.stop();
+    expect(lease().spec?.holderIdentity).to.equal("");
+  });
+
+  it("a standby follows the Lease without polling, and takes a released one at once", async () => {
+    const times = { leaseMs: 60_000, renewDeadlineMs: 50_000, retryMs: 10_000 };
+    const first = candidate("a");
+    await first.elected();
+    const second = candidate("b", times);
+    await waitFor(() => fake.openWatches === 1, { what: "the standby's watch", timeoutMs: 8000 });
+    expect([first.isStandby, second.isStandby]).to.deep.equal([false, true]);
+    requests.length = 0;
+    await waitFor(() => requests.length >= 5, { what: "five renewals", timeoutMs: 8000 });
+    expect(new Set(requests)).to.deep.equal(new Set(["a PUT"]));
+    const begun = performance.now();
+    await first.stop();
+    await second.elected();
+    expect(performance.now() - begun).to.be.lessThan(times.retryMs / 2);
+    await waitFor(() => fake.openWatches === 0, { what: "the end of the watch", timeoutMs: 8000 });
+  });
+
+  it("a standby whose watch fails polls, and takes over only from a leader that stopped", async () => {
+    fake.faults = {
+      ...NO_FAULTS,
+      request: (verb) => (verb === "list" ? { kind: "status", code: 403 } : undefined),
+    };
+    const first = candidate("a");
+    await first.elected();
+    const second = candidate("b");
+    await waitFor(() => requests.filter((one) => one === "b GET").length > 8, {
+      what: "polls",
+      timeoutMs: 8000,
+    });
+    expect(second.isLeader).to.equal(false);
+    await first.stop();
+    await second.elected();
   });
 
   it("a leader that would be lost with what it mends is relieved by one that would not", async () => {

@@ -56,7 +56,7 @@ describe("manager", () => {
   });
 
   /** Time limits that no machine is too busy for, but where they are what is tested. */
-  function start({ timeoutMs, stuckAfterMs } = { timeoutMs: 8000, stuckAfterMs: 8000 }): void {
+  function start({ timeoutMs, stuckAfterMs } = { timeoutMs: 8000, stuckAfterMs: 8000 }, hasColdStandby = false): void {
     const informer = new Informer({
       client,
       resource: RESOURCES.configMap,
@@ -84,6 +84,7 @@ describe("manager", () => {
     manager = new Manager({
       logger: silentLogger,
       elector,
+      hasColdStandby,
       metrics,
       listen: { port: 0, host: "127.0.0.1" },
       graceMs: 5000,
@@ -130,6 +131,18 @@ describe("manager", () => {
     stop.abort();
     await running;
     expect([steps, holder()]).to.deep.equal([[], "another"]);
+  });
+
+  it("a cold standby is ready without caches, and fills them before it reconciles", async () => {
+    const spec = { holderIdentity: "another", leaseDurationSeconds: 60 };
+    const metadata = { name: "l", namespace: "n" };
+    fake.world.create("leases", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec });
+    start(undefined, true);
+    await until("readiness", async () => (await ask("/readyz").catch(() => ({ status: 0 }))).status === 200);
+    expect((await ask("/metrics")).text).not.to.contain('resource="configmaps"');
+    fake.world.mergePatch("leases", "n/l", { spec: { holderIdentity: "" } });
+    await until("a reconcile", () => steps.length > 0);
+    expect([steps, holder(), manager.missing()]).to.deep.equal([["n/a"], "me", []]);
   });
 
   it("counts under the names that dashboards know", async () => {

@@ -14,6 +14,7 @@ const deployment = {
       metadata: { labels: { app: "operator" } },
       spec: {
         serviceAccountName: "operator",
+        tolerations: [{ key: "not-ready", tolerationSeconds: 30 }, { key: "control-plane" }],
         containers: [
           {
             name: "operator",
@@ -37,6 +38,10 @@ describe("patientPods", () => {
     expect(replicas).to.equal(2);
     expect(template.metadata).to.deep.equal(deployment.spec.template.metadata);
     expect(template.spec.serviceAccountName).to.equal("operator");
+    expect(template.spec.tolerations).to.deep.equal([
+      { key: "not-ready", tolerationSeconds: 75 },
+      { key: "control-plane" },
+    ]);
     expect(template.spec.containers).to.deep.equal([
       {
         name: "operator",
@@ -71,7 +76,7 @@ describe("patientPods", () => {
     const texts = dns.map((object) => JSON.stringify(object)).filter((text) => text.includes("Probe"));
     expect(texts).to.have.length(1);
     expect(texts[0]).to.include(
-      '"livenessProbe":{"httpGet":{"path":"/health","port":8080},"periodSeconds":100',
+      '"livenessProbe":{"httpGet":{"path":"/health","port":8080},"periodSeconds":300',
     );
   });
 });

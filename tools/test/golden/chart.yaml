@@ -251,6 +251,11 @@ rules:
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [cluster-os-metrics-server]
+    verbs: [list, watch, patch]
+  # metrics-server starts after the hub.
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [hub]
     verbs: [list, watch]
   - apiGroups: [apps]
     resources: [daemonsets]
@@ -440,7 +445,11 @@ rules:
   # The access of users who have a kubeconfig.
   - apiGroups: [""]
     resources: [namespaces]
-    verbs: [list, watch, create]
+    verbs: [list, watch, create, patch]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
+    resourceNames: [cluster-os-user-pods]
+    verbs: [create, patch]
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, delete]
@@ -582,6 +591,13 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, patch]
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list, watch]
+  - apiGroups: [apps]
+    resources: [deployments/scale]
+    resourceNames: [clusternode-operator, slurm-operator, workspace-operator]
+    verbs: [patch]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
     verbs: [delete]
@@ -604,7 +620,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [jupyterhub-operator]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
@@ -651,7 +667,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [slurm-operator]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [slurm-default-controller]
@@ -709,7 +725,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [workspace-operator]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   # Each node has its own storage Secrets, and RBAC has no name prefixes.
   - apiGroups: [""]
     resources: [secrets]
@@ -1037,6 +1053,8 @@ metadata:
 spec:
   # No `replicas`, so that an administrator's `kubectl scale` outlasts an upgrade.
   revisionHistoryLimit: 3
+  # clusternode-operator resumes it after the operators and JupyterHub have started.
+  paused: true
   selector:
     matchLabels:
       app.kubernetes.io/name: cluster-os-metrics-server
@@ -1074,7 +1092,7 @@ spec:
             - --secure-port=10250
             # With an emptyDir, `kubectl drain` would refuse to evict the pod.
             - --cert-dir=/dev/shm
-            - --metric-resolution=15s
+            - --metric-resolution=30s
             # A kubelet presents a reloaded certificate only to clients that connect by name.
             - --kubelet-preferred-address-types=Hostname
           env:
@@ -1083,10 +1101,16 @@ spec:
             - { name: HTTP2_PING_TIMEOUT_SECONDS, value: "10" }
           ports:
             - { name: https, containerPort: 10250 }
+          startupProbe:
+            httpGet: { path: /readyz, port: https, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
           readinessProbe:
             httpGet: { path: /readyz, port: https, scheme: HTTPS }
-            periodSeconds: 10
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            failureThreshold: 2
           # No requests: at this priority they could evict a user's pod from a full node.
           resources:
             requests: { memory: "0" }
@@ -1108,6 +1132,9 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
+  # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
+  annotations:
+    cluster-os.dev/max-replicas: "2"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1174,6 +1201,8 @@ spec:
         - name: operator
           image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
+          # V8's defaults would spend tens of megabytes on speed that an operator does not need.
+          command: [/usr/bin/node, --max-semi-space-size=1, --optimize-for-size]
           args: [/usr/lib/cluster-os/clusternode-operator.js, --log-level, info]
           env:
             - name: POD_NAME
@@ -1197,20 +1226,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # An operator that was ready once stays ready, so it needs no readiness probe.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /readyz, port: http }
             periodSeconds: 1
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 600
           livenessProbe:
             httpGet: { path: /healthz, port: http }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            # A minute: another one leads long before, and on a busy machine a new start would only add to the load.
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 5
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            # At least a minute: the standby leads long before, and on a busy node a restart would only add to the load.
+            failureThreshold: 3
           resources:
             limits:
               cpu: "1"
@@ -1235,6 +1262,9 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
+  # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
+  annotations:
+    cluster-os.dev/max-replicas: "2"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1301,6 +1331,8 @@ spec:
         - name: operator
           image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
+          # V8's defaults would spend tens of megabytes on speed that an operator does not need.
+          command: [/usr/bin/node, --max-semi-space-size=1, --optimize-for-size]
           args: [/usr/lib/cluster-os/slurm-operator.js, --log-level, info]
           env:
             - name: POD_NAME
@@ -1324,20 +1356,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # An operator that was ready once stays ready, so it needs no readiness probe.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /readyz, port: http }
             periodSeconds: 1
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 600
           livenessProbe:
             httpGet: { path: /healthz, port: http }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            # A minute: another one leads long before, and on a busy machine a new start would only add to the load.
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 5
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            # At least a minute: the standby leads long before, and on a busy node a restart would only add to the load.
+            failureThreshold: 3
           resources:
             limits:
               cpu: "1"
@@ -1362,6 +1392,9 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
+  # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
+  annotations:
+    cluster-os.dev/max-replicas: "2"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -1428,6 +1461,8 @@ spec:
         - name: operator
           image: registry.local/cluster-os/operators:0.2.0-abc
           imagePullPolicy: IfNotPresent
+          # V8's defaults would spend tens of megabytes on speed that an operator does not need.
+          command: [/usr/bin/node, --max-semi-space-size=1, --optimize-for-size]
           args: [/usr/lib/cluster-os/workspace-operator.js, --log-level, info]
           env:
             - name: POD_NAME
@@ -1451,20 +1486,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # An operator that was ready once stays ready, so it needs no readiness probe.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /readyz, port: http }
             periodSeconds: 1
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 600
           livenessProbe:
             httpGet: { path: /healthz, port: http }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            # A minute: another one leads long before, and on a busy machine a new start would only add to the load.
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 5
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            # At least a minute: the standby leads long before, and on a busy node a restart would only add to the load.
+            failureThreshold: 3
           resources:
             limits:
               cpu: "1"
@@ -1612,10 +1645,20 @@ spec:
         resources:
           - clusternodes
           - clusternodes/status
+      - apiGroups:
+          - apps
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - deployments
   matchConditions:
     - name: who
       expression: request.userInfo.username == "system:serviceaccount:cluster-os:clusternode-operator"
   validations:
+    - expression: request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template
+      message: clusternode-operator may not change the pods of a Deployment
     - expression: request.resource.group != "rbac.authorization.k8s.io" || request.name.startsWith("cluster-os:node:")
       message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")
@@ -1942,12 +1985,23 @@ spec:
       message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, persistentVolumeClaim, projected, secret"
     - expression: '!object.spec.?priorityClassName.orValue("").startsWith("system-")'
       message: system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName
-    - expression: object.spec.?containers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all containers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
-    - expression: object.spec.?initContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all initContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
-    - expression: object.spec.?ephemeralContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all ephemeralContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
+    - expression: int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) >= 1000 && int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) <= 59999
+      message: this namespace has no valid annotation cluster-os.dev/uid yet; try again in a minute, or ask an administrator to check that its ClusterUser exists and workspace-operator runs
+    - expression: '!(request.operation == "CREATE") || (object.spec.?securityContext.?runAsUser.orValue(0) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && object.spec.?securityContext.?runAsGroup.orValue(0) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))'
+      message: a pod in a user's namespace must run as that user; set runAsUser and runAsGroup in spec.securityContext to the owner's UID
+      messageExpression: "\"a pod in a user's namespace must run as that user; set runAsUser and runAsGroup in spec.securityContext to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0"))))
+      message: a container in a user's namespace must run as that user; set runAsUser and runAsGroup in its securityContext to the owner's UID
+      messageExpression: "\"a container in a user's namespace must run as that user; set runAsUser and runAsGroup in its securityContext to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?securityContext.?fsGroup.orValue(int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0"))) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && object.spec.?securityContext.?supplementalGroups.orValue([]).all(gid, gid == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))
+      message: a pod in a user's namespace may have only that user's group; remove fsGroup and supplementalGroups, or set them to the owner's UID
+      messageExpression: "\"a pod in a user's namespace may have only that user's group; remove fsGroup and supplementalGroups, or set them to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0)) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0)) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0))
+      message: a container in a user's namespace may have no capabilities; set securityContext.capabilities.drop to [ALL], and remove capabilities.add
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true)))
+      message: a container in a user's namespace may not gain privileges; set securityContext.allowPrivilegeEscalation to false
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false)))
+      message: a container in a user's namespace may not have a read-only root; remove securityContext.readOnlyRootFilesystem
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1971,6 +2025,14 @@ spec:
           - namespaces
           - serviceaccounts
       - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - namespaces
+      - apiGroups:
           - rbac.authorization.k8s.io
         apiVersions:
           - "*"
@@ -1986,8 +2048,10 @@ spec:
   validations:
     - expression: '"cluster-os.dev/user" in (object == null ? oldObject : object).metadata.?labels.orValue({})'
       message: workspace-operator manages only the access of users
-    - expression: request.resource.resource != "namespaces" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
+    - expression: request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
       message: workspace-operator creates only users' namespaces, at the baseline level
+    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
+      message: workspace-operator changes only the UID of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
 ---

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { baseObjects, MANAGED_BY, NAMESPACE } from "@cluster-os/api";
+import { baseObjects, MANAGED_BY, NAMESPACE, withOperatorReplicas } from "@cluster-os/api";
 import { RESOURCES, type ConfigMap, type KubeClient, type KubeObject } from "@cluster-os/kube";
 import { patientPods } from "@cluster-os/kubernetes";
 import { readPackageVersion } from "@cluster-os/std/drivers";
@@ -33,7 +33,10 @@ export async function readInstalled(kube: KubeClient): Promise<Installation | un
 
 /** Applies everything, and then says so. May be cut off and repeated at any point. Slow machines' pods get time. */
 export async function install(kube: KubeClient, manifests: Manifests, patience = 1): Promise<void> {
-  const { version, digest, objects } = manifests;
+  const { version, digest } = manifests;
+  // The chart allows five replicas at most.
+  const nodes = await kube.list(RESOURCES.node, { limit: 5 });
+  const objects = withOperatorReplicas(manifests.objects, nodes.items.length);
   for (const object of [...baseObjects(), ...patientPods(objects, patience)]) await applyObject(kube, object);
   const record: ConfigMap = {
     apiVersion: "v1",

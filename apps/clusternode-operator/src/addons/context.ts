@@ -7,6 +7,7 @@ import type {
   KubeObject,
   Node,
 } from "@cluster-os/kube";
+import type { Clock } from "@cluster-os/std";
 
 export interface Configuration extends ClusterConfigurationObject {
   readonly spec?: Partial<ClusterConfigurationSpec>;
@@ -18,6 +19,8 @@ export interface AddonContext {
   readonly events: Pick<EventRecorder, "record">;
   readonly nodes: () => readonly Node[];
   readonly configuration: () => Configuration | undefined;
+  readonly clock: Clock;
+  readonly patience: number;
   readonly nowIso: () => string;
   /** The controller runs after each change of these objects, of the nodes and of the configuration. */
   readonly watch: <T extends KubeObject>(
@@ -25,4 +28,5 @@ export interface AddonContext {
   ) => Informer<T>["store"];
 }
 
-export type AddonController = (context: AddonContext) => (signal: AbortSignal) => Promise<void>;
+/** A pass may return the milliseconds after which it must run again. */
+export type AddonController = (context: AddonContext) => (signal: AbortSignal) => Promise<number | void>;

@@ -1,16 +1,20 @@
 import { CLUSTER_CONFIGURATION_NAME } from "@cluster-os/api";
 import { feed, Informer, type Manager, type Node, type Predicate } from "@cluster-os/kube";
 import type { OperatorContext } from "@cluster-os/kube/operator";
-import { DONE } from "@cluster-os/reconcile";
+import { again, DONE } from "@cluster-os/reconcile";
 import { Controller } from "@cluster-os/reconcile/drivers";
 import type { AddonContext } from "./context.ts";
 import { loadBalancers } from "./load-balancers.ts";
 import { metricsApi } from "./metrics-api.ts";
+import { metricsStart } from "./metrics-start.ts";
+import { operatorReplicas } from "./operator-replicas.ts";
 import { CONFIGURATIONS, policyEnforcement } from "./policy-enforcement.ts";
 
 const CONTROLLERS = {
   "load-balancers": loadBalancers,
   "metrics-api": metricsApi,
+  "metrics-start": metricsStart,
+  "operator-replicas": operatorReplicas,
   "policy-enforcement": policyEnforcement,
 };
 
@@ -38,7 +42,7 @@ export function addAddonControllers(manager: Manager, options: AddonOptions): vo
   for (const [name, create] of Object.entries(CONTROLLERS)) {
     const controller: Controller = new Controller({
       name,
-      reconcile: (_key, signal) => reconcile(signal).then(() => DONE),
+      reconcile: (_key, signal) => reconcile(signal).then((ms) => (typeof ms === "number" ? again(ms) : DONE)),
       concurrency: 1,
       timeoutMs: 30_000 * patience,
       clock,
@@ -49,6 +53,8 @@ export function addAddonControllers(manager: Manager, options: AddonOptions): vo
     const reconcile = create({
       client,
       events,
+      clock,
+      patience,
       nodes: () => nodes.store.list(),
       configuration: () => configurations.store.get(CLUSTER_CONFIGURATION_NAME),
       nowIso: () => new Date(clock.wallTime()).toISOString().replace(/\.\d+Z$/, "Z"),

@@ -2,7 +2,7 @@ import { MANAGED_BY, OPERATOR_NAME } from "@cluster-os/api";
 import { RESOURCES, type AnyObject, type Resource } from "@cluster-os/kube";
 import type { AddonController } from "./context.ts";
 
-const SERVER = { namespace: "kube-system", name: "cluster-os-metrics-server" };
+export const METRICS_SERVER = { namespace: "kube-system", name: "cluster-os-metrics-server" };
 const NAME = "v1beta1.metrics.k8s.io";
 
 export const API_SERVICES: Resource = {
@@ -22,7 +22,7 @@ const REGISTRATION: AnyObject = {
     version: "v1beta1",
     groupPriorityMinimum: 100,
     versionPriority: 100,
-    service: SERVER,
+    service: METRICS_SERVER,
     // metrics-server signs its own certificate. The mesh authenticates the pod's address.
     insecureSkipTLSVerify: true,
   },
@@ -35,7 +35,7 @@ const REGISTRATION: AnyObject = {
 export const metricsApi: AddonController = ({ client, watch }) => {
   const deployments = watch({
     resource: RESOURCES.deployment,
-    selection: { namespace: SERVER.namespace, fieldSelector: `metadata.name=${SERVER.name}` },
+    selection: { namespace: METRICS_SERVER.namespace, fieldSelector: `metadata.name=${METRICS_SERVER.name}` },
   });
   const registrations = watch({
     resource: API_SERVICES,
@@ -47,7 +47,7 @@ export const metricsApi: AddonController = ({ client, watch }) => {
     const { service } = (present?.["spec"] ?? {}) as { service?: { name: string } };
     if (readyReplicas > 0 && !present)
       await client.apply(API_SERVICES, REGISTRATION, { fieldManager: OPERATOR_NAME, force: false, signal });
-    if (readyReplicas === 0 && service?.name === SERVER.name)
+    if (readyReplicas === 0 && service?.name === METRICS_SERVER.name)
       await client.delete(API_SERVICES, { name: NAME }, { signal });
   };
 };

@@ -9,7 +9,8 @@ import { podProblem, type Pod } from "../pods.ts";
 import type { FrontDoorReporter } from "../tls/index.ts";
 import { TRIAL_SERVER, type HubApi } from "./api.ts";
 
-const POLL_MS = 15_000;
+/** The hub has no events. Only the number of servers and a hung hub need the poll, because its pods are watched. */
+const POLL_MS = 60_000;
 const RETRY_MS = 3000;
 
 export interface HubObservation {
@@ -77,7 +78,7 @@ export function addStatusController(context: JupyterContext, { hub, pods, frontD
       frontDoor: doorConditions.find(({ type }) => type === FRONT_DOOR_READY_CONDITION),
     });
     await writeStatus(context, object, { owner: "status", fields: { servers }, findings: [ready] }, signal);
-    return again(apiProblem === undefined ? POLL_MS : RETRY_MS);
+    return again(apiProblem === undefined ? POLL_MS : RETRY_MS * context.patience);
   });
   feed(context.jupyterHubs, controller);
   feed(pods, controller, THE_HUB);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   ClusterConfiguration,
   ENVIRONMENTS_CONFIG_MAP,
@@ -8,6 +9,7 @@ import {
 } from "@cluster-os/api";
 import { feed, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import type { WorkspaceContext } from "../context.ts";
+import { environmentNodeOf } from "./nodes.ts";
 import { Observer } from "./observer.ts";
 import { EnvironmentsReconciler, SOFTWARE_ENVIRONMENTS } from "./reconciler.ts";
 
@@ -32,5 +34,11 @@ export function addEnvironmentController(context: WorkspaceContext): void {
   feed(configMaps, controller, { map });
   feed(context.claims, controller, { map });
   feed(context.volumes, controller, { map });
-  feed(context.clusterNodes, controller, { map: ({ status }) => (status?.environments ? map() : []) });
+  feed(context.clusterNodes, controller, {
+    map,
+    when: (change) =>
+      change.kind !== "updated" ||
+      change.object.status?.environments !== undefined ||
+      !isDeepStrictEqual(environmentNodeOf(change.object), environmentNodeOf(change.previous)),
+  });
 }

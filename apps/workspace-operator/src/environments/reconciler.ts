@@ -21,6 +21,7 @@ import {
   type Informer,
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
+import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { refuseNewerFormat } from "@cluster-os/std";
 import { z } from "zod";
 import type { WorkspaceContext } from "../context.ts";
@@ -30,7 +31,7 @@ import { planClaims, STORAGE_CLASS } from "./claims.ts";
 import { liveEnvironment, type Environment, type Observed } from "./observed.ts";
 import type { Observer } from "./observer.ts";
 import { desiredOf, planRecords } from "./plan.ts";
-import { NO_RECORDS, Records, RECORDS_KEY } from "./records.ts";
+import { hasDeadline, NO_RECORDS, Records, RECORDS_KEY } from "./records.ts";
 import { statusEvents, statusOf } from "./status.ts";
 
 export const SOFTWARE_ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
@@ -80,7 +81,8 @@ export class EnvironmentsReconciler {
         .catch(ignoreOutdated)
         .catch((error: unknown) => errors.push(error));
     if (errors.length > 0) throw errors[0];
-    return records.environments.length > 0 ? again(RECHECK_MS) : DONE;
+    if (records.environments.length === 0) return DONE;
+    return again(records.environments.some(hasDeadline) ? RECHECK_MS : RESYNC_MS);
   }
 
   async #read(signal: AbortSignal): Promise<ConfigMap | undefined> {

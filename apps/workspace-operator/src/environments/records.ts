@@ -72,6 +72,12 @@ export function isOffered({ isPublished, retirement }: Version): boolean {
   return isPublished && retirement?.phase !== "withdrawn";
 }
 
+/** Whether the passing of time alone can change the record. */
+export function hasDeadline({ attempt, versions }: EnvironmentRecord): boolean {
+  const isBuilding = attempt !== undefined && (!attempt.failure || attempt.failure.retryAt !== undefined);
+  return isBuilding || versions.some(({ retirement }) => retirement !== undefined);
+}
+
 export function defaultVersionOf(record: EnvironmentRecord): Version | undefined {
   return record.versions.find(({ id }) => id === record.default);
 }

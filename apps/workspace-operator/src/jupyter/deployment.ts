@@ -64,7 +64,7 @@ export function operatorDeployment({ image, replicas }: OperatorPlacement, patie
         key: `node.kubernetes.io/${state}`,
         operator: "Exists",
         effect: "NoExecute",
-        tolerationSeconds: 30,
+        tolerationSeconds: Math.ceil(30 * patience),
       })),
     ],
     containers: [container(image, patience)],
@@ -98,6 +98,7 @@ function container(image: string, patience: number): object {
     name: "operator",
     image,
     imagePullPolicy: "IfNotPresent",
+    command: ["/usr/bin/node", "--max-semi-space-size=1", "--optimize-for-size"],
     args: [`/usr/lib/cluster-os/${NAME}.js`],
     env: [
       field("POD_NAME", "metadata.name"),
@@ -108,9 +109,10 @@ function container(image: string, patience: number): object {
       { name: "CLUSTER_OS_PATIENCE", value: String(patience) },
     ],
     ports: [{ name: "http", containerPort: 8080 }],
-    startupProbe: { ...probe("/healthz", 1), failureThreshold: 120 },
-    livenessProbe: { ...probe("/healthz", 10), failureThreshold: 6 },
-    readinessProbe: probe("/readyz", 5),
+    startupProbe: { ...probe("/readyz", 1), failureThreshold: 600 },
+    livenessProbe: { ...probe("/healthz", 30), failureThreshold: 3 },
+    // Takes a hung replica out of the accounts service.
+    readinessProbe: { ...probe("/healthz", 10), failureThreshold: 2 },
     // The limit leaves room for helm.
     resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "384Mi" } },
     securityContext: {

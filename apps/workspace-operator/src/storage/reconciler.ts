@@ -6,6 +6,7 @@ import {
   SHARED_FILESYSTEM_NAME,
   SharedFilesystem,
   SharedFilesystemSpec,
+  STORAGE_REPORT_MAX_AGE_MS,
   STORAGE_SKIP_WAIT_ANNOTATION,
   type SharedFilesystemObject,
   type SharedFilesystemStatus,
@@ -13,6 +14,7 @@ import {
 import { resourceOfDefinition, when, type ConfigMap, type Store } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import {
+  newestReport,
   NO_TIMERS,
   nodeSpecsOf,
   planFilesystemStatus,
@@ -32,6 +34,8 @@ const SHARED_FILESYSTEMS = resourceOfDefinition<SharedFilesystemObject>(SharedFi
 const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
 /** Grace times run and reports age without any event. */
 const RECHECK_MS = 5000;
+/** While no grace time runs against a node. Placement takes a gap of 30 s for an outage of the API. */
+const STEADY_RECHECK_MS = 20_000;
 const RECOVERY_RECHECK_MS = 1000;
 
 /** Carries out placement: stores its state, gives each node its part, and writes the status. */
@@ -101,7 +105,15 @@ export class StorageReconciler {
       wallTime,
     });
     await this.#writeStatus(filesystem, this.latest.status, signal);
-    return again(recoverFrom.length > 0 ? RECOVERY_RECHECK_MS : RECHECK_MS);
+    if (recoverFrom.length > 0) return again(RECOVERY_RECHECK_MS);
+    // A report must not outlive its maximum age in the status.
+    const report = state && newestReport(state, nodes, wallTime);
+    const ageMs = report?.isRecent === true ? Math.abs(wallTime - Date.parse(report.cluster.observedAt)) : Infinity;
+    const isSteady =
+      wait === undefined &&
+      ageMs + STEADY_RECHECK_MS <= STORAGE_REPORT_MAX_AGE_MS &&
+      [...timers.since.keys()].every((fact) => fact.startsWith("up "));
+    return again(isSteady ? STEADY_RECHECK_MS : RECHECK_MS);
   }
 
   #membership({ nodeSelector }: SharedFilesystemSpec): Pick<PlacementInput, "nodes" | "revoked" | "deleted"> {

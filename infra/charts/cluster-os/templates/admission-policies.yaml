@@ -108,10 +108,20 @@ spec:
         resources:
           - clusternodes
           - clusternodes/status
+      - apiGroups:
+          - apps
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - deployments
   matchConditions:
     - name: who
       expression: request.userInfo.username == "system:serviceaccount:cluster-os:clusternode-operator"
   validations:
+    - expression: request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template
+      message: clusternode-operator may not change the pods of a Deployment
     - expression: request.resource.group != "rbac.authorization.k8s.io" || request.name.startsWith("cluster-os:node:")
       message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")

@@ -7,6 +7,9 @@ metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
+  # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
+  annotations:
+    cluster-os.dev/max-replicas: {{ $.Values.operators.replicas | quote }}
 spec:
   replicas: {{ $.Values.operators.replicas }}
   revisionHistoryLimit: 3
@@ -65,6 +68,8 @@ spec:
         - name: operator
           image: {{ include "cluster-os.image" $ }}
           imagePullPolicy: {{ $.Values.operators.image.pullPolicy }}
+          # V8's defaults would spend tens of megabytes on speed that an operator does not need.
+          command: [/usr/bin/node, --max-semi-space-size=1, --optimize-for-size]
           args: [/usr/lib/cluster-os/{{ $name }}.js, --log-level, {{ $.Values.operators.logLevel }}]
           env:
             - name: POD_NAME
@@ -88,20 +93,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # An operator that was ready once stays ready, so it needs no readiness probe.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /readyz, port: http }
             periodSeconds: 1
-            failureThreshold: 60
+            timeoutSeconds: 5
+            failureThreshold: 600
           livenessProbe:
             httpGet: { path: /healthz, port: http }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            # A minute: another one leads long before, and on a busy machine a new start would only add to the load.
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 5
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            # At least a minute: the standby leads long before, and on a busy node a restart would only add to the load.
+            failureThreshold: 3
           resources: {{- toYaml $.Values.operators.resources | nindent 12 }}
           securityContext: {{- include "cluster-os.containerSecurity" $ | nindent 12 }}
 {{- end }}

@@ -29,8 +29,13 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
         resources: [ClusterNode.plural, `${ClusterNode.plural}/status`],
         operations: ["UPDATE"],
       },
+      { apiGroups: ["apps"], resources: ["deployments"], operations: ["UPDATE"] },
     ],
     validations: [
+      {
+        expression: 'request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template',
+        message: "clusternode-operator may not change the pods of a Deployment",
+      },
       {
         expression: `request.resource.group != "${RBAC.apiGroups[0]}" || request.name.startsWith("${agentUser("")}")`,
         message: "clusternode-operator may delete only the RBAC objects of node-agents",

@@ -107,10 +107,20 @@ spec:
         resources:
           - clusternodes
           - clusternodes/status
+      - apiGroups:
+          - apps
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - deployments
   matchConditions:
     - name: who
       expression: request.userInfo.username == "system:serviceaccount:cluster-os:clusternode-operator"
   validations:
+    - expression: request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template
+      message: clusternode-operator may not change the pods of a Deployment
     - expression: request.resource.group != "rbac.authorization.k8s.io" || request.name.startsWith("cluster-os:node:")
       message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")
@@ -531,12 +541,23 @@ spec:
       message: "a user's namespace allows only these volume types: configMap, downwardAPI, emptyDir, ephemeral, persistentVolumeClaim, projected, secret"
     - expression: '!object.spec.?priorityClassName.orValue("").startsWith("system-")'
       message: system priority classes are not allowed in a user's namespace, because they evict other pods; remove priorityClassName
-    - expression: object.spec.?containers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all containers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
-    - expression: object.spec.?initContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all initContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
-    - expression: object.spec.?ephemeralContainers.orValue([]).all(c, size(["MKNOD", "NET_RAW"].filter(n, !(n in c.?securityContext.?capabilities.?drop.orValue([])) && (!("ALL" in c.?securityContext.?capabilities.?drop.orValue([])) || n in c.?securityContext.?capabilities.?add.orValue([])))) == 0 && !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
-      message: "in a user's namespace, all ephemeralContainers need securityContext.capabilities.drop: [MKNOD, NET_RAW], and no readOnlyRootFilesystem"
+    - expression: int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) >= 1000 && int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) <= 59999
+      message: this namespace has no valid annotation cluster-os.dev/uid yet; try again in a minute, or ask an administrator to check that its ClusterUser exists and workspace-operator runs
+    - expression: '!(request.operation == "CREATE") || (object.spec.?securityContext.?runAsUser.orValue(0) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && object.spec.?securityContext.?runAsGroup.orValue(0) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))'
+      message: a pod in a user's namespace must run as that user; set runAsUser and runAsGroup in spec.securityContext to the owner's UID
+      messageExpression: "\"a pod in a user's namespace must run as that user; set runAsUser and runAsGroup in spec.securityContext to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsGroup.orValue(0)) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0"))))
+      message: a container in a user's namespace must run as that user; set runAsUser and runAsGroup in its securityContext to the owner's UID
+      messageExpression: "\"a container in a user's namespace must run as that user; set runAsUser and runAsGroup in its securityContext to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?securityContext.?fsGroup.orValue(int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0"))) == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")) && object.spec.?securityContext.?supplementalGroups.orValue([]).all(gid, gid == int(namespaceObject.metadata.?annotations[?"cluster-os.dev/uid"].orValue("0")))
+      message: a pod in a user's namespace may have only that user's group; remove fsGroup and supplementalGroups, or set them to the owner's UID
+      messageExpression: "\"a pod in a user's namespace may have only that user's group; remove fsGroup and supplementalGroups, or set them to \" + string(int(namespaceObject.metadata.?annotations[?\"cluster-os.dev/uid\"].orValue(\"0\"))) + \"\""
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0)) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0)) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || ("ALL" in c.?securityContext.?capabilities.?drop.orValue([]) && size(c.?securityContext.?capabilities.?add.orValue([])) == 0))
+      message: a container in a user's namespace may have no capabilities; set securityContext.capabilities.drop to [ALL], and remove capabilities.add
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?allowPrivilegeEscalation.orValue(true)))
+      message: a container in a user's namespace may not gain privileges; set securityContext.allowPrivilegeEscalation to false
+    - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false)))
+      message: a container in a user's namespace may not have a read-only root; remove securityContext.readOnlyRootFilesystem
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -570,6 +591,14 @@ spec:
           - namespaces
           - serviceaccounts
       - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - UPDATE
+        resources:
+          - namespaces
+      - apiGroups:
           - rbac.authorization.k8s.io
         apiVersions:
           - "*"
@@ -585,8 +614,10 @@ spec:
   validations:
     - expression: '"cluster-os.dev/user" in (object == null ? oldObject : object).metadata.?labels.orValue({})'
       message: workspace-operator manages only the access of users
-    - expression: request.resource.resource != "namespaces" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
+    - expression: request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
       message: workspace-operator creates only users' namespaces, at the baseline level
+    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
+      message: workspace-operator changes only the UID of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
 ---

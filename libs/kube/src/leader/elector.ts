@@ -2,6 +2,9 @@ import { type Clock, describeError, type Instant, invariant, type Logger, type R
 import { delay } from "@cluster-os/std/drivers";
 import type { KubeClient } from "../client/client.ts";
 import { KubeError } from "../client/error.ts";
+import { Informer } from "../informer/informer.ts";
+import { isSeen } from "../informer/plan.ts";
+import { keyOf } from "../object.ts";
 import { RESOURCES } from "../resource.ts";
 import type { Lease } from "../well-known.ts";
 import {
@@ -35,20 +38,30 @@ export interface LeaderElectorOptions {
    * other way to be sure that nothing of what leading began goes on.
    */
   readonly onLost: (error: Error) => void;
-  /** The API has answered. Whoever leads and whoever waits for that ask it every {@link ElectionTimes.retryMs}. */
+  /** The API has responded, or has delivered a renewal. While it is reachable, that happens about once per renewal. */
   readonly onAnswer?: () => void;
 }
 
-/** One of several candidates leads, by a Lease that it renews. Tells once when it does, and once when it no longer does. */
+/** A standby reads the Lease itself when its watch has delivered nothing for this many renewal periods. */
+const OVERDUE = 1.5;
+
+/**
+ * Elects one of several candidates through a Lease. The leader renews it with one write. A standby watches it, and polls only
+ * while a renewal is overdue. A stale watch cannot cause two leaders, because every write names the version that was seen.
+ */
 export class LeaderElector {
   readonly #options: LeaderElectorOptions;
-  readonly #times: ElectionTimes;
+  readonly #times: Required<ElectionTimes>;
   readonly #logger: Logger;
   readonly #stop = new AbortController();
   readonly #elected = Promise.withResolvers<void>();
   readonly #relieved = Promise.withResolvers<void>();
+  readonly #informer: Informer<Lease>;
+  /** Ends a standby's pause, after a watch event or a stop. */
+  #wake = new AbortController();
   #running: Promise<void> | undefined;
   #seen: SeenLease | undefined;
+  #watched: Lease | undefined;
   /** When the last renewal that succeeded was begun. Undefined: does not lead. */
   #renewedAt: Instant | undefined;
   #watchdog: NodeJS.Timeout | undefined;
@@ -56,16 +69,28 @@ export class LeaderElector {
 
   constructor(options: LeaderElectorOptions) {
     this.#options = options;
-    this.#times = { ...ELECTION_TIMES, ...options.times };
-    const { leaseMs, renewDeadlineMs, retryMs } = this.#times;
+    const times = { ...ELECTION_TIMES, ...options.times };
+    this.#times = { ...times, renewMs: times.renewMs ?? times.retryMs };
+    const { leaseMs, renewDeadlineMs, retryMs, renewMs } = this.#times;
     invariant(leaseMs > renewDeadlineMs, "a leader gives up before another takes over");
-    // Two waits of up to a fifth more, and a call that takes as long as one may.
+    // One period, a call that times out, and time for another call.
     invariant(
-      renewDeadlineMs > 2.4 * retryMs + callTimeoutMs(this.#times),
+      renewDeadlineMs > renewMs + callTimeoutMs(this.#times) + retryMs / 2,
       "a leader survives one call that is lost",
     );
     this.#logger = options.logger.child({ lease: options.name });
     this.#elected.promise.catch(() => {});
+    const { client, namespace, name, clock, rng } = options;
+    const selection = { namespace, fieldSelector: `metadata.name=${name}` };
+    this.#informer = new Informer({
+      client,
+      resource: RESOURCES.lease,
+      selection,
+      clock,
+      rng,
+      logger: this.#logger,
+    });
+    this.#informer.store.onChange(() => this.#wake.abort());
   }
 
   /** Of the lease. */
@@ -75,6 +100,12 @@ export class LeaderElector {
 
   get isLeader(): boolean {
     return !this.#isOver && this.#renewedAt !== undefined && this.#ageMs() < this.#times.renewDeadlineMs;
+  }
+
+  /** Whether this candidate has seen another one hold the Lease, and waits for it. */
+  get isStandby(): boolean {
+    const holder = this.#seen?.lease.spec?.holderIdentity ?? "";
+    return holder !== "" && holder !== this.#options.identity;
   }
 
   /** False only between a deadline that passed and the end of the process. */
@@ -104,21 +135,58 @@ export class LeaderElector {
     const reason = new Error("the candidate was stopped");
     this.#elected.reject(reason);
     this.#stop.abort(reason);
+    this.#wake.abort();
     await this.#running;
     if (wasLeader) await this.#release();
   }
 
   async #run(): Promise<void> {
-    const { rng } = this.#options;
-    const { retryMs } = this.#times;
+    const { clock } = this.#options;
+    const { retryMs, renewMs } = this.#times;
+    const { signal } = this.#stop;
     while (!this.#isOver) {
+      const begun = clock.now();
+      this.#wake = new AbortController();
       await this.#try().catch((error: unknown) => {
         if (!this.#isOver) this.#logger.warn("cannot renew the lease", { error: describeError(error) });
       });
-      if (this.#isOver) return;
-      // Up to a fifth more, so that candidates do not come at the same time for ever.
-      await delay(retryMs * (1 + rng.fraction() / 5), this.#stop.signal).catch(() => {});
+      if (this.#isOver) break;
+      if (this.#renewedAt === undefined) {
+        if (this.isStandby) this.#informer.start();
+        await delay(this.#standbyPauseMs(), this.#wake.signal).catch(() => {});
+      } else {
+        await this.#informer.stop();
+        const periodMs = this.#renewedAt >= begun ? renewMs : retryMs;
+        await delay(Math.max(0, begun + periodMs - clock.now()), signal).catch(() => {});
+      }
     }
+    await this.#informer.stop();
+  }
+
+  #standbyPauseMs(): number {
+    const { clock, rng } = this.#options;
+    const { leaseMs, retryMs } = this.#times;
+    // Up to a fifth more, so that candidates do not keep colliding.
+    const pollMs = Math.max(this.#untilOverdueMs(), retryMs * (1 + rng.fraction() / 5));
+    const expiryMs = this.#seen ? this.#seen.seenAt + leaseMs - clock.now() : 0;
+    return expiryMs > 0 ? Math.min(pollMs, Math.ceil(expiryMs)) : pollMs;
+  }
+
+  #untilOverdueMs(): number {
+    return this.#seen ? this.#seen.seenAt + OVERDUE * this.#times.renewMs - this.#options.clock.now() : 0;
+  }
+
+  /** Takes a newer version from the watch, or reads the Lease if a renewal is overdue. */
+  async #refresh(call: { signal: AbortSignal; timeoutMs: number }): Promise<void> {
+    const { client, namespace, name } = this.#options;
+    const watched = this.#informer.store.get(keyOf({ namespace, name }));
+    const known = this.#seen?.lease.metadata.resourceVersion;
+    // Each event counts once. After a restore, the watch's last version can stay above the API's.
+    const isEvent = watched !== undefined && watched !== this.#watched;
+    this.#watched = watched;
+    if (isEvent && !isSeen(watched.metadata.resourceVersion, known)) this.#see(watched);
+    else if (this.#untilOverdueMs() <= 0)
+      this.#see(await client.find(RESOURCES.lease, { namespace, name }, call));
   }
 
   async #try(): Promise<void> {
@@ -127,8 +195,7 @@ export class LeaderElector {
     const call = { signal: this.#stop.signal, timeoutMs: callTimeoutMs(this.#times) };
     const begun = clock.now();
     // A leader knows the lease: what it last wrote. When it is wrong the write is a conflict.
-    if (this.#renewedAt === undefined)
-      this.#see(await client.find(RESOURCES.lease, { namespace, name }, call));
+    if (this.#renewedAt === undefined) await this.#refresh(call);
     const me = { identity, isMisplaced: isMisplaced?.() === true };
     const act = planElection(this.#seen, me, { at: clock.now(), wallTime: clock.wallTime() }, leaseMs);
     if (act.kind === "wait") return;
@@ -193,12 +260,20 @@ export class LeaderElector {
   }
 
   async #release(): Promise<void> {
-    const { client, clock } = this.#options;
-    const { lease } = this.#seen as SeenLease;
-    const left = planRelease(lease, clock.wallTime(), this.#times.leaseMs);
-    await client
-      .replace(RESOURCES.lease, withContent(lease, left), { timeoutMs: 3000 })
-      .then(() => this.#logger.info("released the lease", { to: successorOf(lease) ?? "" }))
+    const { client, clock, namespace, name, identity } = this.#options;
+    const call = { timeoutMs: 3000 * client.patience };
+    const release = async (lease: Lease | undefined): Promise<void> => {
+      if (lease?.spec?.holderIdentity !== identity) return;
+      const left = planRelease(lease, clock.wallTime(), this.#times.leaseMs);
+      await client.replace(RESOURCES.lease, withContent(lease, left), call);
+      this.#logger.info("released the lease", { to: successorOf(lease) ?? "" });
+    };
+    await release(this.#seen?.lease)
+      .catch(async (error: unknown) => {
+        if (!(error instanceof KubeError && error.isConflict)) throw error;
+        // A renewal that the stop cut short may have been stored.
+        await release(await client.find(RESOURCES.lease, { namespace, name }, call));
+      })
       .catch((error: unknown) =>
         this.#logger.warn("could not release the lease", { error: describeError(error) }),
       );

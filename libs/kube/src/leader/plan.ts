@@ -8,18 +8,29 @@ export interface ElectionTimes {
   readonly renewDeadlineMs: number;
   /** Between two tries. Default 2 s. */
   readonly retryMs: number;
+  /** Between two successful renewals. Default: `retryMs`. */
+  readonly renewMs?: number;
 }
 
 /** Those of Kubernetes' own components. */
 export const ELECTION_TIMES: ElectionTimes = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2000 };
 
+/** Half as many writes as {@link ELECTION_TIMES}, with the same failover time and a similar tolerance of API outages. */
+export const OPERATOR_ELECTION_TIMES: ElectionTimes = {
+  leaseMs: 15_000,
+  renewDeadlineMs: 12_000,
+  retryMs: 2000,
+  renewMs: 4000,
+};
+
 /** `times` for machines that are `patience` times slower than usual. */
 export function patientElection(patience: number, times = ELECTION_TIMES): ElectionTimes {
-  const { leaseMs, renewDeadlineMs, retryMs } = times;
+  const { leaseMs, renewDeadlineMs, retryMs, renewMs } = times;
   return {
     leaseMs: leaseMs * patience,
     renewDeadlineMs: renewDeadlineMs * patience,
     retryMs: retryMs * patience,
+    ...(renewMs !== undefined && { renewMs: renewMs * patience }),
   };
 }
 

@@ -21,6 +21,11 @@ export interface ManagerOptions {
   readonly logger: Logger;
   /** Left out: every process runs its controllers. */
   readonly elector?: LeaderElector;
+  /**
+   * Starts the informers only after the election. A standby then costs little memory and one watch, and a failover takes one
+   * list of each resource longer.
+   */
+  readonly hasColdStandby?: boolean;
   readonly metrics?: KubeMetrics;
   /** Where /healthz, /readyz and /metrics are served; left out: nowhere. Port 0: a free one. */
   readonly listen?: { readonly port: number; readonly host?: string };
@@ -72,7 +77,6 @@ export class Manager {
     });
     try {
       await this.#listen();
-      for (const informer of this.#informers) informer.start();
       await Promise.race([this.#begin(signal), ended]);
       await ended;
     } finally {
@@ -98,20 +102,21 @@ export class Manager {
 
   /** What is not there yet, for /readyz. */
   missing(): readonly string[] {
+    const { elector, hasColdStandby } = this.#options;
+    if (hasColdStandby === true && elector?.isStandby === true) return [];
     return this.#informers
       .filter(({ hasSynced }) => !hasSynced)
       .map(({ resource }) => `the cache of ${resource.plural} is not synced`);
   }
 
   async #begin(signal: AbortSignal): Promise<void> {
-    const { logger, elector, metrics } = this.#options;
+    const { logger, hasColdStandby = false } = this.#options;
+    if (hasColdStandby) await this.#elect();
+    if (signal.aborted) return;
+    for (const informer of this.#informers) informer.start();
     await Promise.all(this.#informers.map((informer) => informer.synced()));
     logger.info("caches are synced", { count: this.#informers.length });
-    if (elector !== undefined) {
-      elector.start();
-      await elector.elected();
-      metrics?.leads(elector.name, true);
-    }
+    if (!hasColdStandby) await this.#elect();
     // Stopped in the meantime: nothing begins any more.
     if (signal.aborted) return;
     for (const controller of this.#controllers) {
@@ -119,6 +124,14 @@ export class Manager {
       controller.start();
     }
     logger.info("controllers started", { names: this.#running.map(({ name }) => name) });
+  }
+
+  async #elect(): Promise<void> {
+    const { elector, metrics } = this.#options;
+    if (elector === undefined) return;
+    elector.start();
+    await elector.elected();
+    metrics?.leads(elector.name, true);
   }
 
   /** Resolves once the port is free for who comes next. */

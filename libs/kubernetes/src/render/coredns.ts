@@ -147,15 +147,15 @@ function container(): object {
     },
     livenessProbe: {
       httpGet: { path: "/health", port: 8080 },
-      periodSeconds: 10,
+      periodSeconds: 30,
       timeoutSeconds: 5,
-      failureThreshold: 5,
+      failureThreshold: 3,
     },
     readinessProbe: {
       httpGet: { path: "/ready", port: 8181 },
-      periodSeconds: 2,
-      timeoutSeconds: 2,
-      failureThreshold: 3,
+      periodSeconds: 10,
+      timeoutSeconds: 5,
+      failureThreshold: 2,
     },
     startupProbe: {
       httpGet: { path: "/ready", port: 8181 },

@@ -13,9 +13,14 @@ interface Container {
   readonly startupProbe?: Probe;
 }
 
+interface Pod {
+  readonly containers?: readonly Container[];
+  readonly tolerations?: readonly { readonly tolerationSeconds?: number }[];
+}
+
 interface Workload {
   readonly kind?: string;
-  readonly spec?: { readonly template?: { readonly spec?: { readonly containers?: readonly Container[] } } };
+  readonly spec?: { readonly template?: { readonly spec?: Pod } };
 }
 
 /** What the API server fills in (Probe in core/v1). */
@@ -25,7 +30,7 @@ const DEFAULT_TIMEOUT_S = 1;
 /**
  * Kubernetes objects for machines that are `patience` times slower than usual: pods of Deployments and DaemonSets get that much
  * more time to answer their probes, which are made that much less often, and those that ask for it are told by
- * {@link PATIENCE_VARIABLE}. Everything else is as it was.
+ * {@link PATIENCE_VARIABLE}. They also stay that much longer on a node that is not ready.
  */
 export function patientPods<T extends object>(objects: readonly T[], patience: number): readonly T[] {
   if (patience === 1) return objects;
@@ -33,8 +38,12 @@ export function patientPods<T extends object>(objects: readonly T[], patience: n
     const { kind, spec } = object as Workload;
     const containers = spec?.template?.spec?.containers;
     if (!containers || (kind !== "Deployment" && kind !== "DaemonSet")) return object;
+    const tolerations = spec.template?.spec?.tolerations?.map((one) =>
+      one.tolerationSeconds === undefined ? one : { ...one, tolerationSeconds: Math.ceil(one.tolerationSeconds * patience) },
+    );
     const pod = {
       ...spec.template?.spec,
+      ...(tolerations && { tolerations }),
       containers: containers.map((one) => patientContainer(one, patience)),
     };
     return { ...object, spec: { ...spec, template: { ...spec.template, spec: pod } } };

@@ -57,6 +57,8 @@ metadata:
 spec:
   # No `replicas`, so that an administrator's `kubectl scale` outlasts an upgrade.
   revisionHistoryLimit: 3
+  # clusternode-operator resumes it after the operators and JupyterHub have started.
+  paused: true
   selector:
     matchLabels: {{- include "cluster-os.selector" $it | nindent 6 }}
   template:
@@ -82,7 +84,7 @@ spec:
             - --secure-port=10250
             # With an emptyDir, `kubectl drain` would refuse to evict the pod.
             - --cert-dir=/dev/shm
-            - --metric-resolution=15s
+            - --metric-resolution=30s
             # A kubelet presents a reloaded certificate only to clients that connect by name.
             - --kubelet-preferred-address-types=Hostname
           env:
@@ -91,10 +93,16 @@ spec:
             - { name: HTTP2_PING_TIMEOUT_SECONDS, value: "10" }
           ports:
             - { name: https, containerPort: 10250 }
+          startupProbe:
+            httpGet: { path: /readyz, port: https, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
           readinessProbe:
             httpGet: { path: /readyz, port: https, scheme: HTTPS }
-            periodSeconds: 10
-            timeoutSeconds: 5
+            periodSeconds: 30
+            timeoutSeconds: 10
+            failureThreshold: 2
           # No requests: at this priority they could evict a user's pod from a full node.
           resources:
             requests: { memory: "0" }

@@ -62,7 +62,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [slurm-operator]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [slurm-default-controller]

@@ -94,7 +94,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [workspace-operator]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   # Each node has its own storage Secrets, and RBAC has no name prefixes.
   - apiGroups: [""]
     resources: [secrets]
