@@ -4,6 +4,7 @@ export * from "./client/connection.ts";
 export { KubeError, when } from "./client/error.ts";
 export * from "./informer/feed.ts";
 export * from "./informer/informer.ts";
+export { isSeen } from "./informer/plan.ts";
 export * from "./informer/store.ts";
 export * from "./leader/elector.ts";
 export { ELECTION_TIMES, OPERATOR_ELECTION_TIMES, patientElection, type ElectionTimes } from "./leader/plan.ts";

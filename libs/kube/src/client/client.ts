@@ -59,6 +59,8 @@ export interface WatchOptions extends Selection, CallOptions {
    * a bookmark about every minute, and opening a watch anew for nothing costs little.
    */
   readonly inactivityMs?: number;
+  /** Called when the server has accepted the watch. */
+  readonly onOpen?: () => void;
 }
 
 export interface DeleteOptions extends CallOptions {
@@ -211,6 +213,7 @@ export class KubeClient implements Disposable {
     try {
       const response = await this.#open(doing, call, deadline.signal);
       deadline.restart(options.inactivityMs ?? 90_000);
+      options.onOpen?.();
       const splitter = new LineSplitter();
       for await (const chunk of response as AsyncIterable<Buffer>) {
         deadline.refresh();

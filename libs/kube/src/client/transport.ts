@@ -2,6 +2,9 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import type { Connection } from "./connection.ts";
 
+/** The idle time before the kernel probes a connection. It gives up ten seconds later. */
+const KEEP_ALIVE_MS = 15_000;
+
 export interface HttpCall {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** With its leading slash, without a query. */
@@ -32,7 +35,7 @@ export class Transport {
     this.#request = isPlain ? httpRequest : httpsRequest;
     const { ca, serverName, credentials } = connection;
     const certificate = credentials !== undefined && "cert" in credentials ? credentials : {};
-    const keepAlive = { keepAlive: true, keepAliveMsecs: 15_000 };
+    const keepAlive = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_MS };
     this.#agent = isPlain
       ? new HttpAgent(keepAlive)
       : new HttpsAgent({
@@ -82,6 +85,8 @@ export class Transport {
     return new Promise((resolve, reject) => {
       const request = this.#request(url, { method: call.method, headers, signal, agent: this.#agent });
       request.once("response", resolve);
+      // The agent does this only for idle connections. A quiet watch needs it to notice a host that has vanished.
+      if (!request.reusedSocket) request.once("socket", (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
       request.on("error", (cause: NodeJS.ErrnoException) => {
         // The server closed an idle connection just as it was taken: it never saw the call. A POST that it did see
         // would create twice, so that one is left to the caller.

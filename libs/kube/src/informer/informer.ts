@@ -14,6 +14,7 @@ import { keyOf, type KubeObject } from "../object.ts";
 import type { Resource } from "../resource.ts";
 import { type Act, BACKOFF, type Ending, isSeen, planNext, STALE_LISTS } from "./plan.ts";
 import { type Indexers, Store } from "./store.ts";
+import { WatchGroup, type WatchGroupMember } from "./watch-group.ts";
 
 /** What an informer tells of itself as it happens. */
 export interface InformerMetrics {
@@ -47,9 +48,9 @@ export interface InformerOptions<T extends KubeObject> {
   /** Items of one page of a list. Default 500; fewer for large objects, since a page is in memory as text first. */
   readonly pageSize?: number;
   /**
-   * How long a watch lasts before the server ends it, in milliseconds; up to a tenth more. Default 20 s: its end is the only
-   * thing that a server which lives is sure to send on a quiet resource (bookmarks are not promised), and a new watch from
-   * there costs it little. This default and the next one are multiplied by the client's `patience`.
+   * How long a watch lasts before the server ends it, in milliseconds; up to a tenth more. Default 20 s. This default and the
+   * next one are multiplied by the client's `patience`. Informers that set neither option share a liveness probe: only one
+   * per client uses these defaults, and the watches of the others last five minutes.
    */
   readonly watchMs?: number;
   /** A watch that is silent for so long is dead, in milliseconds; more than {@link watchMs} and its tenth. Default 25 s. */
@@ -62,6 +63,8 @@ export interface InformerOptions<T extends KubeObject> {
 
 /** A watch that held for so long was a good one, though nothing may have happened. */
 const HELD_MS = 5000;
+/** The duration of a watch that relies on the probe of its {@link WatchGroup}. */
+const LONG_WATCH_MS = 300_000;
 
 /**
  * Keeps a {@link Store} of a resource's objects in step with the API: one list, then watches, each from where the last one
@@ -74,6 +77,10 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #synced = Promise.withResolvers<void>();
   readonly #changes = new Notifier();
+  readonly #member: WatchGroupMember = { restart: () => this.#restart.abort() };
+  #restart = new AbortController();
+  #isCurrent = false;
+  #lastFailure: string | undefined;
   #running: Promise<void> | undefined;
   /** All events up to this version are in the store. */
   #version: string | undefined;
@@ -108,6 +115,11 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     return this.store.hasSynced;
   }
 
+  /** Whether the store follows the API: it has synced, and no request has failed since the last one that succeeded. */
+  get isCurrent(): boolean {
+    return this.#isCurrent && !this.#stop.signal.aborted;
+  }
+
   start(): void {
     this.#running ??= this.#run();
   }
@@ -122,6 +134,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#synced.reject(reason);
     this.#stop.abort(reason);
     await this.#running;
+    WatchGroup.of(this.#options.client).leave(this.#member, { hasTimedOut: false });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -130,7 +143,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { signal } = this.#stop;
-    const { rng, clock, backoff = BACKOFF } = this.#options;
+    const { client, rng, clock, backoff = BACKOFF } = this.#options;
     for (let act: Act = "list"; ;) {
       const begun = clock.now();
       const ending = await this.#carryOut(act);
@@ -140,6 +153,12 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
       const next = planNext(act, ending, { failures: this.#failures, isAuditDue, backoff }, rng);
       this.#failures = next.failures;
       if (ending instanceof KubeError) this.#tellFailure(act, ending, next);
+      if (ending === "done") this.#lastFailure = undefined;
+      else {
+        this.#isCurrent = false;
+        const hasTimedOut = ending instanceof KubeError && ending.reason === "Timeout";
+        WatchGroup.of(client).leave(this.#member, { hasTimedOut });
+      }
       act = next.act;
       if (next.afterMs > 0) await delay(next.afterMs, signal).catch(() => {});
       if (signal.aborted) return;
@@ -172,6 +191,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     if (isStale && this.#failures < STALE_LISTS) return "stale";
     this.store.replace(objects);
     this.#version = version;
+    this.#isCurrent = true;
     this.store.markSynced();
     this.#synced.resolve();
     this.#changes.notify();
@@ -207,8 +227,35 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   }
 
   async #watch(): Promise<Ending> {
+    const restart = (this.#restart = new AbortController());
+    const stop = (): void => restart.abort();
+    this.#stop.signal.addEventListener("abort", stop);
+    try {
+      return await this.#consume(restart.signal);
+    } catch (error) {
+      if (!restart.signal.aborted) throw error;
+      this.#isCurrent = false;
+      return "done";
+    } finally {
+      this.#stop.signal.removeEventListener("abort", stop);
+    }
+  }
+
+  #watchTimes(): { readonly watchMs: number; readonly inactivityMs: number } {
+    const { client, watchMs, inactivityMs } = this.#options;
+    const short = {
+      watchMs: watchMs ?? 20_000 * client.patience,
+      inactivityMs: inactivityMs ?? 25_000 * client.patience,
+    };
+    const isShared = watchMs === undefined && inactivityMs === undefined;
+    if (!isShared || WatchGroup.of(client).join(this.#member)) return short;
+    const longMs = Math.max(LONG_WATCH_MS, short.watchMs);
+    return { watchMs: longMs, inactivityMs: longMs * 1.25 };
+  }
+
+  async #consume(signal: AbortSignal): Promise<Ending> {
     const { client, resource, selection, clock } = this.#options;
-    const { watchMs = 20_000 * client.patience, inactivityMs = 25_000 * client.patience } = this.#options;
+    const { watchMs, inactivityMs } = this.#watchTimes();
     const begun = clock.now();
     let hasSpoken = false;
     const events = client.watch(resource, {
@@ -217,7 +264,8 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
       inactivityMs,
       timeoutSeconds: Math.max(1, Math.round(this.#jittered(watchMs) / 1000)),
       allowWatchBookmarks: true,
-      signal: this.#stop.signal,
+      onOpen: () => (this.#isCurrent = true),
+      signal,
     });
     for await (const { type, object } of events) {
       hasSpoken = true;
@@ -251,7 +299,9 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#options.metrics?.failed(this.resource.plural, error);
     const { failures, afterMs } = next;
     const fields = { act, failures, afterMs, error: describeError(error) };
+    const level = fields.error === this.#lastFailure ? "debug" : "warn";
+    this.#lastFailure = fields.error;
     if (error.isExpired) this.#logger.info("the watch is too far behind; listing again", fields);
-    else this.#logger.warn("the API failed, trying again", fields);
+    else this.#logger[level]("the API failed, trying again", fields);
   }
 }

@@ -24,6 +24,7 @@ interface Target {
 interface OpenWatch {
   readonly response: ServerResponse;
   readonly target: Target;
+  readonly name: string | undefined;
   sent: Entry[];
   isSilent: boolean;
 }
@@ -170,7 +171,7 @@ export class FakeApiServer implements AsyncDisposable {
     const missed = this.world.since(target.resource.plural, Number(query.get("resourceVersion") ?? 0));
     response.writeHead(200, { "content-type": "application/json", "transfer-encoding": "chunked" });
     response.flushHeaders();
-    const watch: OpenWatch = { response, target, sent: [], isSilent: false };
+    const watch: OpenWatch = { response, target, name: selectedName(query), sent: [], isSilent: false };
     this.#watches.add(watch);
     const seconds = Number(query.get("timeoutSeconds") ?? 3600);
     const timer = setTimeout(() => {
@@ -189,6 +190,7 @@ export class FakeApiServer implements AsyncDisposable {
     const { resource, namespace } = watch.target;
     if (!this.#watches.has(watch) || watch.isSilent || entry.resource !== resource.plural) return;
     if (namespace !== undefined && entry.object.metadata.namespace !== namespace) return;
+    if (watch.name !== undefined && entry.object.metadata.name !== watch.name) return;
     watch.response.write(lineOf(entry));
     watch.sent = [...watch.sent.slice(-20), entry];
     const fault = this.faults.watch();
@@ -274,11 +276,15 @@ function verbOf({ method = "", headers }: IncomingMessage, target: Target, isWat
   return { POST: "create", PUT: "replace", PATCH: "patch", DELETE: "delete" }[method] ?? method;
 }
 
+/** The only field selector that is supported: `metadata.name=...`. */
+function selectedName(query: URLSearchParams): string | undefined {
+  return /^metadata\.name=([^,=]+)$/.exec(query.get("fieldSelector") ?? "")?.[1];
+}
+
 function isSelected(target: Target, query: URLSearchParams, object: AnyObject): boolean {
   const { namespace } = target;
   if (namespace !== undefined && object.metadata.namespace !== namespace) return false;
-  const [, selectedName] = /^metadata\.name=([^,]+)$/.exec(query.get("fieldSelector") ?? "") ?? [];
-  if (selectedName !== undefined && object.metadata.name !== selectedName) return false;
+  if ((selectedName(query) ?? object.metadata.name) !== object.metadata.name) return false;
   const selector = query.get("labelSelector") ?? "";
   return selector
     .split(",")
