@@ -38,6 +38,16 @@ export class View {
     return this.#protocol.status.lifecycle !== "init";
   }
 
+  /** Changes whenever a node is admitted or revoked. */
+  get rosterRevision(): number | undefined {
+    return this.#protocol.roster?.revision;
+  }
+
+  /** Values of which at least one differs, by identity, after the members, the roster or the roles have changed. */
+  get revision(): readonly unknown[] {
+    return [this.#protocol.members(), this.rosterRevision, this.rolesEpoch, this.epoch.epoch];
+  }
+
   get clusterId(): string | undefined {
     return this.#protocol.genesis?.clusterId;
   }

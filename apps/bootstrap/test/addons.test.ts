@@ -12,6 +12,7 @@ import { describeLan } from "../src/addons/lan.ts";
 import { ServingCertificate } from "../src/addons/serving-certificate.ts";
 import { isServingRequestOf, kubeletUser, servingRequest } from "../src/addons/serving-request.ts";
 import { approveServingRequests } from "../src/server/addon-support.ts";
+import { ServerWatches } from "../src/server/watches.ts";
 
 const NODE = { nodeName: "n-a", address: "10.86.0.1" };
 const DAY_MS = 86_400_000;
@@ -71,15 +72,16 @@ describe("the kubelet's serving certificate", function () {
     let elapsed = 0;
     const clock = { now: () => elapsed, wallTime: () => Date.now() + elapsed };
     const certificate = new ServingCertificate({ directory, clock, rng: seededRng(1), logger: silentLogger });
+    const watches = new ServerWatches({ clock, rng: seededRng(2), logger: silentLogger });
     const round = async () => {
       await certificate.round(kubelet, NODE, new AbortController().signal);
       return (await server.list(RESOURCES.certificateSigningRequest)).items;
     };
 
     await round();
-    await approveServingRequests(server, [{ ...NODE, address: "10.86.0.2" }]);
+    await approveServingRequests(server, watches, () => [{ ...NODE, address: "10.86.0.2" }]);
     expect((await round()).map(({ status }) => status)).to.deep.equal([{}]);
-    await approveServingRequests(server, [NODE]);
+    await approveServingRequests(server, watches, () => [NODE]);
     const [request] = await round();
     expect(request?.status?.conditions?.[0]?.type).to.equal("Approved");
 

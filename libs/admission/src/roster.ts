@@ -65,6 +65,11 @@ export class Roster {
     return true;
   }
 
+  /** Grows with every new admission record and every newly revoked node. */
+  get revision(): number {
+    return this.#admissions.size + this.#revocations.size;
+  }
+
   isAdmitted(nodeId: NodeId): boolean {
     return this.#indexes.has(nodeId);
   }

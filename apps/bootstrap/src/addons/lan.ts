@@ -9,8 +9,10 @@ import {
   type NodeLan,
   type ServiceStatus,
 } from "@cluster-os/api";
-import { RESOURCES, type KubeClient } from "@cluster-os/kube";
+import { RESOURCES, type AnyObject, type KubeClient, type Node } from "@cluster-os/kube";
+import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../protocol/description.ts";
+import { identityOf, Watched, WatchedObject, type WatchContext } from "../server/watched.ts";
 
 export interface LanFacts {
   readonly addresses: readonly string[];
@@ -40,28 +42,59 @@ export function describeLan(
   };
 }
 
-export async function publishLan(
-  kube: KubeClient,
-  name: string,
-  lan: NodeLan,
-  signal: AbortSignal,
-): Promise<void> {
-  const node = await kube.find(RESOURCES.node, { name }, { signal });
-  const text = JSON.stringify(lan);
-  if (!node || node.metadata.annotations?.[NODE_LAN_ANNOTATION] === text) return;
-  await kube.patch(
-    RESOURCES.node,
-    { name },
-    { metadata: { annotations: { [NODE_LAN_ANNOTATION]: text } } },
-    { signal },
-  );
+/** The objects through which a node publishes its LAN addresses and learns the ports of LoadBalancer Services. */
+export class LanObjects {
+  readonly #name: string;
+  readonly #node: WatchedObject<Node>;
+  readonly #services: Watched<AnyObject>;
+  readonly changed: Trigger;
+
+  constructor({ clock, rng, logger }: WatchContext, nodeName: string) {
+    const context = { clock, rng, logger };
+    this.#name = nodeName;
+    this.#node = new WatchedObject(
+      { ...context, resource: RESOURCES.node, keep: withOnlyLan },
+      { name: nodeName },
+    );
+    this.#services = new Watched<AnyObject>({
+      ...context,
+      resource: RESOURCES.service,
+      selection: { fieldSelector: "spec.type=LoadBalancer" },
+      keep: (service) => ({ ...identityOf(service), status: service["status"] }),
+    });
+    this.changed = anyOf(this.#node.changed, this.#services.changed);
+  }
+
+  start(kube: KubeClient): void {
+    this.#node.start(kube);
+    this.#services.start(kube);
+  }
+
+  stop(): void {
+    this.#node.stop();
+    this.#services.stop();
+  }
+
+  async publish(kube: KubeClient, lan: NodeLan, signal: AbortSignal): Promise<void> {
+    const node = await this.#node.find(kube, signal);
+    const text = JSON.stringify(lan);
+    if (!node || node.metadata.annotations?.[NODE_LAN_ANNOTATION] === text) return;
+    const patch = { metadata: { annotations: { [NODE_LAN_ANNOTATION]: text } } };
+    await kube.patch(RESOURCES.node, { name: this.#name }, patch, { signal });
+  }
+
+  async loadBalancerPorts(kube: KubeClient, signal: AbortSignal): Promise<readonly string[]> {
+    const services = await this.#services.list(kube, signal);
+    const ports = services.flatMap((service) =>
+      assignedPorts(service["status"] as ServiceStatus | undefined),
+    );
+    return [...new Set(ports)].sort().slice(0, MAX_OPEN_PORTS);
+  }
 }
 
-export async function readLoadBalancerPorts(
-  kube: KubeClient,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const { items } = await kube.list(RESOURCES.service, { fieldSelector: "spec.type=LoadBalancer", signal });
-  const ports = items.flatMap((service) => assignedPorts(service["status"] as ServiceStatus | undefined));
-  return [...new Set(ports)].sort().slice(0, MAX_OPEN_PORTS);
+function withOnlyLan(node: Node): Node {
+  const { metadata, ...header } = identityOf(node);
+  const lan = node.metadata.annotations?.[NODE_LAN_ANNOTATION];
+  const annotations = lan === undefined ? {} : { [NODE_LAN_ANNOTATION]: lan };
+  return { ...header, metadata: { ...metadata, annotations } };
 }

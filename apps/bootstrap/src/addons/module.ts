@@ -17,6 +17,14 @@ export function addonsModule(
     isReady: () => description.isReady,
   });
   return {
-    loops: [{ name: "addons", everyMs: 10_000 * timeoutScale, round: (signal) => addons.round(signal) }],
+    loops: [
+      {
+        name: "addons",
+        // For the host's addresses and ports. An idle round makes no API request.
+        everyMs: 10_000 * timeoutScale,
+        triggers: [addons.changed],
+        round: (signal) => addons.round(signal),
+      },
+    ],
   };
 }

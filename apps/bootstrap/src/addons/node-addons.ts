@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { JUPYTER_PACKAGE_PATH } from "@cluster-os/api";
 import { nodeName } from "@cluster-os/identity";
 import type { KubeClient } from "@cluster-os/kube";
+import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import type { DaemonOptions } from "../daemon-options.ts";
 import type { FirewallModule } from "../firewall/module.ts";
 import { underlayAddresses } from "../host/machine.ts";
@@ -9,7 +10,7 @@ import { approveServingRequests, publishAddressPlan } from "../server/addon-supp
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
 import { openKube } from "../server/kube.ts";
-import { describeLan, publishLan, readLoadBalancerPorts } from "./lan.ts";
+import { describeLan, LanObjects } from "./lan.ts";
 import { ServingCertificate } from "./serving-certificate.ts";
 
 const KUBELET_KUBECONFIG = {
@@ -29,15 +30,24 @@ export interface NodeAddonsOptions {
 export class NodeAddons {
   readonly #options: NodeAddonsOptions;
   readonly #certificate: ServingCertificate;
+  readonly #lan: LanObjects;
   #kube: KubeClient | undefined;
+  /** Fires after an object that a round reads from the API has changed. */
+  readonly changed: Trigger;
 
   constructor(options: NodeAddonsOptions) {
     this.#options = options;
     this.#certificate = new ServingCertificate({ ...options.machine, directory: "/var/lib/kubelet/pki" });
+    this.#lan = new LanObjects(options.machine, nodeName(options.machine.keys.identity.nodeId));
+    const { addressPlan, servingRequests } = options.controlPlane.watches;
+    this.changed = anyOf(this.#lan.changed, addressPlan.changed, servingRequests.changed);
   }
 
+  /** The watches run until `signal` is aborted, or a round finds that Kubernetes is not ready. */
   async round(signal: AbortSignal): Promise<void> {
-    if (!this.#options.isReady()) return;
+    // Adding the same listener again has no effect.
+    signal.addEventListener("abort", this.#close);
+    if (!this.#options.isReady()) return this.#close();
     try {
       await this.#asKubelet(signal);
     } finally {
@@ -45,12 +55,18 @@ export class NodeAddons {
     }
   }
 
+  readonly #close = (): void => {
+    this.#lan.stop();
+    this.#kube?.[Symbol.dispose]();
+    this.#kube = undefined;
+  };
+
   async #asLeader(): Promise<void> {
     const { controlPlane, view } = this.#options;
-    const { kube, leads } = controlPlane;
+    const { kube, leads, watches } = controlPlane;
     if (!kube || !leads || !view.addressPlan) return;
-    await publishAddressPlan(kube, view.addressPlan);
-    await approveServingRequests(kube, view.nodeAddresses());
+    await publishAddressPlan(kube, watches, view.addressPlan);
+    await approveServingRequests(kube, watches, () => view.nodeAddresses());
   }
 
   /** On a worker, bootstrap has no identity of its own. */
@@ -63,20 +79,21 @@ export class NodeAddons {
     const name = nodeName(keys.identity.nodeId);
     const kube = (this.#kube ??= await openKube(kubeconfig, config.patience ?? 1));
     try {
+      signal.throwIfAborted();
+      this.#lan.start(kube);
       const lan = describeLan(config, {
         addresses: underlayAddresses(),
         hasHub: existsSync(JUPYTER_PACKAGE_PATH),
         ...(await firewall.controller.hostPorts()),
       });
-      await publishLan(kube, name, lan, signal);
-      await firewall.setLoadBalancerPorts(await readLoadBalancerPorts(kube, signal));
+      await this.#lan.publish(kube, lan, signal);
+      await firewall.setLoadBalancerPorts(await this.#lan.loadBalancerPorts(kube, signal));
       // k3s gives its kubelet a certificate from the cluster's CA.
       if (distribution.name === "kubeadm")
         await this.#certificate.round(kube, { nodeName: name, address }, signal);
     } catch (error) {
       // The kubelet may have new credentials.
-      kube[Symbol.dispose]();
-      this.#kube = undefined;
+      this.#close();
       throw error;
     }
   }

@@ -1,5 +1,5 @@
 import { mkdir, stat, statfs } from "node:fs/promises";
-import { FilePiece, NAMESPACE, type ReleaseReport, type ReleaseRequest } from "@cluster-os/api";
+import { FilePiece, type ReleaseReport, type ReleaseRequest } from "@cluster-os/api";
 import { encodeCbor, nodeName } from "@cluster-os/identity";
 import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import { describeError } from "@cluster-os/std";
@@ -7,6 +7,7 @@ import { delay } from "@cluster-os/std/drivers";
 import type { Holder } from "../files/fetching.ts";
 import { sizeOf } from "../files/pieces.ts";
 import { openBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
+import { CONTROL_LEASE } from "../server/watches.ts";
 import { PackageStore } from "../upgrade/package-store.ts";
 import { rolloutCluster, type ClusterOptions } from "./cluster.ts";
 import type { BundleCheck, ReleaseInstaller } from "./installer.ts";
@@ -14,7 +15,7 @@ import { NodeUpgrade } from "./node-upgrade.ts";
 import { inUpgradeOrder, requireNextRelease, settleSeconds, type ReleaseNode } from "./plan.ts";
 import { RELEASE_TOPIC, ReleaseOrder, ROLLOUT_FORMAT, type Release, type RolloutState } from "./protocol.ts";
 import { ReleaseRollout, type RolloutCluster } from "./rollout.ts";
-import { readRollout } from "./stored-rollout.ts";
+import { readRollout, rolloutIn } from "./stored-rollout.ts";
 
 const BUSY_MS = 3_000;
 const IDLE_MS = 14_000;
@@ -59,15 +60,13 @@ export class ReleasePart {
 
   /** One round of the leader. While a rollout progresses, it returns the time until the next one. */
   async lead(): Promise<number | undefined> {
-    const { clock, view, logger } = this.#options;
+    const { clock, controlPlane, logger } = this.#options;
     if (clock.now() < this.#idleUntil) return undefined;
+    // The cache only tells whether there is work. A step acts on what the API has.
+    if (!this.#hasWork(rolloutIn(await controlPlane().watches.releaseRollout.find(this.#kube))))
+      return undefined;
     const { rollout, write } = await readRollout(this.#kube);
-    const isComplete =
-      rollout?.state === "done" &&
-      view
-        .members()
-        .every(({ member }) => member.status !== "alive" || rollout.upgraded.includes(member.name));
-    if (rollout && !isComplete) {
+    if (rollout && this.#hasWork(rollout)) {
       const next = await this.#rollout.step(rollout);
       if ((await write(next)) && next.what !== rollout.what)
         logger.info("Cluster-OS upgrade status changed", { version: next.release.version, state: next.what });
@@ -75,6 +74,16 @@ export class ReleasePart {
     }
     this.#idleUntil = clock.now() + IDLE_MS;
     return undefined;
+  }
+
+  #hasWork(rollout: RolloutState | undefined): boolean {
+    if (!rollout) return false;
+    if (rollout.state === "none" || rollout.state === "stopped") return rollout.turn !== undefined;
+    if (rollout.state !== "done") return true;
+    const upgraded = new Set(rollout.upgraded);
+    return this.#options.view
+      .members()
+      .some(({ member }) => member.status === "alive" && !upgraded.has(member.name));
   }
 
   async report(): Promise<ReleaseReport> {
@@ -191,7 +200,7 @@ export class ReleasePart {
   }
 
   async #listNodes(rollout?: RolloutState): Promise<ReleaseReport["nodes"]> {
-    const lease = await this.#kube.find(RESOURCES.lease, { name: "bootstrap-control", namespace: NAMESPACE });
+    const lease = await this.#kube.find(RESOURCES.lease, CONTROL_LEASE);
     return inUpgradeOrder(await this.#cluster.nodes(), lease?.spec?.holderIdentity ?? "").map((node) => {
       const { name, role, version } = node;
       return { name, role, version, state: progressOf(node, rollout) };

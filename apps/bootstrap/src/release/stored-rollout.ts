@@ -1,10 +1,9 @@
-import { MANAGED_BY, NAMESPACE } from "@cluster-os/api";
-import { RESOURCES, when, type KubeClient } from "@cluster-os/kube";
+import { MANAGED_BY } from "@cluster-os/api";
+import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { z } from "zod";
 import { PeerApiError } from "../peer-api/protocol.ts";
+import { RELEASE_ROLLOUT as NAME } from "../server/watches.ts";
 import { ROLLOUT_FORMAT, RolloutState } from "./protocol.ts";
-
-const NAME = { name: "release-upgrade", namespace: NAMESPACE };
 
 export interface StoredRollout {
   readonly rollout: RolloutState | undefined;
@@ -29,10 +28,12 @@ export async function readRollout(kube: KubeClient): Promise<StoredRollout> {
       when((error) => error.isConflict || error.reason === "AlreadyExists", false),
     );
   };
-  return { rollout: text === undefined ? undefined : parseRollout(text), write };
+  return { rollout: rolloutIn(found), write };
 }
 
-function parseRollout(text: string): RolloutState {
+export function rolloutIn(object: ConfigMap | undefined): RolloutState | undefined {
+  const text = object?.data?.["rollout"];
+  if (text === undefined) return undefined;
   const stored = z.looseObject({ format: z.int() }).parse(JSON.parse(text));
   if (stored.format > ROLLOUT_FORMAT)
     throw new PeerApiError(409, `a newer version wrote the ConfigMap ${NAME.name}; upgrade this server`);

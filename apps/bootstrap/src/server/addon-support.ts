@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { ADDRESS_PLAN_CONFIG_MAP, MANAGED_BY } from "@cluster-os/api";
-import { RESOURCES, type ConfigMap, type KubeClient } from "@cluster-os/kube";
+import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import type { NetworkPlan, ServerAddress } from "@cluster-os/kubernetes";
-import { isServingRequestOf, kubeletUser, SERVING_SIGNER } from "../addons/serving-request.ts";
+import { isServingRequestOf, kubeletUser } from "../addons/serving-request.ts";
 import { applyObject } from "./kube.ts";
+import type { ServerWatches } from "./watches.ts";
 
 const REQUESTS = RESOURCES.certificateSigningRequest;
 const APPROVED = {
@@ -16,24 +17,30 @@ const APPROVED = {
 /** Approves each kubelet's request for its own name and mesh address. Other requests stay pending. */
 export async function approveServingRequests(
   kube: KubeClient,
-  nodes: readonly ServerAddress[],
+  { servingRequests }: Pick<ServerWatches, "servingRequests">,
+  nodes: () => readonly ServerAddress[],
 ): Promise<void> {
-  const { items } = await kube.list(REQUESTS, { fieldSelector: `spec.signerName=${SERVING_SIGNER}` });
-  for (const request of items.filter(({ status }) => !status?.conditions?.length)) {
-    const node = nodes.find(({ nodeName }) => kubeletUser(nodeName) === request.spec.username);
+  const pending = (await servingRequests.list(kube)).filter(({ status }) => !status?.conditions?.length);
+  if (pending.length === 0) return;
+  const byUser = new Map(nodes().map((node) => [kubeletUser(node.nodeName), node]));
+  for (const request of pending) {
+    const node = byUser.get(request.spec.username ?? "");
     if (!node || !isServingRequestOf(node, atob(request.spec.request))) continue;
-    await kube.replace(
-      REQUESTS,
-      { ...request, status: { conditions: [APPROVED] } },
-      { subresource: "approval" },
-    );
+    // The resource version ties the approval to the request that was checked.
+    await kube
+      .replace(REQUESTS, { ...request, status: { conditions: [APPROVED] } }, { subresource: "approval" })
+      .catch(when((error) => error.isConflict || error.isNotFound, undefined));
   }
 }
 
 /** For NetworkPolicies that refer to the cluster's networks. */
-export async function publishAddressPlan(kube: KubeClient, plan: NetworkPlan): Promise<void> {
+export async function publishAddressPlan(
+  kube: KubeClient,
+  { addressPlan }: Pick<ServerWatches, "addressPlan">,
+  plan: NetworkPlan,
+): Promise<void> {
   const data = { ...plan };
-  if (isDeepStrictEqual((await kube.find(RESOURCES.configMap, ADDRESS_PLAN_CONFIG_MAP))?.data, data)) return;
+  if (isDeepStrictEqual((await addressPlan.find(kube))?.data, data)) return;
   const object: ConfigMap = {
     apiVersion: "v1",
     kind: "ConfigMap",

@@ -6,7 +6,7 @@ import {
   type ClusterConfigurationObject,
   type ObservedCondition,
 } from "@cluster-os/api";
-import { applyIfNeeded, when, writeCondition, type KubeClient } from "@cluster-os/kube";
+import { applyIfNeeded, isSeen, when, writeCondition, type KubeClient } from "@cluster-os/kube";
 import type { Logger } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import type { AutopilotView } from "./autopilot/autopilot.ts";
@@ -39,6 +39,13 @@ export class ConfigurationObject {
       .find(CLUSTER_CONFIGURATIONS, { name: CLUSTER_CONFIGURATION_NAME })
       .catch(when<ClusterConfigurationObject | undefined>((error) => error.isForbidden, undefined));
     if (this.#live) await settings.follow(this.#live.spec);
+  }
+
+  /** Like {@link read}, for the object as a watch shows it. A version older than the last one read is ignored. */
+  async follow(watched: ClusterConfigurationObject | undefined): Promise<void> {
+    if (!isSeen(watched?.metadata.resourceVersion, this.#live?.metadata.resourceVersion))
+      this.#live = watched;
+    if (this.#live) await this.#options.settings.follow(this.#live.spec);
   }
 
   /** By the leading server, after a look at it. Where there is none, it is made of what this server goes by. */

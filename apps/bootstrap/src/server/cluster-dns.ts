@@ -1,13 +1,12 @@
 import { createHash } from "node:crypto";
-import { MANAGED_BY, NAMESPACE } from "@cluster-os/api";
+import { MANAGED_BY } from "@cluster-os/api";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { upstreamNameservers, withNodeDns, type NetworkPlan, type NodeDns } from "@cluster-os/kubernetes";
 import type { Logger } from "@cluster-os/std";
+import { Duty } from "./duty.ts";
 import { createOnce, FIELD_MANAGER } from "./kube.ts";
+import { COREDNS, NAME_SERVERS, type ServerWatches } from "./watches.ts";
 
-/** Each server's current name servers, by node name. */
-const REPORTS = { namespace: NAMESPACE, name: "name-servers" };
-const COREDNS = { namespace: "kube-system", name: "coredns" };
 const COREDNS_PODS = { namespace: COREDNS.namespace, labelSelector: "k8s-app=kube-dns" };
 const DIGEST_ANNOTATION = "cluster-os.dev/corefile";
 
@@ -15,6 +14,7 @@ const CHECK_MS = 8_000;
 
 export interface ClusterDnsOptions {
   readonly kube: KubeClient;
+  readonly watches: Pick<ServerWatches, "nameServers" | "coredns">;
   /** This server's node name. */
   readonly self: string;
   readonly addressPlan: NetworkPlan;
@@ -23,6 +23,8 @@ export interface ClusterDnsOptions {
   /** Names of the servers whose name servers count, in a stable order. CoreDNS runs on these. */
   readonly servers: () => readonly string[];
   readonly nodes: () => NodeDns["nodes"];
+  /** Changes whenever `servers` or `nodes` may have. */
+  readonly revision: () => readonly unknown[];
   readonly patience: number;
   readonly logger: Logger;
 }
@@ -33,6 +35,7 @@ export interface ClusterDnsOptions {
  */
 export class ClusterDns {
   readonly #options: ClusterDnsOptions;
+  readonly #configuring = new Duty();
   #checkedAt = -Infinity;
   /** Digest of a Corefile that was written and that the pods have not been told of. */
   #unannounced: string | undefined;
@@ -47,30 +50,38 @@ export class ClusterDns {
     if (now - this.#checkedAt < CHECK_MS * this.#options.patience) return;
     this.#checkedAt = now;
     const reports = await this.#report();
-    if (isLeader) await this.#configure(reports);
+    if (!isLeader) return;
+    const { watches, revision } = this.#options;
+    const inputs = [JSON.stringify(reports), watches.coredns.revision, ...revision()];
+    await this.#configuring.run(inputs, now, () => this.#configure(reports));
   }
 
   /** Returns the reports of all servers. */
   async #report(): Promise<NonNullable<ConfigMap["data"]>> {
-    const { kube, self, addressPlan, nameservers, logger } = this.#options;
+    const { kube, watches, self, addressPlan, nameservers, logger } = this.#options;
     const found = await nameservers();
     const usable = upstreamNameservers(found, addressPlan);
     const data = { [self]: usable.join(" ") };
-    const present = await kube.find(RESOURCES.configMap, REPORTS);
+    const present = await watches.nameServers.find(kube);
     if (present?.data !== undefined && present.data[self] === data[self]) return present.data;
     if (!present) {
-      const metadata = { ...REPORTS, labels: MANAGED_BY };
+      const metadata = { ...NAME_SERVERS, labels: MANAGED_BY };
       await createOnce(kube, { apiVersion: "v1", kind: "ConfigMap", metadata });
     }
-    const written = await kube.patch(RESOURCES.configMap, REPORTS, { data }, { fieldManager: FIELD_MANAGER });
+    const written = await kube.patch(
+      RESOURCES.configMap,
+      NAME_SERVERS,
+      { data },
+      { fieldManager: FIELD_MANAGER },
+    );
     if (usable.length > 0) logger.info("reported this node's name servers", { nameservers: usable });
     else logger.warn("this node has no IPv4 name server that pods can use for outside names", { found });
     return written.data ?? data;
   }
 
   async #configure(reports: NonNullable<ConfigMap["data"]>): Promise<void> {
-    const { kube, addressPlan, servers, nodes, logger } = this.#options;
-    const present = await kube.find(RESOURCES.configMap, COREDNS);
+    const { kube, watches, addressPlan, servers, nodes, logger } = this.#options;
+    const present = await watches.coredns.find(kube);
     const before = present?.data?.["Corefile"];
     if (!present || before === undefined) return;
     const reported = servers().flatMap((name) => reports[name]?.split(" ") ?? []);

@@ -12,7 +12,7 @@ import {
   type ClusterNodeObject,
   type Condition,
 } from "@cluster-os/api";
-import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
+import { RESOURCES, when, type KubeClient, type Node } from "@cluster-os/kube";
 import { podNetwork, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { RosterEntry } from "../view.ts";
@@ -20,20 +20,19 @@ import type { Logger } from "@cluster-os/std";
 import { readPending } from "./admission/applicants.ts";
 import { applyObject, CLUSTER_NODES, createOnce, FIELD_MANAGER } from "./kube.ts";
 import type { NodeEvents } from "./node-events.ts";
-import { planExposure, planIdentity, planMember, type Verdict } from "./verdicts.ts";
-
-/** Conditions of a ClusterNode that bootstrap writes: it alone has the admission records. */
-const OWN_CONDITIONS = ["Member", "IdentityVerified", "RootKeysExposed"];
+import { OWN_CONDITIONS, planExposure, planIdentity, planMember, type Verdict } from "./verdicts.ts";
+import type { ServerWatches } from "./watches.ts";
 
 export interface ClusterObjectsOptions {
   readonly kube: KubeClient;
+  readonly watches: Pick<ServerWatches, "nodes" | "clusterNodes">;
   readonly events: Pick<NodeEvents, "tell">;
   readonly addressPlan: AddressPlan;
   /** Every admitted node. */
   readonly roster: () => readonly RosterEntry[];
   readonly isServer: (nodeId: NodeId) => boolean;
-  /** The zone that a machine's own file names. */
-  readonly toldZone: (nodeId: NodeId) => string | undefined;
+  /** The zone in each node's config file. */
+  readonly configuredZones: () => ReadonlyMap<NodeId, string | undefined>;
   /** Revoked servers whose keys nobody has replaced yet. */
   readonly exposedBy: () => readonly string[];
   /** Takes a machine out of Kubernetes; safe to repeat. */
@@ -64,7 +63,7 @@ export class ClusterObjects {
     for (const entry of this.#options.roster()) {
       if (!this.#made.has(entry.nodeId)) await this.#make(entry);
     }
-    const { items: nodes } = await this.#options.kube.list(RESOURCES.node);
+    const nodes = await this.#options.watches.nodes.list(this.#options.kube);
     await this.#keepNodes(nodes);
     await this.#judge(wallTime);
     return nodes;
@@ -101,12 +100,14 @@ export class ClusterObjects {
 
   /** Kubernetes' own objects: a pod network for a new one, and none for a machine that has left. */
   async #keepNodes(nodes: readonly Node[]): Promise<void> {
-    const { events, roster, removeMember, logger } = this.#options;
+    const { kube, events, roster, removeMember, logger } = this.#options;
     const entries = new Map(roster().map((entry) => [nodeName(entry.nodeId), entry]));
     for (const node of nodes) {
       const { name } = node.metadata;
       const entry = entries.get(name);
       if (entry?.hasLeft) {
+        // The cache may not show the last round's removal yet.
+        if (!(await kube.find(RESOURCES.node, { name }))) continue;
         logger.info("node has left; its pods are rescheduled", { node: name });
         await removeMember(name);
         await events.tell(name, { kind: "left" });
@@ -125,9 +126,10 @@ export class ClusterObjects {
   }
 
   async #judge(wallTime: number): Promise<void> {
-    const { kube, roster, isServer, exposedBy, toldZone } = this.#options;
+    const { kube, watches, roster, isServer, exposedBy, configuredZones } = this.#options;
+    const zones = configuredZones();
     const entries = new Map(roster().map((entry) => [nodeName(entry.nodeId), entry]));
-    for (const node of (await kube.list(CLUSTER_NODES)).items) {
+    for (const node of await watches.clusterNodes.list(kube)) {
       const { name } = node.metadata;
       const entry = entries.get(name);
       const exposure = entry && isServer(entry.nodeId) ? planExposure(exposedBy()) : undefined;
@@ -136,9 +138,13 @@ export class ClusterObjects {
         IdentityVerified: planIdentity(entry?.nodeId, node.status?.nodeID),
         ...(exposure && { RootKeysExposed: exposure }),
       };
-      await this.#write(node, verdicts, wallTime);
-      await this.#place(node, entry && toldZone(entry.nodeId));
-      if (entry) await this.#enableRoles(node);
+      const update = async (): Promise<void> => {
+        await this.#write(node, verdicts, wallTime);
+        await this.#place(node, entry && zones.get(entry.nodeId));
+        if (entry) await this.#enableRoles(node);
+      };
+      // The cache may still hold a deleted object.
+      await update().catch(when((error) => error.isNotFound, undefined));
     }
   }
 
@@ -154,6 +160,9 @@ export class ClusterObjects {
   /** A machine's own word for its zone counts where nobody has written another one. */
   async #place({ metadata: { name }, spec }: ClusterNodeObject, zone: string | undefined): Promise<void> {
     if (zone === undefined || spec?.labels?.[ZONE_LABEL] !== undefined) return;
+    // The cache may not show a zone that an administrator has just set.
+    const live = await this.#options.kube.get(CLUSTER_NODES, { name });
+    if (live.spec?.labels?.[ZONE_LABEL] !== undefined) return;
     this.#options.logger.info("set the node's zone", { node: name, zone });
     const patch = { spec: { labels: { [ZONE_LABEL]: zone } } };
     // By its manager it is told from a person's word: it does not make the cluster one in use.

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { NAMESPACE, serverUser, SERVERS_GROUP, type ConfigUser } from "@cluster-os/api";
+import { serverUser, SERVERS_GROUP, type ClusterNodeObject, type ConfigUser } from "@cluster-os/api";
 import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";
@@ -13,13 +13,20 @@ import { JoinSlot } from "../kubernetes/join-slot.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { View } from "../view.ts";
 import { takeIndex } from "./admission/admissions.ts";
+import { readPending } from "./admission/applicants.ts";
 import { Applications } from "./admission/applications.ts";
-import { Autopilot, type AutopilotOptions, type AutopilotView } from "./autopilot/autopilot.ts";
+import {
+  Autopilot,
+  type AutopilotOptions,
+  type AutopilotView,
+  type RolesStore,
+} from "./autopilot/autopilot.ts";
 import { eventsOf, type AutopilotAct } from "./autopilot/events.ts";
 import { ConfigurationObject } from "./cluster-configuration.ts";
 import { ClusterDns } from "./cluster-dns.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import { Desk, type Trust } from "./admission/desk.ts";
+import { Duty, memoized, RARE_RESYNC_MS } from "./duty.ts";
 import { install, readInstalled, readManifests } from "./installation.ts";
 import { isInstallationDue } from "./installation-plan.ts";
 import { openKube } from "./kube.ts";
@@ -29,13 +36,15 @@ import { NodeEvents } from "./node-events.ts";
 import { deleteLostServers } from "./lost-servers.ts";
 import { NodeRestoration } from "./node-restoration.ts";
 import { openMerger } from "./merge/open.ts";
-import { FollowerPace } from "./autopilot/follower-pace.ts";
+import { AutopilotPace } from "./autopilot/pace.ts";
 import { RolesObject } from "./autopilot/roles-object.ts";
 import { UserSeeder } from "./user-seeder.ts";
+import { CONTROL_LEASE, ServerWatches } from "./watches.ts";
 
 /** A server's certificate is issued again at each start of bootstrap, and well before its end while it runs. */
 const KUBECONFIG_VALIDITY_HOURS = 24;
 const KUBECONFIG_RENEWAL_MS = 12 * 3600 * 1000;
+const AUDIT_RETRY_MS = 10_000;
 
 export interface ControlPlaneOptions {
   readonly distribution: Distribution;
@@ -65,10 +74,13 @@ export interface ControlPlaneOptions {
 
 /**
  * What the bootstrap of a server does with the Kubernetes API, under an identity of its own (group cluster-os:servers)
- * that may do just this: admit nodes, keep their objects, and give out join slots.
+ * that may do just this: admit nodes, keep their objects, and give out join slots. An idle round makes one
+ * request on the leader, which renews the Lease, and none on the other servers.
  */
 export class ControlPlane {
   readonly #options: ControlPlaneOptions;
+  /** The caches of this server. Those of the leader run only while it leads. */
+  readonly watches: ServerWatches;
   readonly #applications = new Applications();
   #kube: KubeClient | undefined;
   #kubeOpenedAt = 0;
@@ -87,7 +99,16 @@ export class ControlPlane {
   #roles: RolesObject | undefined;
   #merger: Merger | undefined;
   readonly #autopilot: Autopilot;
-  readonly #pace = new FollowerPace();
+  readonly #pace = new AutopilotPace();
+  readonly #autopilotNodes: AutopilotOptions["nodes"];
+  readonly #duties = {
+    configuration: new Duty(),
+    requests: new Duty(),
+    admission: new Duty(RARE_RESYNC_MS),
+    nodes: new Duty(),
+  };
+  /** The ClusterNodes that wait for approval or are to be revoked, and a value that changes with them. */
+  #requests: { readonly nodes: readonly ClusterNodeObject[]; readonly revision: string } | undefined;
   #isLeader = false;
   #isGoing = false;
   /** Whether this process has seen that what it brings is installed, or something newer. */
@@ -99,9 +120,17 @@ export class ControlPlane {
 
   constructor(options: ControlPlaneOptions) {
     this.#options = options;
-    const { distribution, clock, logger } = options;
+    const { distribution, view, clock, logger } = options;
+    this.watches = new ServerWatches(options);
+    const { lease } = this.watches;
+    lease.changed(() => {
+      const { cached } = lease;
+      if (cached) this.#lease?.observe(cached[0], clock.now());
+    });
+    this.#autopilotNodes = memoized(() => view.revision, options.autopilot.nodes);
     this.#autopilot = new Autopilot({
       ...options.autopilot,
+      nodes: this.#autopilotNodes,
       bury: (lost, signal) => distribution.bury(lost, signal),
       tell: (act) => this.#tell(act),
       record: (event, at) => this.record(event, { at, by: "autopilot" }),
@@ -170,13 +199,19 @@ export class ControlPlane {
     if (this.kube) await this.#desk?.note([{ event, at, by: `${by}, on ${server}` }]);
   }
 
+  /** The watches run until `signal` is aborted, or a round finds that this node is not a ready server. */
   async round(signal: AbortSignal): Promise<void> {
+    // Adding the same listener again has no effect.
+    signal.addEventListener("abort", this.#stopWatches);
     try {
       if (this.#options.isReady()) await this.#reconcile(signal);
     } finally {
+      if (signal.aborted || !this.kube) this.#stopWatches();
       this.#publish();
     }
   }
+
+  readonly #stopWatches = (): void => this.watches.stop();
 
   #publish(): void {
     const { kube, leads, autopilot } = this;
@@ -190,15 +225,30 @@ export class ControlPlane {
   async #reconcile(signal: AbortSignal): Promise<void> {
     const kube = await this.#open(signal);
     const { view, settings, trust } = this.#options;
-    await this.#configuration?.read();
+    this.watches.run(kube, this.#isLeader ? "leader" : "follower");
+    await this.#followConfiguration();
     await this.#applications.decide({
       isOpen: settings.isOpen,
       admit: async (nodeId) => trust.admit(nodeId, await takeIndex(kube, nodeId, MAX_INDEX, view.roster())),
       ask: (nodeId) => this.#desk?.applicants.wait(nodeId),
     });
     await this.#desk?.applicants.ask(this.#options.clock.wallTime());
-    await this.#lead(signal);
+    await this.#lead(kube, signal);
     await this.#keepDns();
+  }
+
+  /**
+   * The settings' listeners take every read as proof that the API works. So the cache counts as a read only while Lease
+   * renewals arrive. Admitting a node never depends on the cache.
+   */
+  async #followConfiguration(): Promise<void> {
+    const now = this.#options.clock.now();
+    const duty = this.#duties.configuration;
+    const { cached } = this.watches.configuration;
+    if (cached && this.#lease?.isSeenRenewed(now) && !this.#applications.hasKeyHolders)
+      await this.#configuration?.follow(cached[0]);
+    else duty.reset();
+    await duty.run([], now, async () => this.#configuration?.read());
   }
 
   /** A failure must not delay the next round, in which the leader renews its Lease. */
@@ -215,7 +265,7 @@ export class ControlPlane {
   }
 
   /** Only the holder of the control Lease writes what concerns all nodes. */
-  async #lead(signal: AbortSignal): Promise<void> {
+  async #lead(kube: KubeClient, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     if (this.#isGoing) return;
     const isLeader = (await this.#lease?.tryHold(clock.now(), clock.wallTime())) ?? false;
@@ -232,32 +282,79 @@ export class ControlPlane {
       this.#restoration?.restart();
       this.#desk?.restart();
       this.#merger?.restart();
+      for (const duty of Object.values(this.#duties)) duty.reset();
     }
     this.#isLeader = isLeader;
+    this.watches.run(kube, isLeader ? "leader" : "follower");
     // Before what takes longer: a lost server is not to wait for it.
     await this.#keepRoles(isLeader, signal);
     if (!isLeader) return;
-    if ((await this.#desk?.round(clock.wallTime())) === false) return this.#abdicate();
+    if (!(await this.#keepAdmissions(kube))) return this.#abdicate();
     // First: a server can grant agents only the rights that the installation gives to the servers.
     if (!this.#isInstalled)
       await this.#install().catch((error: unknown) => {
         logger.warn("cannot install the cluster's objects; trying again", { error: describeError(error) });
       });
-    const nodes = await this.#objects?.round(clock.wallTime());
-    if (nodes) await this.#restoration?.round(nodes, clock.now());
+    await this.#keepNodes(signal);
     await this.#merger?.round();
     await this.#configuration?.keep(this.#autopilot.view, clock.wallTime(), this.#merger?.verdict);
     await this.#userSeeder?.round();
-    if (nodes) await this.#deleteLostServers(nodes, signal);
   }
 
-  async #deleteLostServers(nodes: readonly Node[], signal: AbortSignal): Promise<void> {
+  /**
+   * Admissions and revocations are security decisions, so they read from the API. The caches only tell when to do that.
+   * Returns false if this server is revoked.
+   */
+  async #keepAdmissions(kube: KubeClient): Promise<boolean> {
+    const { view, trust, clock } = this.#options;
+    const { clusterNodes, revocations, joinKeys } = this.watches;
+    await this.#duties.requests.run([clusterNodes.revision], clock.now(), async () => {
+      const nodes = (await clusterNodes.list(kube)).filter(
+        (node) => node.spec?.admission === "Revoked" || readPending(node) !== undefined,
+      );
+      this.#requests = { nodes, revision: JSON.stringify(nodes) };
+    });
+    const inputs = [
+      this.#requests?.revision,
+      revocations.revision,
+      joinKeys.revision,
+      view.rosterRevision,
+      trust.dissolutions().length,
+      trust.joinKeyInForce()?.sequence,
+      trust.authoritySeed() !== undefined,
+      JSON.stringify(trust.ringKey()),
+    ];
+    let isMember = true;
+    await this.#duties.admission.run(inputs, clock.now(), async () => {
+      isMember = (await this.#desk?.round(clock.wallTime())) !== false;
+      // A revocation can wait for etcd's health, which has no event.
+      const isUnfinished = this.#requests?.nodes.some(
+        ({ spec }) => spec?.admission === "Revoked" || spec?.admission === "Approved",
+      );
+      if (isUnfinished || !isMember) return 0;
+      return this.#desk?.isAuditBehind ? AUDIT_RETRY_MS : undefined;
+    });
+    return isMember;
+  }
+
+  async #keepNodes(signal: AbortSignal): Promise<void> {
+    const { view, clock } = this.#options;
+    const { nodes, clusterNodes } = this.watches;
+    const exposedBy = this.#desk?.revocations.exposedBy.join();
+    const inputs = [nodes.revision, clusterNodes.revision, exposedBy, this.#isInstalled, ...view.revision];
+    await this.#duties.nodes.run(inputs, clock.now(), async () => {
+      const found = (await this.#objects?.round(clock.wallTime())) ?? [];
+      const nextDeadlineMs = await this.#restoration?.round(found, clock.now());
+      return (await this.#deleteLostServers(found, signal)) ? 0 : nextDeadlineMs;
+    });
+  }
+
+  #deleteLostServers(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
     const { view, autopilot, distribution, patience, logger } = this.#options;
-    await deleteLostServers(nodes, {
+    return deleteLostServers(nodes, {
       openAsAdmin: () => openKube(distribution.adminKubeconfig(), patience),
       failedWorkers: () =>
-        autopilot
-          .nodes()
+        this.#autopilotNodes()
           .filter(({ nodeId, isFailed }) => isFailed && !view.isServer(nodeId))
           .map(({ nodeId }) => nodeName(nodeId)),
       etcdMembers: async () => (await autopilot.etcdMembers(signal)).map(({ name }) => name),
@@ -277,11 +374,21 @@ export class ControlPlane {
     const roles = this.#roles;
     if (!roles || !view.epoch.isEstablished) return;
     const { autopilot, clock } = this.#options;
-    const gossip = [autopilot.nodes(), autopilot.known(), autopilot.policy()];
-    if (this.#pace.skips(isLeader, this.#autopilot.view, gossip, clock.now())) return;
-    const store = {
-      read: () => roles.read({ epoch: view.rolesEpoch, servers: view.servers }),
-      decide: (next: Parameters<RolesObject["decide"]>[0]) => roles.decide(next),
+    const { watches } = this;
+    // The leader publishes its plan in the ClusterConfiguration, which tells a follower that nodes have changed.
+    const ofNodes = isLeader ? [watches.nodes, watches.clusterNodes] : [];
+    const revisions = [watches.roles, watches.retiring, watches.configuration, ...ofNodes].map(
+      ({ revision }) => revision,
+    );
+    const inputs = [this.#autopilotNodes(), autopilot.known(), autopilot.policy(), revisions];
+    if (this.#pace.skips(isLeader, this.#autopilot.view, inputs, clock.now())) return;
+    const known = () => ({ epoch: view.rolesEpoch, servers: view.servers });
+    let reads = 0;
+    const store: RolesStore = {
+      listEveryMs: this.#listEveryMs(isLeader),
+      // A second read checks the plan before a server is removed, and must come from the API.
+      read: async () => ((reads += 1) === 1 ? roles.cached(known()) : undefined) ?? roles.read(known()),
+      decide: (next) => roles.decide(next),
       retiring: () => roles.retiring(),
       kubelets: () => roles.kubelets(),
       zones: () => roles.zones(),
@@ -293,6 +400,15 @@ export class ControlPlane {
       // What else a leader does for the nodes does not rest on it.
       this.#options.logger.warn("autopilot reconciliation failed", { error: describeError(error) });
     }
+  }
+
+  /** Lists of all nodes are free for the leader, which caches them. An idle follower rarely repeats them. */
+  #listEveryMs(isLeader: boolean): number | undefined {
+    const { nodes, clusterNodes } = this.watches;
+    if (isLeader) return nodes.cached && clusterNodes.cached ? 0 : undefined;
+    const last = this.#autopilot.view;
+    // Judged by the last round, so that at least one list follows every change.
+    return last && this.#pace.isIdle(last, last.at) ? RARE_RESYNC_MS : undefined;
   }
 
   async #tell(act: AutopilotAct): Promise<void> {
@@ -320,6 +436,8 @@ export class ControlPlane {
   async #open(signal: AbortSignal): Promise<KubeClient> {
     const { clock, rng, distribution, self, kubeconfigPath, view, logger } = this.#options;
     if (this.kube && clock.now() - this.#kubeOpenedAt < KUBECONFIG_RENEWAL_MS) return this.kube;
+    // Their events must not reach the new Lease: after a restore they come from another etcd.
+    this.watches.stop();
     const generation = generationOf(view.rolesEpoch);
     const request = {
       commonName: serverUser(nodeName(self)),
@@ -337,14 +455,17 @@ export class ControlPlane {
     const holder = nodeName(self);
     const events = new NodeEvents({ kube, instance: holder, clock, rng, logger });
     this.#events = events;
-    this.#roles = new RolesObject(kube);
+    const { watches } = this;
+    this.#roles = new RolesObject(kube, watches);
     this.#objects = new ClusterObjects({
       kube,
+      watches,
       events,
       addressPlan,
       roster,
       isServer: (nodeId) => view.isServer(nodeId),
-      toldZone: (nodeId) => view.find(nodeId)?.member.description?.zone,
+      configuredZones: () =>
+        new Map(view.members().map(({ member }) => [member.nodeId, member.description?.zone])),
       exposedBy: () => this.#desk?.revocations.exposedBy ?? [],
       removeMember,
       logger,
@@ -360,6 +481,8 @@ export class ControlPlane {
     this.#dns = new ClusterDns({
       ...this.#options,
       kube,
+      watches,
+      revision: () => view.revision,
       self: holder,
       addressPlan,
       nameservers: () => distribution.nameservers(),
@@ -391,8 +514,7 @@ export class ControlPlane {
     });
     this.#lease = new HeldLease({
       kube,
-      namespace: NAMESPACE,
-      name: "bootstrap-control",
+      ...CONTROL_LEASE,
       holder,
       durationSeconds: 8 * this.#options.patience,
     });

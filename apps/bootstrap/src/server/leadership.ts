@@ -1,7 +1,6 @@
-import { microTime, RESOURCES, when, type KubeClient, type Lease } from "@cluster-os/kube";
+import { isSeen, microTime, RESOURCES, when, type KubeClient, type Lease } from "@cluster-os/kube";
 import { isSilent, sight, type Sighting } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
-import { createOnce } from "./kube.ts";
 
 export interface HeldLeaseOptions {
   readonly kube: KubeClient;
@@ -11,25 +10,52 @@ export interface HeldLeaseOptions {
   readonly durationSeconds: number;
 }
 
+/** For this share of the duration after a watch has shown a renewal, the Lease is not read. */
+const TRUSTED_SHARE = 3 / 8;
+
 /**
- * A Lease that at most one server holds: what must be done by one hand at a time is done by its holder. Call
- * {@link tryHold} at least three times per duration; it acquires, renews, or reports that another one holds it.
+ * A Lease that at most one node holds. Call {@link tryHold} about four times per duration; it acquires the Lease, renews it, or
+ * reports that another node holds it. Unlike with `LeaderElector`, the process outlives a lost Lease and can acquire it again.
  */
 export class HeldLease {
   readonly #options: HeldLeaseOptions;
   #observed: Sighting | undefined;
+  /** The newest resource version that a read has returned. */
+  #readVersion: string | undefined;
+  /** The Lease as this holder last wrote it. */
+  #written: Lease | undefined;
+  #watched: { readonly holder: string; readonly at: Instant } | undefined;
 
   constructor(options: HeldLeaseOptions) {
     this.#options = options;
   }
 
-  /** `wallTime` (Unix ms) is only written for people to read; `now` decides. */
+  /** Reports a version that a watch has delivered. While these keep coming, a node that waits makes no request. */
+  observe(lease: Lease | undefined, now: Instant): void {
+    // A late event must not restart the expiry.
+    if (isSeen(lease?.metadata.resourceVersion, this.#readVersion)) return;
+    const { holderIdentity: holder, renewTime } = lease?.spec ?? {};
+    this.#observed = sight(this.#observed, renewTime, now);
+    this.#watched = holder ? { holder, at: this.#observed.changedAt } : undefined;
+  }
+
+  /** Whether a watch has just shown a renewal, which also proves that the API works. */
+  isSeenRenewed(now: Instant): boolean {
+    const trustedMs = this.#options.durationSeconds * 1000 * TRUSTED_SHARE;
+    return this.#watched !== undefined && now - this.#watched.at < trustedMs;
+  }
+
+  /** `wallTime` (Unix ms) is written only for people to read; `now` decides. */
   async tryHold(now: Instant, wallTime: number): Promise<boolean> {
-    const { kube, holder, durationSeconds } = this.#options;
-    const found = await this.#read();
+    const { holder, durationSeconds } = this.#options;
     const renewTime = microTime(wallTime);
     const held = { holderIdentity: holder, leaseDurationSeconds: durationSeconds, renewTime };
-    if (!found) return createOnce(kube, this.#lease({ ...held, acquireTime: renewTime }));
+    const written = this.#written;
+    if (written) {
+      if (await this.#replace(written, { ...written.spec, ...held })) return true;
+    } else if (this.isSeenRenewed(now) && this.#watched?.holder !== holder) return false;
+    const found = await this.#read();
+    if (!found) return this.#create({ ...held, acquireTime: renewTime });
     const current = found.spec ?? {};
     this.#observed = sight(this.#observed, current.renewTime, now);
     const isFree =
@@ -40,29 +66,42 @@ export class HeldLease {
     return this.#replace(found, { ...current, ...held, ...(!isMine && taken) });
   }
 
-  /** Gives the lease up, so that another holder need not wait for it to expire. Throws if that could not be written. */
+  /** Releases the Lease, so that the next holder need not wait for it to expire. Throws if that could not be written. */
   async release(): Promise<void> {
     const { kube, holder } = this.#options;
+    this.#written = undefined;
     const found = await this.#read();
     if (found?.spec?.holderIdentity !== holder) return;
     await kube.replace(RESOURCES.lease, { ...found, spec: { ...found.spec, holderIdentity: "" } });
   }
 
-  #lease(spec: NonNullable<Lease["spec"]>): Lease {
-    const { name, namespace } = this.#options;
-    return { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name, namespace }, spec };
-  }
-
-  #read(): Promise<Lease | undefined> {
+  async #read(): Promise<Lease | undefined> {
     const { kube, name, namespace } = this.#options;
-    return kube.find(RESOURCES.lease, { name, namespace });
+    const found = await kube.find(RESOURCES.lease, { name, namespace });
+    this.#readVersion = found?.metadata.resourceVersion;
+    return found;
   }
 
-  /** False when somebody was faster. */
+  #create(spec: NonNullable<Lease["spec"]>): Promise<boolean> {
+    const { kube, name, namespace } = this.#options;
+    const lease = {
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      metadata: { name, namespace },
+      spec,
+    };
+    return this.#write(kube.create(RESOURCES.lease, lease), (error) => error.isConflict);
+  }
+
   #replace(found: Lease, spec: NonNullable<Lease["spec"]>): Promise<boolean> {
-    return this.#options.kube.replace(RESOURCES.lease, { ...found, spec }).then(
-      () => true,
-      when((error) => error.isConflict, false),
-    );
+    const request = this.#options.kube.replace(RESOURCES.lease, { ...found, spec });
+    return this.#write(request, (error) => error.isConflict || error.isNotFound);
+  }
+
+  /** False if another node was faster. */
+  async #write(request: Promise<Lease>, isOutrun: Parameters<typeof when>[0]): Promise<boolean> {
+    this.#written = undefined;
+    this.#written = await request.catch(when(isOutrun, undefined));
+    return this.#written !== undefined;
   }
 }

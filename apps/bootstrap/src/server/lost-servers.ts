@@ -14,15 +14,18 @@ export interface LostServersOptions {
 
 /**
  * On the leader: finishes the removal of lost servers. A removal starts with the etcd member, so if a later API call fails, etcd no
- * longer shows that a Node is left. Kubernetes deletes the pods of a deleted Node.
+ * longer shows that a Node is left. Kubernetes deletes the pods of a deleted Node. Returns whether it found such a Node.
  */
-export async function deleteLostServers(nodes: readonly Node[], options: LostServersOptions): Promise<void> {
+export async function deleteLostServers(
+  nodes: readonly Node[],
+  options: LostServersOptions,
+): Promise<boolean> {
   const { openAsAdmin, failedWorkers, etcdMembers, logger } = options;
   const failed = new Set(failedWorkers());
   const lost = nodes.filter((node) => failed.has(node.metadata.name) && isUnreadyServer(node));
-  if (lost.length === 0) return;
+  if (lost.length === 0) return false;
   const members = await etcdMembers();
-  if (members.length === 0) return;
+  if (members.length === 0) return true;
   using kube = await openAsAdmin();
   for (const { metadata } of lost) {
     const { name, resourceVersion } = metadata;
@@ -37,6 +40,7 @@ export async function deleteLostServers(nodes: readonly Node[], options: LostSer
       );
     if (isDeleted) logger.info("deleted the Node of a lost server", { node: name });
   }
+  return true;
 }
 
 function isUnreadyServer({ metadata, status }: Node): boolean {

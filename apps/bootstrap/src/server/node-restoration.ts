@@ -38,7 +38,8 @@ export class NodeRestoration {
     this.#members.clear();
   }
 
-  async round(nodes: readonly Node[], now: number): Promise<void> {
+  /** Returns the milliseconds until its next deadline, or Infinity. */
+  async round(nodes: readonly Node[], now: number): Promise<number> {
     const { readyMembers, readyServers, patience } = this.#options;
     const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
     const before = this.#members;
@@ -56,6 +57,7 @@ export class NodeRestoration {
       const node = byName.get(nodeName(nodeId));
       if (node) await this.#label(node);
     }
+    return Math.min(...[...this.#members.values()].map((due) => (due === "present" ? Infinity : due - now)));
   }
 
   async #ask(nodeId: NodeId, now: number): Promise<void> {
@@ -65,6 +67,8 @@ export class NodeRestoration {
     this.#members.set(nodeId, now + STARTING_MS * patience);
     // Deleting the ClusterNode removes a node on purpose.
     if (!clusterNode || clusterNode.metadata.deletionTimestamp !== undefined) return;
+    // Registering restarts the kubelet, so the cache alone does not decide.
+    if (await kube.find(RESOURCES.node, { name })) return;
     logger.info("a running node has no Kubernetes Node; asking it to register again", { node: name });
     // Not awaited: the leader must renew its Lease, however long the member takes to answer.
     askToRegister(nodeId).catch((error: unknown) =>

@@ -1,3 +1,6 @@
+/** The conditions of a ClusterNode that bootstrap writes, because only it has the admission records. */
+export const OWN_CONDITIONS: readonly string[] = ["Member", "IdentityVerified", "RootKeysExposed"];
+
 /** A condition without its type and times. */
 export interface Verdict {
   readonly status: "True" | "False" | "Unknown";

@@ -18,6 +18,7 @@ import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 import { releaseInstaller } from "../release/dpkg-installer.ts";
 import { ReleasePart } from "../release/release-part.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
+import { Duty, RARE_RESYNC_MS } from "../server/duty.ts";
 import type { View } from "../view.ts";
 import { MachineUpgrade, UPGRADE_TOPIC } from "./machine-upgrade.ts";
 import { dpkg, type PackageManager } from "./package-manager.ts";
@@ -60,6 +61,7 @@ export class UpgradeModule implements Module {
   readonly #release: ReleasePart;
   readonly #packages: PackageStore;
   readonly #rollout: Rollout;
+  readonly #leading = new Duty(RARE_RESYNC_MS);
 
   constructor(context: ModuleContext, modules: { readonly controlPlane: ControlPlane }) {
     const options: UpgradeOptions = {
@@ -122,9 +124,18 @@ export class UpgradeModule implements Module {
 
   /** Advances both rollouts if this node is the leader. Returns the milliseconds until the next round. */
   async #lead(signal: AbortSignal): Promise<number> {
-    const { leads, kube } = this.#options.controlPlane();
+    const { controlPlane, view, clock } = this.#options;
+    const { leads, kube, watches } = controlPlane();
     if (!leads || !kube) return RESYNC_MS;
-    await this.#rollout.round(new WishObject(kube), signal);
+    const inputs = [watches.kubernetesUpgrade.revision, watches.nodes.revision, ...view.revision];
+    await this.#leading.run(inputs, clock.now(), async () => {
+      // The cache only tells whether there is work. The rollout acts on what the API has.
+      const desired = await watches.kubernetesUpgrade.find(kube);
+      if (!desired) return undefined;
+      await this.#rollout.round(new WishObject(kube), signal);
+      const state = desired.data?.["state"];
+      return state === "done" || state === "stopped" ? undefined : 0;
+    });
     return (await this.#release.lead()) ?? LEADER_MS * this.#options.patience;
   }
 

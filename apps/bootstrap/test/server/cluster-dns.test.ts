@@ -1,8 +1,10 @@
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
-import { silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger } from "@cluster-os/std";
+import { systemClock } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { ClusterDns } from "../../src/server/cluster-dns.ts";
+import { ServerWatches } from "../../src/server/watches.ts";
 
 const COREDNS = { namespace: "kube-system", name: "coredns" };
 const POD = { namespace: "kube-system", name: "coredns-1" };
@@ -18,6 +20,8 @@ describe("the cluster's DNS", () => {
   const open = (self: string) =>
     new ClusterDns({
       kube,
+      watches: new ServerWatches({ clock: systemClock, rng: seededRng(1), logger: silentLogger }),
+      revision: () => [],
       self,
       addressPlan,
       nameservers: () => Promise.resolve(nameservers[self] ?? []),

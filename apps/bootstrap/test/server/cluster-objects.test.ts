@@ -4,9 +4,11 @@ import { KubeClient, resourceOf, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { seededRng, silentLogger } from "@cluster-os/std";
+import { systemClock } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { ClusterObjects } from "../../src/server/cluster-objects.ts";
 import { CLUSTER_NODES } from "../../src/server/kube.ts";
+import { ServerWatches } from "../../src/server/watches.ts";
 
 const { nodeId } = generateIdentity(seededRng(1));
 const name = nodeName(nodeId);
@@ -21,11 +23,12 @@ describe("a node's objects", () => {
     kube = new KubeClient(fake.connection);
     objects = new ClusterObjects({
       kube,
+      watches: new ServerWatches({ clock: systemClock, rng: seededRng(1), logger: silentLogger }),
       events: { tell: () => Promise.resolve() },
       addressPlan: chooseAddressPlan([]),
       roster: () => [{ nodeId, index: 1, hasLeft: false }],
       isServer: () => true,
-      toldZone: () => told,
+      configuredZones: () => new Map([[nodeId, told]]),
       exposedBy: () => [],
       removeMember: () => Promise.resolve(),
       logger: silentLogger,

@@ -45,6 +45,29 @@ describe("the Lease that at most one server holds", () => {
     expect(await at(one, seenAt + DURATION_MS + 2), "the first one, back").to.equal(false);
   });
 
+  it("is renewed without a read, and recreated after a deletion", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { fake, one } = await open(stack);
+    await at(one, 0);
+    fake.requests.clear();
+    expect(await at(one, 2000)).to.equal(true);
+    expect([...fake.requests]).to.deep.equal([["replace", 1]]);
+    fake.world.delete("leases", "kube-system/autopilot");
+    expect(await at(one, 4000)).to.equal(true);
+  });
+
+  it("expires a whole duration after the last renewal, however late a watch delivers older ones", async () => {
+    await using stack = new AsyncDisposableStack();
+    const { fake, one, other } = await open(stack);
+    await at(one, 0);
+    const older = fake.world.get("leases", "kube-system/autopilot");
+    await at(one, 2000);
+    expect(await at(other, 2000)).to.equal(false);
+    other.observe(older, 9000);
+    expect(await at(other, 2000 + DURATION_MS - 1)).to.equal(false);
+    expect(await at(other, 2000 + DURATION_MS + 1)).to.equal(true);
+  });
+
   it("is lost by nobody whose clock is an hour off", async () => {
     await using stack = new AsyncDisposableStack();
     const { one, other } = await open(stack);

@@ -3,7 +3,7 @@ import { generateIdentity, nodeName } from "@cluster-os/identity";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { seededRng, silentLogger } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
+import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer, KubectlOptions } from "@cluster-os/tools/api-server";
 import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
@@ -11,6 +11,7 @@ import { ClusterObjects } from "../../src/server/cluster-objects.ts";
 import { CLUSTER_NODES } from "../../src/server/kube.ts";
 import { MergerObject } from "../../src/server/merge/object.ts";
 import { lookForUse } from "../../src/server/merge/usage.ts";
+import { ServerWatches } from "../../src/server/watches.ts";
 
 const OTHER = "c".repeat(32);
 const ID = "0123456789abcdef";
@@ -62,11 +63,12 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
     const { nodeId } = generateIdentity(seededRng(1));
     const objects = new ClusterObjects({
       kube: admin,
+      watches: new ServerWatches({ clock: systemClock, rng: seededRng(1), logger: silentLogger }),
       events: { tell: () => Promise.resolve() },
       addressPlan: chooseAddressPlan([]),
       roster: () => [{ nodeId, index: 3, hasLeft: false }],
       isServer: () => false,
-      toldZone: () => "room-2",
+      configuredZones: () => new Map([[nodeId, "room-2"]]),
       exposedBy: () => [],
       removeMember: () => Promise.resolve(),
       logger: silentLogger,

@@ -66,7 +66,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
       labels: MANAGED_BY,
       subject,
       rules: [
-        { apiGroups: [""], resources: ["configmaps"], resourceNames: ["coredns"], verbs: ["get", "update"] },
+        { apiGroups: [""], resources: ["configmaps"], resourceNames: ["coredns"], verbs: ["get", "list", "watch", "update"] },
         { apiGroups: [""], resources: ["pods"], verbs: ["list", "patch"] },
       ],
     }),

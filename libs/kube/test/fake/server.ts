@@ -24,7 +24,7 @@ interface Target {
 interface OpenWatch {
   readonly response: ServerResponse;
   readonly target: Target;
-  readonly name: string | undefined;
+  readonly query: URLSearchParams;
   sent: Entry[];
   isSilent: boolean;
 }
@@ -171,7 +171,7 @@ export class FakeApiServer implements AsyncDisposable {
     const missed = this.world.since(target.resource.plural, Number(query.get("resourceVersion") ?? 0));
     response.writeHead(200, { "content-type": "application/json", "transfer-encoding": "chunked" });
     response.flushHeaders();
-    const watch: OpenWatch = { response, target, name: selectedName(query), sent: [], isSilent: false };
+    const watch: OpenWatch = { response, target, query, sent: [], isSilent: false };
     this.#watches.add(watch);
     const seconds = Number(query.get("timeoutSeconds") ?? 3600);
     const timer = setTimeout(() => {
@@ -186,11 +186,12 @@ export class FakeApiServer implements AsyncDisposable {
     for (const entry of missed) this.#send(watch, entry);
   }
 
-  #send(watch: OpenWatch, entry: Entry): void {
+  #send(watch: OpenWatch, change: Entry): void {
+    const entry = asSelected(watch, change);
+    if (!entry) return;
     const { resource, namespace } = watch.target;
     if (!this.#watches.has(watch) || watch.isSilent || entry.resource !== resource.plural) return;
     if (namespace !== undefined && entry.object.metadata.namespace !== namespace) return;
-    if (watch.name !== undefined && entry.object.metadata.name !== watch.name) return;
     watch.response.write(lineOf(entry));
     watch.sent = [...watch.sent.slice(-20), entry];
     const fault = this.faults.watch();
@@ -279,6 +280,14 @@ function verbOf({ method = "", headers }: IncomingMessage, target: Target, isWat
 /** The only field selector that is supported: `metadata.name=...`. */
 function selectedName(query: URLSearchParams): string | undefined {
   return /^metadata\.name=([^,=]+)$/.exec(query.get("fieldSelector") ?? "")?.[1];
+}
+
+/** The change as a watch with selectors shows it: an object that no longer matches is deleted. */
+function asSelected({ target, query }: OpenWatch, entry: Entry): Entry | undefined {
+  if ((selectedName(query) ?? entry.object.metadata.name) !== entry.object.metadata.name) return undefined;
+  const isSupported = !/[!( ]|==/.test(query.get("labelSelector") ?? "");
+  if (!isSupported || isSelected(target, query, entry.object)) return entry;
+  return entry.type === "ADDED" ? undefined : { ...entry, type: "DELETED" };
 }
 
 function isSelected(target: Target, query: URLSearchParams, object: AnyObject): boolean {

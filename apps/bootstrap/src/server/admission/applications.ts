@@ -19,6 +19,11 @@ export class Applications {
     else if (this.#withoutKey.size < MAX_PENDING) this.#withoutKey.add(nodeId);
   }
 
+  /** Whether the next {@link decide} depends on the admission mode. */
+  get hasKeyHolders(): boolean {
+    return this.#withKey.size > 0;
+  }
+
   /** Whoever could not be admitted is in the next round again. */
   async decide({ isOpen, admit, ask }: Doorkeeper): Promise<void> {
     for (const nodeId of this.#withKey) {

@@ -103,6 +103,11 @@ export class Desk {
     return this.#genesis.clusterId;
   }
 
+  /** Whether the last attempt to append to the audit log failed. */
+  get isAuditBehind(): boolean {
+    return this.#logFailure !== undefined;
+  }
+
   /** Forgets what was seen: another server may have led since. */
   restart(): void {
     this.revocations.restart();

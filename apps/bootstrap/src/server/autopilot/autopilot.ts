@@ -19,10 +19,8 @@ import type { Roles } from "./roles-object.ts";
 
 /** Rounds come every few seconds; what was not looked at for so long is not taken for unchanged. */
 const STALE_AFTER_MS = 30_000;
-/** Machines seldom move: their zones are asked for this often. */
-const ZONES_EVERY_MS = 30_000;
-/** Reading `spec.roles` takes a list of all ClusterNodes. */
-const ROLES_EVERY_MS = 30_000;
+/** Zones and `spec.roles` seldom change, and reading them takes lists of all nodes. */
+const LIST_EVERY_MS = 30_000;
 
 export interface AutopilotOptions {
   /** As it is at this time. */
@@ -55,6 +53,8 @@ export interface AutopilotOptions {
 
 /** The object that holds the roles, by this server's own access. */
 export interface RolesStore {
+  /** How long the results of {@link zones} and {@link workersOnly} are reused, in milliseconds. Default: 30 s. */
+  readonly listEveryMs?: number | undefined;
   read(): Promise<Roles>;
   decide(roles: Omit<Roles, "pause">): Promise<boolean>;
   /** Which machines people want without the control plane, by name. */
@@ -168,7 +168,7 @@ export class Autopilot {
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
     if (!this.#options.heedsZones()) return nodes;
-    if (this.#zones === undefined || now - this.#zones.at >= ZONES_EVERY_MS)
+    if (this.#zones === undefined || now - this.#zones.at >= (store.listEveryMs ?? LIST_EVERY_MS))
       this.#zones = { at: now, byName: await store.zones() };
     const { byName } = this.#zones;
     return nodes.map((node) => {
@@ -183,7 +183,7 @@ export class Autopilot {
     store: RolesStore,
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
-    if (this.#workersOnly === undefined || now - this.#workersOnly.at >= ROLES_EVERY_MS)
+    if (this.#workersOnly === undefined || now - this.#workersOnly.at >= (store.listEveryMs ?? LIST_EVERY_MS))
       this.#workersOnly = { at: now, names: await store.workersOnly() };
     const { names } = this.#workersOnly;
     return nodes.map((node) =>

@@ -11,7 +11,8 @@ import {
 import { NodeId } from "@cluster-os/identity";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { z } from "zod";
-import { CLUSTER_NODES, createOnce } from "../kube.ts";
+import { createOnce } from "../kube.ts";
+import type { ServerWatches } from "../watches.ts";
 
 /** Who runs the control plane, as etcd has it: the truth, of which every record is a copy. */
 export interface Roles {
@@ -37,10 +38,12 @@ const NAME = { name: ROLES_OBJECT, namespace: NAMESPACE };
 /** The object in the API that holds the roles. Every change of it is checked against the version it was read at. */
 export class RolesObject {
   readonly #kube: KubeClient;
+  readonly #watches: ServerWatches;
   #read: ConfigMap | undefined;
 
-  constructor(kube: KubeClient) {
+  constructor(kube: KubeClient, watches: ServerWatches) {
     this.#kube = kube;
+    this.#watches = watches;
   }
 
   /** As it is now; made of what this server knows if there is none, or none any more. */
@@ -51,6 +54,19 @@ export class RolesObject {
       found = await this.#kube.find(RESOURCES.configMap, NAME);
     }
     if (!found) throw new Error(`${ROLES_OBJECT} is missing although it was just created`);
+    return this.#parse(found);
+  }
+
+  /**
+   * The roles from the cache, if they agree with the epoch that this server knows. Otherwise the cache may lag behind a
+   * decision. A stale version cannot become the basis of a decision, because {@link decide} then fails.
+   */
+  cached(known: Pick<Roles, "epoch">): Roles | undefined {
+    const [found] = this.#watches.roles.cached ?? [];
+    return found?.data?.["epoch"] === String(known.epoch) ? this.#parse(found) : undefined;
+  }
+
+  #parse(found: ConfigMap): Roles {
     this.#read = found;
     const stored = StoredRoles.parse(found.data);
     const pause = found.metadata.annotations?.[AUTOPILOT_PAUSE_ANNOTATION];
@@ -59,7 +75,7 @@ export class RolesObject {
 
   /** Which machines people want without the control plane, by name. */
   async retiring(): Promise<ReadonlyMap<string, Retiring>> {
-    const { items } = await this.#kube.list(CLUSTER_NODES, { labelSelector: RETIRING_LABEL });
+    const items = await this.#watches.retiring.list(this.#kube);
     return new Map(
       items.map(({ metadata: { name, labels } }) => [
         name,
@@ -79,14 +95,16 @@ export class RolesObject {
 
   /** Where nodes stand that say so, by their names. */
   async zones(): Promise<ReadonlyMap<string, string>> {
-    const { items } = await this.#kube.list(RESOURCES.node, { labelSelector: ZONE_LABEL });
+    const items =
+      this.#watches.nodes.cached ??
+      (await this.#kube.list(RESOURCES.node, { labelSelector: ZONE_LABEL })).items;
     const zones = items.map(({ metadata: { name, labels } }) => [name, labels?.[ZONE_LABEL] ?? ""] as const);
     return new Map(zones.filter(([, zone]) => zone !== ""));
   }
 
   /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
   async workersOnly(): Promise<ReadonlySet<string>> {
-    const { items } = await this.#kube.list(CLUSTER_NODES);
+    const items = await this.#watches.clusterNodes.list(this.#kube);
     return new Set(items.filter(avoidsControlPlane).map(({ metadata }) => metadata.name));
   }
 

@@ -1,13 +1,13 @@
 import type { AutopilotPlan } from "@cluster-os/election";
 import { expect } from "chai";
-import { FollowerPace } from "../../src/server/autopilot/follower-pace.ts";
+import { AutopilotPace } from "../../src/server/autopilot/pace.ts";
 
 describe("autopilot's pace", () => {
   const last = { at: 60_000, isLeader: false, plan: { isSettled: true } as AutopilotPlan };
-  let pace: FollowerPace;
+  let pace: AutopilotPace;
 
   beforeEach(() => {
-    pace = new FollowerPace();
+    pace = new AutopilotPace();
     pace.skips(false, undefined, "same", 0);
   });
 
@@ -15,7 +15,11 @@ describe("autopilot's pace", () => {
     expect([62_000, 70_000].map((now) => pace.skips(false, last, "same", now))).to.deep.equal([true, false]);
   });
 
-  it("skips none on the leader, while servers change, or after news", () => {
+  it("lets the leader skip rounds too", () => {
+    expect(pace.skips(true, { ...last, isLeader: true }, "same", 62_000)).to.equal(true);
+  });
+
+  it("skips none on a new leader, while servers change, or after an input has changed", () => {
     expect(pace.skips(true, last, "same", 62_000)).to.equal(false);
     expect(pace.skips(false, { ...last, plan: {} as AutopilotPlan }, "same", 62_000)).to.equal(false);
     expect(pace.skips(false, last, "a node failed", 62_000)).to.equal(false);

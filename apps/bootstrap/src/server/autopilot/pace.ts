@@ -1,0 +1,38 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Instant } from "@cluster-os/std";
+import type { AutopilotView } from "./autopilot.ts";
+
+/** Well below the gap after which autopilot forgets how long a state has lasted. */
+const REST_MS = 9000;
+const STAY_AWAKE_MS = 30_000;
+
+/**
+ * A round of autopilot queries every etcd member and scans all nodes, so a server skips most rounds while nothing happens. It
+ * cannot skip all of them, because no event reports etcd's health.
+ */
+export class AutopilotPace {
+  #inputs: unknown;
+  #awakeUntil: Instant = -Infinity;
+
+  /** `inputs` is whatever autopilot uses that this node knows without a request. */
+  skips(
+    isLeader: boolean,
+    last: Pick<AutopilotView, "at" | "plan" | "isLeader"> | undefined,
+    inputs: unknown,
+    now: Instant,
+  ): boolean {
+    if (!isDeepStrictEqual(inputs, this.#inputs)) this.wake(now);
+    this.#inputs = inputs;
+    return last?.isLeader === isLeader && this.isIdle(last, now) && now - last.at < REST_MS;
+  }
+
+  /** Whether the plan is settled and no input has changed recently. */
+  isIdle(last: Pick<AutopilotView, "plan"> | undefined, now: Instant): boolean {
+    return last?.plan.isSettled === true && now >= this.#awakeUntil;
+  }
+
+  /** Runs every round for a while. */
+  wake(now: Instant): void {
+    this.#awakeUntil = now + STAY_AWAKE_MS;
+  }
+}
