@@ -2,6 +2,7 @@
 export * from "./client/client.ts";
 export * from "./client/connection.ts";
 export { KubeError, when } from "./client/error.ts";
+export { queryOf, type HttpCall, type HttpResponse, type HttpTransport } from "./client/transport.ts";
 export * from "./informer/feed.ts";
 export * from "./informer/informer.ts";
 export { isSeen } from "./informer/plan.ts";

@@ -31,6 +31,7 @@ export interface Node extends KubeObject {
     readonly taints?: readonly Taint[];
   };
   readonly status?: {
+    readonly addresses?: readonly { readonly type: string; readonly address: string }[];
     readonly nodeInfo?: { readonly kubeletVersion?: string };
     readonly conditions?: readonly { readonly type: string; readonly status: string }[];
   };

@@ -118,15 +118,18 @@ function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, conf
   const encoded = Buffer.from("pem").toString("base64");
   const admin = readFileSync(join(root, K3S.server, "tls/client-admin.crt"), "base64");
   const kubeconfig = {
+    "current-context": "admin",
+    contexts: [{ name: "admin", context: { cluster: "local", user: "admin" } }],
     clusters: [
       {
+        name: "local",
         cluster: {
           "certificate-authority-data": encoded,
           server: `https://${String(config["bind-address"])}:6443`,
         },
       },
     ],
-    users: [{ user: { "client-certificate-data": admin, "client-key-data": encoded } }],
+    users: [{ name: "admin", user: { "client-certificate-data": admin, "client-key-data": encoded } }],
   };
   write(root, K3S.kubeconfig, stringify(kubeconfig));
 }

@@ -258,15 +258,18 @@ export class FakeMachine implements Host, FakeNode {
   issueCertificates(pem: string): void {
     const encoded = Buffer.from(pem).toString("base64");
     const kubeconfig = stringify({
+      "current-context": "admin",
+      contexts: [{ name: "admin", context: { cluster: "local", user: "admin" } }],
       clusters: [
         {
+          name: "local",
           cluster: {
             server: "https://kubernetes.cluster-os.internal:7443",
             "certificate-authority-data": encoded,
           },
         },
       ],
-      users: [{ user: { "client-certificate-data": encoded, "client-key-data": encoded } }],
+      users: [{ name: "admin", user: { "client-certificate-data": encoded, "client-key-data": encoded } }],
     });
     for (const name of ["admin", "controller-manager", "scheduler"])
       this.files.set(`${PATHS.kubernetes}/${name}.conf`, kubeconfig);

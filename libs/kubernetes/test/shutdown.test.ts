@@ -1,11 +1,12 @@
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import type { Context } from "../src/drivers/context.ts";
 import type { HttpsRequest } from "../src/drivers/host/host.ts";
 import { placeK3s } from "../src/drivers/k3s/machine.ts";
 import { ShutdownPods } from "../src/drivers/repair/shutdown-pods.ts";
 import { K3S } from "../src/k3s-settings.ts";
+import { renderKubeconfig } from "../src/render/kubeconfig.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeMachine } from "./fake-machine.ts";
@@ -54,9 +55,8 @@ describe("pods that a shutdown stopped", () => {
         return Promise.resolve({ status: world.status, body });
       },
     });
-    const clusters = [{ cluster: { server: "https://api.invalid", "certificate-authority-data": "" } }];
-    const users = [{ user: { "client-certificate-data": "", "client-key-data": "" } }];
-    host.files.set(PATHS.adminKubeconfig, stringify({ clusters, users }));
+    const access = { url: "https://api.invalid", ca: "ca", certificatePem: "certificate", keyPem: "key" };
+    host.files.set(PATHS.adminKubeconfig, renderKubeconfig(access));
     const clock = { now: () => world.now, wallTime: () => 0 };
     const pods = new ShutdownPods({ host, clock, logger: silentLogger });
     await pods.round(signal);

@@ -66,7 +66,12 @@ export function serverAccessObjects(): readonly PlainObject[] {
       labels: MANAGED_BY,
       subject,
       rules: [
-        { apiGroups: [""], resources: ["configmaps"], resourceNames: ["coredns"], verbs: ["get", "list", "watch", "update"] },
+        {
+          apiGroups: [""],
+          resources: ["configmaps"],
+          resourceNames: ["coredns"],
+          verbs: ["get", "list", "watch", "update"],
+        },
         { apiGroups: [""], resources: ["pods"], verbs: ["list", "patch"] },
       ],
     }),

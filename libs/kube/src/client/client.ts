@@ -1,4 +1,3 @@
-import type { IncomingMessage } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { type AnyObject, keyOf, type KubeObject, type ObjectList, type ObjectName } from "../object.ts";
 import { apiVersionOf, pathOf, type Resource } from "../resource.ts";
@@ -6,7 +5,7 @@ import type { Connection } from "./connection.ts";
 import { Deadline } from "./deadline.ts";
 import { errorOfStatus, KubeError, when } from "./error.ts";
 import { LineSplitter } from "./lines.ts";
-import { type HttpCall, Transport } from "./transport.ts";
+import { type HttpCall, type HttpResponse, type HttpTransport, Transport } from "./transport.ts";
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
@@ -65,6 +64,7 @@ export interface WatchOptions extends Selection, CallOptions {
 
 export interface DeleteOptions extends CallOptions {
   readonly propagationPolicy?: "Foreground" | "Background" | "Orphan";
+  readonly gracePeriodSeconds?: number;
   /** Only the object with these is deleted; another one under its name is a conflict. */
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
 }
@@ -94,6 +94,8 @@ export interface KubeClientOptions {
   /** The node's `timeoutScale`. The informers of this client renew their watches so many times less often. Default 1. */
   readonly patience?: number;
   readonly userAgent?: string;
+  /** Replaces the client's own connections. It must also authenticate the requests. */
+  readonly transport?: HttpTransport;
   /** Called after each request, for metrics. */
   readonly onRequest?: (report: RequestReport) => void;
 }
@@ -104,12 +106,12 @@ export interface KubeClientOptions {
  */
 export class KubeClient implements Disposable {
   readonly patience: number;
-  readonly #transport: Transport;
+  readonly #transport: HttpTransport;
   readonly #options: KubeClientOptions;
   readonly #host: string;
 
   constructor(connection: Connection, options: KubeClientOptions = {}) {
-    this.#transport = new Transport(connection, options.userAgent ?? "cluster-os");
+    this.#transport = options.transport ?? new Transport(connection, options.userAgent ?? "cluster-os");
     this.#options = options;
     this.patience = options.patience ?? 1;
     this.#host = new URL(connection.server).host;
@@ -190,8 +192,9 @@ export class KubeClient implements Disposable {
 
   /** An object with finalizers stays, with a deletionTimestamp, until the last of them is taken off. */
   async delete(resource: Resource<KubeObject>, ref: ObjectName, options: DeleteOptions = {}): Promise<void> {
-    const { propagationPolicy, preconditions } = options;
-    const call = { ...at("DELETE", pathOf(resource, ref)), body: { propagationPolicy, preconditions } };
+    const { propagationPolicy, gracePeriodSeconds, preconditions } = options;
+    const body = { propagationPolicy, gracePeriodSeconds, preconditions };
+    const call = { ...at("DELETE", pathOf(resource, ref)), body };
     await this.request<AnyObject>(`delete ${resource.kind} ${keyOf(ref)}`, call, options);
   }
 
@@ -215,7 +218,7 @@ export class KubeClient implements Disposable {
       deadline.restart(options.inactivityMs ?? 90_000);
       options.onOpen?.();
       const splitter = new LineSplitter();
-      for await (const chunk of response as AsyncIterable<Buffer>) {
+      for await (const chunk of response) {
         deadline.refresh();
         for (const line of splitter.push(chunk)) yield eventOf<T>(doing, line);
       }
@@ -243,7 +246,7 @@ export class KubeClient implements Disposable {
     this.#transport.close();
   }
 
-  async #open(doing: string, call: HttpCall, signal: AbortSignal): Promise<IncomingMessage> {
+  async #open(doing: string, call: HttpCall, signal: AbortSignal): Promise<HttpResponse> {
     const begun = performance.now();
     let status: number | undefined;
     try {

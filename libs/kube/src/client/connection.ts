@@ -82,7 +82,12 @@ type Named<Word extends string, T> = { readonly name: string } & { readonly [key
  * a plugin (exec) is refused.
  */
 export async function connectionFromKubeconfig(path: string, context?: string): Promise<Connection> {
-  const config = parse(await readFile(path, "utf8")) as Kubeconfig;
+  return parseKubeconfig(await readFile(path, "utf8"), path, context);
+}
+
+/** Like {@link connectionFromKubeconfig}, for the `content` that the caller has read from `path`. */
+export async function parseKubeconfig(content: string, path: string, context?: string): Promise<Connection> {
+  const config = parse(content) as Kubeconfig;
   const find = <Word extends string, T>(
     word: Word,
     entries: readonly Named<Word, T>[] | undefined,

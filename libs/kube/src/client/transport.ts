@@ -1,4 +1,9 @@
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
+import {
+  Agent as HttpAgent,
+  request as httpRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+} from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import type { Connection } from "./connection.ts";
 
@@ -16,11 +21,25 @@ export interface HttpCall {
   readonly contentType?: string | undefined;
 }
 
+/** A response whose body is still to be read. */
+export interface HttpResponse extends AsyncIterable<Buffer> {
+  readonly statusCode?: number | undefined;
+  readonly headers: IncomingHttpHeaders;
+}
+
+/** Carries the requests of a client. */
+export interface HttpTransport {
+  /** The server's URL, for error messages. */
+  readonly server: string;
+  open(call: HttpCall, signal: AbortSignal): Promise<HttpResponse>;
+  close(): void;
+}
+
 /**
  * HTTP/1.1 over connections that are kept open. One call has one connection, so a watch never holds up the others, and a
  * connection that broke takes one call with it.
  */
-export class Transport {
+export class Transport implements HttpTransport {
   readonly server: string;
   readonly #connection: Connection;
   readonly #agent: HttpAgent;
@@ -107,7 +126,8 @@ class StaleConnection {
   }
 }
 
-function queryOf(query: HttpCall["query"]): string {
+/** The query string with its question mark, or an empty string. */
+export function queryOf(query: HttpCall["query"]): string {
   const given = new URLSearchParams();
   for (const [name, value] of Object.entries(query ?? {}))
     if (value !== undefined) given.set(name, String(value));

@@ -1,11 +1,12 @@
+import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import type { LostMember } from "../../distribution.ts";
 import type { Etcd } from "./etcd.ts";
-import type { KubeApi } from "../kube-api.ts";
+import { deleteNode, forceDeletePodsOn } from "../nodes.ts";
 
 /** Ways of asking that a server's driver has opened. */
 export interface OpenServer {
   readonly etcd: Etcd;
-  readonly api: KubeApi;
+  readonly api: KubeClient;
 }
 
 /**
@@ -19,16 +20,18 @@ export async function bury(
   { nodeName, memberId }: LostMember,
   signal: AbortSignal,
 ): Promise<boolean> {
-  let seen = await api.lookAtNode(nodeName, signal);
+  const readNode = () => api.find(RESOURCES.node, { name: nodeName }, { signal });
+  let seen = await readNode();
   const member = (await etcd.agreedMembers(signal)).find(({ ID }) => ID === memberId);
   if (!member || (await etcd.statusOf(member, signal))) return false;
   if (!(await etcd.remove(member, signal))) return false;
-  while (seen && !(await api.deleteNode(nodeName, signal, seen.version))) {
-    seen = await api.lookAtNode(nodeName, signal);
+  while (seen && !(await deleteNode(api, nodeName, signal, seen.metadata.resourceVersion))) {
+    seen = await readNode();
     // Something was written of it meanwhile: by its own kubelet, if it is ready.
-    if (seen?.isReady === true) return false;
+    if (seen?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True"))
+      return false;
   }
   // kubeadm looks for etcd's endpoints at the pods of all members, so a dead one's must not stay.
-  await Promise.all((await api.podsOn(nodeName, signal)).map((pod) => api.forgetPod(pod, signal)));
+  await forceDeletePodsOn(api, nodeName, signal);
   return true;
 }

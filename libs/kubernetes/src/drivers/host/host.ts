@@ -19,7 +19,7 @@ export interface CommandResult {
 }
 
 export interface HttpsRequest {
-  readonly method: "GET" | "POST" | "PATCH" | "DELETE";
+  readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   readonly url: string;
   readonly contentType?: string;
   readonly body?: string;

@@ -1,6 +1,6 @@
+import { RESOURCES, type CertificateSigningRequest } from "@cluster-os/kube";
 import { requestCertificate, waitFor } from "@cluster-os/std/drivers";
 import { toHex } from "@cluster-os/std";
-import { z } from "zod";
 import type { JoinCredentials } from "../../credentials.ts";
 import type { KubeconfigRequest } from "../../distribution.ts";
 import { K3S, K3S_BOOTSTRAP_GROUP } from "../../k3s-settings.ts";
@@ -9,7 +9,8 @@ import { renderKubeconfig } from "../../render/kubeconfig.ts";
 import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
 import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient, readAdminAccess } from "../admin-client.ts";
+import { ignoreNotFound } from "../nodes.ts";
 
 export async function mintCredentials(
   context: Context,
@@ -23,13 +24,12 @@ export async function mintCredentials(
     const agentToken = secretOf(await readOwn(context, K3S.agentToken));
     return { distribution, role, caCertificate, serverToken, agentToken };
   }
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(context.host);
   const token = await mintBootstrapToken(context, api, { role, group: K3S_BOOTSTRAP_GROUP }, signal);
   return { distribution, role, token, caCertificate };
 }
 
-const REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
-const Issued = z.object({ status: z.object({ certificate: z.base64().optional() }).default({}) });
+const REQUESTS = RESOURCES.certificateSigningRequest;
 
 /** k3s has no command for it: the cluster's own signer is asked, as for node-agents. The key never leaves this machine. */
 export async function issueKubeconfig(
@@ -38,20 +38,26 @@ export async function issueKubeconfig(
   signal: AbortSignal,
 ): Promise<void> {
   const { host, rng } = context;
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   const { keyPem, csrPem } = requestCertificate(request);
   const name = `cluster-os-${toHex(rng.bytes(8))}`;
-  await api.create(REQUESTS, signingRequest(name, csrPem, request.validityHours * 3600), signal);
+  await api.create(REQUESTS, signingRequest(name, csrPem, request.validityHours * 3600), { signal });
   try {
-    await api.patch(`${REQUESTS}/${name}/approval`, { status: { conditions: [APPROVED] } }, signal);
+    await api.patch(
+      REQUESTS,
+      { name },
+      { status: { conditions: [APPROVED] } },
+      { subresource: "approval", signal },
+    );
     const certificate = await waitFor(
-      async () => Issued.parse(await api.read(`${REQUESTS}/${name}`, signal)).status.certificate,
+      async () => (await api.get(REQUESTS, { name }, { signal })).status?.certificate,
       { what: `the certificate of ${request.commonName}`, timeoutMs: 30_000, everyMs: 200, signal },
     );
     const certificatePem = Buffer.from(certificate, "base64").toString("utf8");
-    await host.writeFile(request.path, renderKubeconfig({ ...api.server, certificatePem, keyPem }), 0o600);
+    const { url, ca } = await readAdminAccess(host);
+    await host.writeFile(request.path, renderKubeconfig({ url, ca, certificatePem, keyPem }), 0o600);
   } finally {
-    await api.remove(`${REQUESTS}/${name}`, signal);
+    await api.delete(REQUESTS, { name }, { signal }).catch(ignoreNotFound);
   }
 }
 
@@ -62,7 +68,7 @@ const APPROVED = {
   message: "asked for by this server itself",
 };
 
-function signingRequest(name: string, csrPem: string, expirationSeconds: number): object {
+function signingRequest(name: string, csrPem: string, expirationSeconds: number): CertificateSigningRequest {
   return {
     apiVersion: "certificates.k8s.io/v1",
     kind: "CertificateSigningRequest",

@@ -15,7 +15,7 @@ import { PATHS } from "../../settings.ts";
 import { applyClusterDns } from "../kubeadm/cluster-dns.ts";
 import type { Context } from "../context.ts";
 import { readOwn } from "../kubeadm/credentials.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
 import { ownApiServer } from "../kubeadm/own-api-server.ts";
 import { adoptAccess, keepToken, newToken, openEtcd, readyMachine } from "./machine.ts";
 import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
@@ -44,7 +44,7 @@ export async function initServer(
   await keepToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
   await host.writeFile(K3S.config, renderServerConfig(request, "join", host.patience), 0o600);
   await markConfigurationApplied(context);
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   // The balancer starts to listen only after its own health check has passed.
   await waitFor(() => applyClusterDns(context, api, request.addressPlan, signal).then(() => true), {
     what: "the API to accept the cluster DNS through the local balancer",

@@ -1,3 +1,4 @@
+import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import type { LostMember, NodePlacement } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_BOOTSTRAP_GROUP, K3S_SERVER_ANNOTATIONS, K3S_SERVER_LABELS } from "../../k3s-settings.ts";
@@ -8,7 +9,8 @@ import { bury } from "../etcd/bury.ts";
 import type { Context } from "../context.ts";
 import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
 import { findHeir, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
+import { deleteNode, forceDeletePodsOn, ignoreNotFound, nodeAddress, patchNode } from "../nodes.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
 import { becomeWorker } from "./join.ts";
 import { openEtcd } from "./machine.ts";
@@ -17,36 +19,37 @@ import { stopK3s } from "./unit.ts";
 /** Removes a machine that is gone for good, as seen from a ready server. */
 export async function removeMember(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, await knownPlacement(context));
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
-  const address = await api.nodeAddress(nodeName, signal);
+  const api = await openAdminClient(context.host);
+  const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
   // First: k3s removes the member of a deleted Node itself, but forgets to if its leader restarts at that moment.
   if (member) await etcd.remove(member, signal);
-  await api.deleteNode(nodeName, signal);
-  await api.remove(passwordOf(nodeName), signal);
-  await Promise.all((await api.podsOn(nodeName, signal)).map((pod) => api.forgetPod(pod, signal)));
+  await deleteNode(api, nodeName, signal);
+  await deletePassword(api, nodeName, signal);
+  await forceDeletePodsOn(api, nodeName, signal);
 }
 
 export async function buryLost(context: Context, lost: LostMember, signal: AbortSignal): Promise<boolean> {
   const etcd = await openEtcd(context, await knownPlacement(context));
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(context.host);
   const isDone = await bury({ api, etcd }, lost, signal);
-  if (isDone) await api.remove(passwordOf(lost.nodeName), signal);
+  if (isDone) await deletePassword(api, lost.nodeName, signal);
   return isDone;
 }
 
 /** The same for etcd alone: the machine's Node and pods stay. */
 export async function removeVoter(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, await knownPlacement(context));
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
-  const address = await api.nodeAddress(nodeName, signal);
+  const api = await openAdminClient(context.host);
+  const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
   if (member) await etcd.remove(member, signal);
 }
 
-/** The hash of the password by which servers know the node again: one that comes back with an empty disk has another. */
-function passwordOf(nodeName: string): string {
-  return `/api/v1/namespaces/kube-system/secrets/${nodeName}.node-password.k3s`;
+/** Deletes the password hash by which servers recognize the node. A node that returns with an empty disk has another. */
+async function deletePassword(api: KubeClient, nodeName: string, signal: AbortSignal): Promise<void> {
+  const secret = { namespace: "kube-system", name: `${nodeName}.node-password.k3s` };
+  await api.delete(RESOURCES.secret, secret, { signal }).catch(ignoreNotFound);
 }
 
 /** Makes this server a worker in place. */
@@ -55,7 +58,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   const { nodeName, meshAddress } = placement;
   // Opened first: the certificates are wiped below, and both go on working from memory.
   const etcd = await openEtcd(context, placement);
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(context.host);
   const ca = await readOwn(context, PATHS.caCertificate);
   const members = await etcd.members(signal);
   const member = memberOf(members, { nodeName, address: meshAddress });
@@ -79,7 +82,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   await stopK3s(context, "server", signal);
   await wipeServerFiles(context);
   // After the stop: as long as it runs, the server writes them back.
-  await api.patchNode(nodeName, withoutRole(), signal);
+  await patchNode(api, nodeName, withoutRole(), signal);
   await becomeWorker(
     context,
     { ...placement, servers: others } satisfies NodePlacement,

@@ -1,3 +1,4 @@
+import type { KubeClient } from "@cluster-os/kube";
 import type { JoinCredentials } from "../../credentials.ts";
 import type { KubeconfigRequest } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
@@ -6,7 +7,7 @@ import { readSecretsKey, renderBootstrapToken } from "../../render/secrets.ts";
 import { PATHS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
-import { KubeApi } from "../kube-api.ts";
+import { applyObject, openAdminClient } from "../admin-client.ts";
 import { knownPlacement } from "./machine.ts";
 import { installedVersion } from "./version.ts";
 import { bootstrapToken, certificateKey, withSecretFile } from "../host/secret-files.ts";
@@ -23,7 +24,7 @@ export async function mintCredentials(
   signal: AbortSignal,
 ): Promise<JoinCredentials> {
   const distribution = "kubeadm";
-  const api = await KubeApi.open(context.host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(context.host);
   const caCertificate = await readOwn(context, PATHS.caCertificate);
   const token = await mintBootstrapToken(context, api, { role, group: BOOTSTRAP_GROUP }, signal);
   if (role === "worker") return { distribution, role, token, caCertificate };
@@ -48,13 +49,14 @@ export async function mintCredentials(
 /** A new bootstrap token that lives long enough for one join. */
 export async function mintBootstrapToken(
   { rng, clock }: Context,
-  api: KubeApi,
+  api: KubeClient,
   { role, group }: { readonly role: "server" | "worker"; readonly group: string },
   signal: AbortSignal,
 ): Promise<string> {
   const token = bootstrapToken(rng);
   const expiresAt = clock.wallTime() + TOKEN_LIFETIME_MS;
-  await api.apply(
+  await applyObject(
+    api,
     renderBootstrapToken({ token, expiresAt, group, description: `one join of a ${role}` }),
     signal,
   );

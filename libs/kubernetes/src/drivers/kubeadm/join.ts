@@ -17,7 +17,8 @@ import { applyClusterDns } from "./cluster-dns.ts";
 import { kubeadm, together, type Context } from "../context.ts";
 import { joinEtcd } from "../etcd/join.ts";
 import { ownApiServer } from "./own-api-server.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
+import { patchNode } from "../nodes.ts";
 import { pointKubeletAtBalancer } from "./leave.ts";
 import { placeKubeadm } from "./machine.ts";
 import { bootstrapToken, withSecretFile } from "../host/secret-files.ts";
@@ -51,7 +52,7 @@ export async function initServer(
         (both) => registerEarly(context, request, path, both),
       ),
   );
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   await applyClusterDns(context, api, request.addressPlan, signal);
 }
 
@@ -126,10 +127,10 @@ async function becomeServer(
     (both) => kubeadmJoin(context, act, request, credentials, [`--skip-phases=${phases.join(",")}`], both),
     (both) => joinEtcd(context, request, both),
   );
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, ""]));
   // This machine has a vote now, which it would have to give back to begin again: an API that is slow is waited for.
-  await waitFor(() => api.patchNode(request.nodeName, { metadata: { labels } }, signal).then(() => true), {
+  await waitFor(() => patchNode(api, request.nodeName, { metadata: { labels } }, signal).then(() => true), {
     what: "the API to accept this server's labels",
     timeoutMs: LABELS_TIMEOUT_MS * host.patience,
     everyMs: 500 * host.patience,

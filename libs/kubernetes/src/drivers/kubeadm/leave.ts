@@ -1,3 +1,4 @@
+import type { KubeClient } from "@cluster-os/kube";
 import type { LostMember } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { memberOf, withoutServer } from "../../plan/etcd.ts";
@@ -14,7 +15,8 @@ import type { Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
 import { findHeir, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
 import { Etcd, KUBEADM_ETCD } from "../etcd/etcd.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
+import { deleteNode, forceDeletePod, forceDeletePodsOn, nodeAddress, patchNode } from "../nodes.ts";
 import { knownPlacement } from "./machine.ts";
 import { stopPods } from "./static-pods.ts";
 
@@ -23,13 +25,13 @@ export async function removeMember(context: Context, nodeName: string, signal: A
   const [api, etcd] = await openServer(context);
   const member = memberOf(await etcd.members(signal), {
     nodeName,
-    address: await api.nodeAddress(nodeName, signal),
+    address: await nodeAddress(api, nodeName, signal),
   });
   // First of all: kubeadm asks every listed member how it is before it lets another join.
   if (member) await etcd.remove(member, signal);
-  await api.deleteNode(nodeName, signal);
+  await deleteNode(api, nodeName, signal);
   // kubeadm looks for etcd's endpoints at the pods of all members, so a dead one's must not stay.
-  await Promise.all((await api.podsOn(nodeName, signal)).map((pod) => api.forgetPod(pod, signal)));
+  await forceDeletePodsOn(api, nodeName, signal);
 }
 
 export async function buryLost(context: Context, lost: LostMember, signal: AbortSignal): Promise<boolean> {
@@ -40,7 +42,7 @@ export async function buryLost(context: Context, lost: LostMember, signal: Abort
 /** The same for etcd alone: the machine's Node and pods stay. */
 export async function removeVoter(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const [api, etcd] = await openServer(context);
-  const address = await api.nodeAddress(nodeName, signal);
+  const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
   if (member) await etcd.remove(member, signal);
 }
@@ -63,7 +65,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   if (member && heir) await moveLeadership(etcd, member, heir, signal);
   await context.balancer.point({ ...placement, servers: others }, signal);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, null]));
-  await api.patchNode(nodeName, { metadata: { labels } }, signal);
+  await patchNode(api, nodeName, { metadata: { labels } }, signal);
   await pointKubeletAtBalancer(context, meshAddress, signal);
   // An API server that loses its etcd while it shuts down hangs until it is killed, so etcd goes last.
   await stopPods(context, ["kube-apiserver", "kube-controller-manager", "kube-scheduler"], signal);
@@ -73,15 +75,15 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   // A mirror pod that stays in the API keeps a later promotion waiting for its volumes.
   await Promise.all(
     CONTROL_PLANE_PODS.map((pod) =>
-      api.forgetPod({ namespace: "kube-system", name: `${pod}-${nodeName}` }, signal),
+      forceDeletePod(api, { namespace: "kube-system", name: `${pod}-${nodeName}` }, signal),
     ),
   );
 }
 
-async function openServer({ host }: Context): Promise<readonly [KubeApi, Etcd]> {
+async function openServer({ host }: Context): Promise<readonly [KubeClient, Etcd]> {
   const etcd = await Etcd.open(host, KUBEADM_ETCD);
   if (!etcd) throw new KubernetesError("only a server can do this: this node has no etcd");
-  return [await KubeApi.open(host, PATHS.adminKubeconfig), etcd];
+  return [await openAdminClient(host), etcd];
 }
 
 /** kubeadm may have pointed a server's kubelet at its own API server, which is about to go. */

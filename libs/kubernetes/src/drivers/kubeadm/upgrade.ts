@@ -1,3 +1,4 @@
+import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import { parse } from "yaml";
 import { z } from "zod";
 import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
@@ -9,7 +10,7 @@ import { PATHS, UNITS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
 import { flush } from "../host/flush.ts";
 import { systemctl } from "../host/programs.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
 import { IMPORT_TIMEOUT_MS, knownPlacement, placeKubeadm } from "./machine.ts";
 import { ownApiServer } from "./own-api-server.ts";
 import { ownEtcd } from "../etcd/own-etcd.ts";
@@ -31,7 +32,7 @@ const KUBEADM_TIMEOUT_MS = 1_300_000;
 const BACKUPS = `${PATHS.kubernetes}/tmp`;
 
 /** Where kubeadm keeps what all servers have in common. */
-const CONFIGURATION = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
+const CONFIGURATION = { namespace: "kube-system", name: "kubeadm-config" };
 const KubeadmConfig = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 const ClusterConfiguration = z.object({ kubernetesVersion: z.string() });
 
@@ -128,19 +129,20 @@ async function manifestVersion({ host }: Context): Promise<string | undefined> {
 
 /** What the cluster's servers are to run, as kubeadm keeps it in the API. */
 async function versionInCommon({ host }: Context, signal: AbortSignal): Promise<string> {
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   return ClusterConfiguration.parse(parse(await configurationInCommon(api, signal))).kubernetesVersion;
 }
 
 /** Before kubeadm of the new version reads them. Those of the old one do without: a server then joins some seconds later. */
 async function renewConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
-  const api = await KubeApi.open(host, PATHS.adminKubeconfig);
+  const api = await openAdminClient(host);
   const text = renewedConfiguration(await configurationInCommon(api, signal), version, host.patience);
-  if (text !== undefined) await api.patch(CONFIGURATION, { data: { ClusterConfiguration: text } }, signal);
+  if (text !== undefined)
+    await api.patch(RESOURCES.configMap, CONFIGURATION, { data: { ClusterConfiguration: text } }, { signal });
 }
 
-async function configurationInCommon(api: KubeApi, signal: AbortSignal): Promise<string> {
-  const found = await api.read(CONFIGURATION, signal);
+async function configurationInCommon(api: KubeClient, signal: AbortSignal): Promise<string> {
+  const found = await api.find(RESOURCES.configMap, CONFIGURATION, { signal });
   if (found === undefined)
     throw new KubernetesError("the cluster has no ConfigMap kube-system/kubeadm-config");
   return KubeadmConfig.parse(found).data.ClusterConfiguration;

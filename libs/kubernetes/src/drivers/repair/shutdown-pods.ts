@@ -1,8 +1,9 @@
+import { RESOURCES } from "@cluster-os/kube";
 import { describeError } from "@cluster-os/std";
 import { z } from "zod";
-import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
-import { KubeApi } from "../kube-api.ts";
+import { openAdminClient } from "../admin-client.ts";
+import { ignoreNotFound } from "../nodes.ts";
 
 const EVERY_MS = 300_000;
 
@@ -10,7 +11,7 @@ const EVERY_MS = 300_000;
 const ENDED_PODS = {
   labelSelector: "pod-template-hash",
   fieldSelector: "status.phase!=Running,status.phase!=Pending,status.phase!=Unknown",
-  limit: "100",
+  limit: 100,
 };
 
 const Page = z.object({
@@ -49,14 +50,13 @@ export class ShutdownPods {
   }
 
   async #remove(signal: AbortSignal): Promise<void> {
-    const api = await KubeApi.open(this.#context.host, PATHS.adminKubeconfig);
+    const api = await openAdminClient(this.#context.host);
     let next = "";
     do {
-      const query = new URLSearchParams({ ...ENDED_PODS, continue: next });
-      const page = Page.parse(await api.read(`/api/v1/pods?${query.toString()}`, signal));
+      const page = Page.parse(await api.list(RESOURCES.pod, { ...ENDED_PODS, continue: next, signal }));
       for (const { metadata, status } of page.items) {
         if (status.reason === "NodeShutdown" || status.message.includes("imminent node shutdown"))
-          await api.remove(`/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`, signal);
+          await api.delete(RESOURCES.pod, metadata, { signal }).catch(ignoreNotFound);
       }
       next = page.metadata.continue;
     } while (next !== "");
