@@ -9,7 +9,7 @@ export function recordedCluster() {
   const nodes = [lan.add(), lan.add(), lan.add()];
   const [node] = nodes as [ProtocolNode];
   const messages: Uint8Array[] = [];
-  lan.overhear = (bytes, from) => {
+  lan.onSend = (bytes, from) => {
     if (from !== node && messages.length < KEPT) messages.push(bytes);
   };
   lan.runUntil(() => nodes.every(({ protocol }) => protocol.members().length === 3), 20_000);
