@@ -158,6 +158,8 @@ export class FakeCluster {
     }
     if (method === "DELETE") {
       this.objects.delete(path);
+      // Without a kubelet, a pod that is deleted gracefully stays.
+      if (body["gracePeriodSeconds"] !== 0) return ok({});
       const [, , , , namespace, , pod] = path.split("/");
       for (const [node, pods] of this.pods) {
         this.pods.set(
