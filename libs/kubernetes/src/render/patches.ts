@@ -58,6 +58,9 @@ const MEMORY: Readonly<Record<Component, string>> = {
   "kube-scheduler": "32Mi",
 };
 
+/** The API server is the largest process of a node. By default, Go lets its heap grow to twice the live data. */
+const API_SERVER_GC = { name: "GOGC", value: "50" } as const;
+
 /** The patch that shows whether a node's static pods request memory. */
 export const API_SERVER_PATCH = "kube-apiserver1+strategic.json";
 
@@ -79,6 +82,7 @@ function renderStaticPods(patience: number, requestsMemory: boolean): Readonly<R
       const container = {
         name,
         resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
+        ...(name === "kube-apiserver" && { env: [API_SERVER_GC] }),
         ...probes(name, patience),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];
