@@ -2,7 +2,6 @@ import { rm } from "node:fs/promises";
 import { runProgram, systemUnits, tryProgram } from "@cluster-os/host";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 
 /** The field of its control file that says which Kubernetes a package brings; see infra/deb. */
 const VERSION_FIELD = "Kubernetes-Version";
@@ -75,15 +74,14 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
   });
   await rm(log, { force: true });
   const dpkg = ["dpkg", "--force-confold", "--install", file];
-  const ended = await execa("systemd-run", [...options, ...output, ...dpkg], {
-    cancelSignal: signal,
-    timeout,
-    reject: false,
-  });
-  if (!ended.failed) return;
-  const said = lastLine((await readFileIfExists(log))?.toString("utf8") ?? "") || lastLine(ended.stderr);
-  const why = ended.timedOut ? `it is still running after ${timeout / 1000} s` : said || describeError(ended);
-  throw new Error(`dpkg could not install the package: ${why}`);
+  const failure = (why: string): Error => new Error(`dpkg could not install the package: ${why}`);
+  const { exitCode, stderr } = await tryProgram("systemd-run", [...options, ...output, ...dpkg], {
+    signal,
+    timeoutMs: timeout,
+  }).catch((error: unknown) => Promise.reject(failure(describeError(error))));
+  if (exitCode === 0) return;
+  const logged = lastLine((await readFileIfExists(log))?.toString("utf8") ?? "");
+  throw failure(logged || lastLine(stderr) || `exit code ${exitCode}`);
 }
 
 async function isInstalling(signal: AbortSignal): Promise<boolean> {

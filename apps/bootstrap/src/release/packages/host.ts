@@ -1,17 +1,12 @@
-import { execa } from "execa";
+import { tryProgram } from "@cluster-os/host";
 
 /** Runs a program of the system below `root`, and returns its output. Throws with the end of what a failed one printed. */
 export async function runIn(root: string, command: readonly string[], input = ""): Promise<string> {
   const [program = "", ...args] = root === "/" ? command : ["chroot", root, ...command];
-  const env = { LC_ALL: "C" };
-  const { failed, stdout, all, shortMessage } = await execa(program, args, {
-    input,
-    env,
-    all: true,
-    reject: false,
-  });
-  if (failed) throw new Error(all ? all.replaceAll(/\s+/g, " ").slice(-600) : shortMessage);
-  return stdout;
+  const { exitCode, stdout, stderr } = await tryProgram(program, args, { input });
+  if (exitCode === 0) return stdout;
+  const output = `${stdout} ${stderr}`.replaceAll(/\s+/g, " ").trim().slice(-600);
+  throw new Error(output || `${program} exited with code ${exitCode}`);
 }
 
 /** The value of a single-line field in a Debian control paragraph. */
