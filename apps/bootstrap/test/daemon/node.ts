@@ -29,7 +29,8 @@ function reported<T extends object>(name: string, driver: T, methods: readonly (
   for (const method of methods) {
     const original = driver[method] as (...args: unknown[]) => unknown;
     const report = (...args: unknown[]): unknown => {
-      process.send?.(`${name}.${method}${args.includes(true) ? "(true)" : ""}`);
+      // Without a callback, a report after the parent has disconnected would crash the process.
+      process.send?.(`${name}.${method}${args.includes(true) ? "(true)" : ""}`, () => {});
       return original.apply(driver, args);
     };
     Object.assign(driver, { [method]: report });
