@@ -1,7 +1,7 @@
 import type { Instant } from "@cluster-os/std";
 
 /**
- * How long members may go on to disagree who is alive once nothing is wrong, in milliseconds. Who holds another failed, or remembers where
- * it was, dials it after 30 s at the latest; half as long again is for what is lost of the exchange, and until all were told.
+ * How long members may disagree about which nodes are alive after the last fault. A member redials a failed
+ * or remembered peer within 30 s. The other 15 s allow for lost packets and for gossip to spread.
  */
 export const AGREED_WITHIN_MS: Instant = 45_000;

@@ -3,14 +3,16 @@ import { Membership, MEMBERSHIP_KIND } from "@cluster-os/membership";
 import { invariant, seededRng } from "@cluster-os/std";
 import type { SimulatedMachine } from "./simulated-machine.ts";
 
-/** Hears every message on the wire, and tries the ring keys that one machine holds, whether that is a member still or not. */
+/**
+ * Captures every message on the network and tries one node's ring keys on it, even if that node is revoked.
+ */
 export class Eavesdropper {
   readonly #owner: SimulatedMachine;
   readonly #membership: Membership;
   overheard = 0;
   opened = 0;
 
-  /** `member` says which cluster it is. */
+  /** `member` supplies the cluster ID. */
   constructor(owner: SimulatedMachine, member: SimulatedMachine) {
     const { identity, disk } = owner;
     const clusterId = member.protocol?.status.clusterId;
@@ -30,7 +32,10 @@ export class Eavesdropper {
     });
   }
 
-  /** A message counts as opened once its key is known: the audience of a datagram is no secret to who holds the key. */
+  /**
+   * Counts a message as decrypted if its key is known, because a key holder can also supply the datagram's
+   * audience.
+   */
   overhear(from: SimulatedMachine, bytes: Uint8Array): void {
     if (from === this.#owner || bytes[0] !== MEMBERSHIP_KIND) return;
     this.overheard += 1;

@@ -2,7 +2,7 @@ import { decodeNodeState, type NodeProtocolEffect } from "@cluster-os/formation"
 import type { FaultInjector } from "./fault-injector.ts";
 import type { Fleet } from "./fleet.ts";
 import { InvariantViolation, type ClusterInvariants, type Clusters } from "./invariants.ts";
-import type { Carried, SimulatedNetwork } from "./network.ts";
+import type { Packet, SimulatedNetwork } from "./network.ts";
 import type { Revocations } from "./revocations.ts";
 import type { SimulatedApp } from "./simulated-app.ts";
 import type { SimulatedKubernetes } from "./simulated-kubernetes.ts";
@@ -25,7 +25,10 @@ export interface EffectHost {
   readonly note: (machine: SimulatedMachine, what: string) => void;
 }
 
-/** Carries out what machines say, shows it to whoever watches, and springs the ambushes that wait for it. */
+/**
+ * Executes the nodes' effects, reports them to the invariant checkers, and triggers the faults that wait for
+ * them.
+ */
 export class EffectRunner {
   readonly #host: EffectHost;
 
@@ -59,7 +62,7 @@ export class EffectRunner {
       case "ring-key":
         return this.#host.revocations.noteRing(machine, effect.ringKey);
       case "message":
-        return app.hear(machine, effect.topic, effect.body);
+        return app.receive(machine, effect.topic, effect.body);
       case "misconduct":
         throw new InvariantViolation(
           `${machine.number} takes ${this.#host.fleet.find(effect.nodeId).number} for a liar, by its ${effect.what}, and nobody lies`,
@@ -71,7 +74,7 @@ export class EffectRunner {
     }
   }
 
-  /** The machine's Kubernetes is a voter of what was begun under `epoch`. */
+  /** Notifies the node that it has become a voter of the control plane of bootstrap epoch `epoch`. */
   joined(number: number, epoch: number): void {
     const { fleet, runner, note } = this.#host;
     const machine = fleet.get(number);
@@ -89,16 +92,16 @@ export class EffectRunner {
         if (machine.isUp && machine.starts === starts) machine.disk = state;
       });
     }
-    // Afterwards ballots on genesis mean nothing, and states grow.
+    // After admission, genesis ballots no longer matter and the state grows.
     if (machine.clusterId === undefined) this.#noteBallot(machine, state);
   }
 
   #noteBallot(machine: SimulatedMachine, state: Uint8Array): void {
     const { faults, clusters } = this.#host;
     const { genesisBallot, bootCounter } = decodeNodeState(state);
-    clusters.noteLife(machine.nodeId, bootCounter);
-    if (genesisBallot.accepted) faults.spring("accepted", machine.number);
-    else if (genesisBallot.promised?.proposer === machine.nodeId) faults.spring("proposing", machine.number);
+    clusters.noteBootCounter(machine.nodeId, bootCounter);
+    if (genesisBallot.accepted) faults.trigger("accepted", machine.number);
+    else if (genesisBallot.promised?.proposer === machine.nodeId) faults.trigger("proposing", machine.number);
   }
 
   #become(
@@ -112,19 +115,19 @@ export class EffectRunner {
         machine.clusterId = effect.clusterId;
         machine.homeId = effect.clusterId;
         clusters.noteMember(machine.nodeId, effect.clusterId, effect.index);
-        return faults.spring("decided", machine.number);
+        return faults.trigger("decided", machine.number);
       case "epoch":
         note(machine, `is told: epoch ${effect.epoch} by ${fleet.find(effect.initialiser).number}`);
         this.#clusterOf(machine).noteEpoch(effect.epoch, effect.initialiser);
-        if (effect.epoch > 0) faults.spring("superseded", machine.number);
-        else if (effect.initialiser === machine.nodeId) faults.spring("appointed", machine.number);
+        if (effect.epoch > 0) faults.trigger("superseded", machine.number);
+        else if (effect.initialiser === machine.nodeId) faults.trigger("appointed", machine.number);
         return kubernetes.follow(machine.number, effect.epoch, effect.initialiser);
       case "established": {
         const { epoch, servers } = effect.established;
         note(machine, `knows: epoch ${epoch} is established`);
         machine.isEstablished = true;
         this.#clusterOf(machine).noteEstablished(effect.established);
-        faults.spring("established", machine.number);
+        faults.trigger("established", machine.number);
         if (servers.includes(machine.nodeId)) kubernetes.follow(machine.number, epoch, undefined);
         return;
       }
@@ -137,10 +140,10 @@ export class EffectRunner {
     return this.#host.clusters.of(clusterId);
   }
 
-  #send(from: SimulatedMachine, to: SimulatedMachine, message: Carried): void {
+  #send(from: SimulatedMachine, to: SimulatedMachine, message: Packet): void {
     const { network, timeline, runner } = this.#host;
     const { bytes, byStream } = message;
-    network.carry(from.number, to.number, message, (delayMs) =>
+    network.transmit(from.number, to.number, message, (delayMs) =>
       timeline.after(delayMs, () =>
         runner.step(to, { kind: "datagram", from: from.address, bytes, byStream }),
       ),

@@ -12,23 +12,26 @@ export interface EndingHost {
   readonly revoked: ReadonlySet<NodeId>;
 }
 
-/** Why all is not well yet, for the machines that are there for good; undefined when it is. */
-export function whatIsMissing(host: EndingHost): string | undefined {
+/**
+ * Returns why the cluster is not yet complete, or undefined if it is. Permanently failed and revoked nodes
+ * are ignored.
+ */
+export function findIncomplete(host: EndingHost): string | undefined {
   const machines = remaining(host);
   for (const { number, protocol } of machines) {
     if (!protocol) return `${number} is down`;
     if (protocol.roster === undefined) return `${number} is no member: ${protocol.status.stage}`;
   }
   if (host.focus === "genesis") return undefined;
-  const disagreement = whoDisagrees(host);
+  const disagreement = findDisagreement(host);
   if (disagreement !== undefined) return disagreement;
   for (const machine of machines)
     if (!machine.isEstablished) return `${machine.number} knows of no established epoch`;
   return undefined;
 }
 
-/** Who does not hold all others alive, of the members of its cluster, or holds someone alive that is gone. */
-export function whoDisagrees(host: EndingHost): string | undefined {
+/** Describes a member that does not see all its peers as alive, or that sees a removed node as alive. */
+export function findDisagreement(host: EndingHost): string | undefined {
   const machines = remaining(host).filter(({ clusterId }) => clusterId !== undefined);
   const sizes = new Map<string, number>();
   for (const { clusterId = "" } of machines) sizes.set(clusterId, (sizes.get(clusterId) ?? 0) + 1);
@@ -45,7 +48,10 @@ export function whoDisagrees(host: EndingHost): string | undefined {
   return `${wrong.number} does not see ${unseen?.number ?? "all"} alive`;
 }
 
-/** Of a machine that is revoked nothing is told when it disappears: then the protocol itself is asked. */
+/**
+ * No event is emitted when a revoked node disappears, so after a revocation this queries the protocol
+ * directly.
+ */
 function aliveOn(machine: SimulatedMachine, { views, revoked }: EndingHost): ReadonlySet<NodeId> {
   return revoked.size === 0 ? views.alive(machine) : membersAlive(machine);
 }
@@ -57,8 +63,8 @@ function membersAlive({ nodeId: self, protocol }: SimulatedMachine): ReadonlySet
   );
 }
 
-/** A member that was revoked, and that everybody had the time to put out. */
-export function whoIsStillIn(
+/** Describes a revoked node that is still a member somewhere after its deadline. */
+export function findRevokedMember(
   { fleet, revoked }: EndingHost,
   isOut: (nodeId: NodeId) => boolean,
 ): string | undefined {
@@ -72,31 +78,33 @@ export function whoIsStillIn(
   return undefined;
 }
 
-/** Whether the incremental views are what the protocols say themselves: the whole is compared once, at the end. */
-export function whoContradicts({ fleet, views, revoked }: EndingHost): string | undefined {
+/** Checks that the views built from events match the protocols' own member lists. Runs once, at the end. */
+export function findViewMismatch({ fleet, views, revoked }: EndingHost): string | undefined {
   if (revoked.size > 0) return undefined;
-  const liar = fleet.all.find(
+  const mismatched = fleet.all.find(
     (machine) => machine.isUp && membersAlive(machine).size !== views.alive(machine).size,
   );
-  return liar && `${liar.number} has other members alive than it told of`;
+  return mismatched && `${mismatched.number} has other members alive than it told of`;
 }
 
-/** All but those that are lost or revoked. */
+/** Returns the nodes that are neither permanently failed nor revoked. */
 function remaining({ fleet, revoked }: EndingHost): readonly SimulatedMachine[] {
   return fleet.all.filter(({ isLost, nodeId }) => !isLost && !revoked.has(nodeId));
 }
 
 /**
- * How long it may take until all is well once nothing is wrong, in milliseconds: a machine that sees no other waits a minute before it
- * founds a cluster alone, and as long again may pass until Kubernetes is there: 10 s until a lost initialiser is given up, 15 s for
- * the next one to begin, twice 8 s for others to join it, and 15 s between two applications of who comes last.
+ * How long the cluster may take to become complete after the last fault. A node that sees no peers waits a
+ * minute before it bootstraps alone. Kubernetes may need another minute: 10 s to give up on a failed
+ * initializer, 15 s for the next one to initialize, twice 8 s for the others to join it, and 15 s between two
+ * join requests of the last node.
  */
-export const WELL_WITHIN_MS: Instant = 120_000;
+export const HEALTHY_WITHIN_MS: Instant = 120_000;
 
 /**
- * How long it may take until all of so many know that one is dead, in milliseconds: until somebody asks it, which is after a
- * second on average, until the suspicion ends, at most four times 2.5 s by log10 of their number, and until all are told. So long after
- * a fault, too, may a machine still be held failed because of it: by who asked it then and waits eight times as long as usual.
+ * Returns how long all nodes may take to detect a failure. A probe reaches the node after a second on
+ * average, the suspicion lasts at most 4 × 2.5 s × log10(nodes), and then gossip must spread. A node may also
+ * be declared failed this long after a fault, by a peer that probed it then and waits eight times as long as
+ * usual.
  */
 export function deathKnownWithinMs(machines: number): number {
   return 10_000 + 10_000 * Math.max(1, Math.log10(machines));

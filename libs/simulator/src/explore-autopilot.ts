@@ -1,11 +1,12 @@
 /**
- * Runs many histories of a control plane under autopilot against a model of etcd:
+ * Simulates many runs of autopilot against a model of etcd:
  *
  *     npx nx run simulator:explore-autopilot -- --seeds 10000 [--from 1] [--minutes 30]
- *     npx nx run simulator:explore-autopilot -- --seed 17           that one again, with every change of members
+ *     npx nx run simulator:explore-autopilot -- --seed 17    replays one run with its membership changes
  *
- * Each has so many minutes of bad luck and as many of peace. Prints how many acts there were, and the seed of each history in
- * which an act cost the majority or peace did not mend what was broken. Ends with 1 then.
+ * Each run has `--minutes` of faults and the same time to recover. Prints the number of actions, and the seed
+ * of each run in which an action cost the quorum or the cluster did not recover. Exits with 1 if any run
+ * failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
 import { runHistory } from "./control-plane/history.ts";

@@ -1,10 +1,12 @@
 /**
- * Runs many histories of a service that may run on one machine at a time, by a Lease or by the promise of a majority:
+ * Simulates many runs of a service that may run on only one node at a time, fenced by a Lease or by a quorum
+ * of replicas:
  *
  *     npx nx run simulator:explore-fencing -- --seeds 10000 [--from 1] [--seconds 60]
- *     npx nx run simulator:explore-fencing -- --seed 17           that one again, with what happened
+ *     npx nx run simulator:explore-fencing -- --seed 17    replays one run with its trace
  *
- * Prints the seed of each history in which it ran twice, or did not outlive the API's absence. Ends with 1 then.
+ * Prints the seed of each run in which the service ran twice or did not survive an API outage. Exits with 1
+ * if any run failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
 import { runFencingHistory } from "./fencing/history.ts";

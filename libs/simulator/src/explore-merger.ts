@@ -1,6 +1,10 @@
 /**
- * Runs many histories of two clusters that meet: `npx nx run simulator:explore-merger -- --seeds 200 [--from 1]`. Every other one is
- * disturbed by crashes, splits and users. Ends with 1 after a history that went wrong; its message has the seed and the last events.
+ * Simulates many runs of two clusters that meet:
+ *
+ *     npx nx run simulator:explore-merger -- --seeds 200 [--from 1]
+ *
+ * Every second run adds crashes, partitions and user activity. Prints the seed and last events of each failed
+ * run, and exits with 1 if there is one.
  */
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
@@ -13,7 +17,7 @@ const [count, first] = [Number(values.seeds), Number(values.from)];
 const reports: MergerHistoryReport[] = [];
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
-  // Each bit of the seed is a choice, so that any range has all of them.
+  // Each bit of the seed selects one option, so that a range of seeds covers all combinations.
   const chosen = (bit: number): boolean => (seed & (1 << bit)) !== 0;
   const sides = [chosen(3) ? 3 : 2, chosen(4) ? 3 : 2] as const;
   try {

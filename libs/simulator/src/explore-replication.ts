@@ -1,11 +1,11 @@
 /**
- * Runs many histories of a directory that is kept on several machines:
+ * Simulates many runs of a replicated directory:
  *
  *     npx nx run simulator:explore-replication -- --seeds 10000 [--from 1] [--seconds 40]
- *     npx nx run simulator:explore-replication -- --seed 17           that one again, with what happened
+ *     npx nx run simulator:explore-replication -- --seed 17    replays one run with its trace
  *
- * Prints the seed of each history in which something acknowledged was lost, a directory was a mixture, an epoch went back, or
- * machines did not come together again. Ends with 1 then.
+ * Prints the seed of each run in which acknowledged data was lost, a directory mixed two snapshots, an epoch
+ * decreased, or the replicas did not converge. Exits with 1 if any run failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
 import { runReplicationHistory } from "./replication/history.ts";

@@ -1,6 +1,10 @@
 /**
- * Runs many histories of rotations: `npx nx run simulator:rotate -- --seeds 200 --nodes 8 --loss 0.05`. Prints beside them the
- * suspicions in the same histories without a rotation. Ends with 1 after a history that went wrong.
+ * Simulates many runs of ring key rotation:
+ *
+ *     npx nx run simulator:rotate -- --seeds 200 --nodes 8 --loss 0.05
+ *
+ * For comparison, also prints the number of suspicions in the same runs without rotation. Exits with 1 if any
+ * run failed.
  */
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";

@@ -1,12 +1,12 @@
 /**
- * Runs many histories and says how fast:
+ * Simulates many runs of formation and membership, and reports their timing:
  *
- *     npx nx run simulator:explore -- --seeds 1000 --nodes 50 [--from 1] [--focus all|genesis|epochs] [--jobs 2]
- *       [--within 60]                                              begins no history after so many seconds
- *     npx nx run simulator:explore -- --seed 17 --nodes 50         that one again, with its last events
+ *     npx nx run simulator:explore -- --seeds 1000 --nodes 50 [--from 1] [--focus all|genesis|epochs]
+ *       [--jobs 2] [--within 60]
+ *     npx nx run simulator:explore -- --seed 17 --nodes 50    replays one run
  *
- * For a history that went wrong: why, its last events, and the seed and commit that replay it exactly. Ends with 1 then.
- * Each job is a thread that runs every so-manieth seed.
+ * Each job is a thread with its own share of the seeds. No run starts after `--within` seconds. For a failed
+ * run, prints the cause, the last events, and the seed and commit that reproduce it, and exits with 1.
  */
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
@@ -21,26 +21,26 @@ interface Share {
   readonly seeds: readonly number[];
   readonly machines: number;
   readonly focus: Focus;
-  /** Begins none later, in milliseconds from its start. */
+  /** No run starts later than this after the job's start. */
   readonly withinMs: number;
 }
 
 type Report =
   { readonly seed: number; readonly outcome: Outcome } | { readonly seed: number; readonly failure: string };
 
-/** Messages are short-lived: with room for many of them they are cleared away seldom. */
-const ROOM = { maxYoungGenerationSizeMb: 128 };
-/** A long run says how far it is, after each so many histories. */
-const TOLD_EVERY = 50;
+/** Messages are short-lived, so a large young generation makes garbage collection rare. */
+const WORKER_LIMITS = { maxYoungGenerationSizeMb: 128 };
+/** Progress is printed after this many runs. */
+const PROGRESS_EVERY = 50;
 const FOCUSES: readonly Focus[] = ["all", "genesis", "epochs"];
 
 if (isMainThread) await explore();
 else work(workerData as Share);
 
 function work({ seeds, machines, focus, withinMs }: Share): void {
-  const begun = performance.now();
+  const startedAt = performance.now();
   for (const seed of seeds) {
-    if (performance.now() - begun > withinMs) return;
+    if (performance.now() - startedAt > withinMs) return;
     parentPort?.postMessage(runOne(seed, machines, focus));
   }
 }
@@ -74,12 +74,12 @@ async function explore(): Promise<void> {
   const focus = FOCUSES.find((name) => name === values.focus);
   if (!focus) throw new RangeError(`--focus is one of ${FOCUSES.join(", ")}`);
 
-  const begun = performance.now();
+  const startedAt = performance.now();
   const reports: Report[] = [];
   const take = (report: Report): void => {
     reports.push(report);
-    if ("failure" in report) tellFailure(report, machines, focus);
-    if (reports.length % TOLD_EVERY === 0 && reports.length < count)
+    if ("failure" in report) printFailure(report, machines, focus);
+    if (reports.length % PROGRESS_EVERY === 0 && reports.length < count)
       console.error(
         `${reports.length} of ${count}, ${reports.filter((one) => "failure" in one).length} failed`,
       );
@@ -88,20 +88,20 @@ async function explore(): Promise<void> {
   const shares = Array.from({ length: jobs }, (_, job) => seeds.filter((_, at) => at % jobs === job));
   await Promise.all(shares.map((share) => runShare({ seeds: share, machines, focus, withinMs }, take)));
   if (reports.length < count) console.log(`the time was up after ${reports.length} of ${count} seeds`);
-  console.log(summary(reports, machines, jobs, (performance.now() - begun) / 1_000));
+  console.log(summary(reports, machines, jobs, (performance.now() - startedAt) / 1_000));
   process.exitCode = reports.length > 0 && reports.every((report) => "outcome" in report) ? 0 : 1;
 }
 
 function runShare(share: Share, take: (report: Report) => void): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker = new Worker(new URL(import.meta.url), { workerData: share, resourceLimits: ROOM });
+    const worker = new Worker(new URL(import.meta.url), { workerData: share, resourceLimits: WORKER_LIMITS });
     worker.on("message", take);
     worker.on("error", reject);
     worker.on("exit", (code) => (code === 0 ? resolve() : reject(new Error(`a job ended with ${code}`))));
   });
 }
 
-function tellFailure({ seed, failure }: { seed: number; failure: string }, machines: number, focus: Focus) {
+function printFailure({ seed, failure }: { seed: number; failure: string }, machines: number, focus: Focus) {
   console.error(failure);
   console.error(
     `replay: npx nx run simulator:explore -- --seed ${seed} --nodes ${machines} --focus ${focus}   (commit ${commit()})\n`,
@@ -120,7 +120,7 @@ function summary(reports: readonly Report[], machines: number, jobs: number, sec
   ];
   return [
     `${reports.length} histories of ${machines} machines in ${seconds.toFixed(1)} s by ${jobs} jobs: ` +
-      `${(reports.length / seconds).toFixed(2)} histories/s, ${processorSeconds(reports.length)} s of a processor's time for each`,
+      `${(reports.length / seconds).toFixed(2)} histories/s, ${cpuSeconds(reports.length)} s of a processor's time for each`,
     `virtual seconds: median ${quantile(durations, 0.5)}; members agreed after the last fault: ` +
       `median ${quantile(convergences, 0.5)}, 99 % ${quantile(convergences, 0.99)}, longest ${quantile(convergences, 1)}`,
     `all was well: median ${quantile(recoveries, 0.5)}, 99 % ${quantile(recoveries, 0.99)}, longest ${quantile(recoveries, 1)}`,
@@ -130,10 +130,10 @@ function summary(reports: readonly Report[], machines: number, jobs: number, sec
   ].join("\n");
 }
 
-/** Which other work on the same machine does not change much. */
-function processorSeconds(histories: number): string {
+/** Returns the CPU time per run, which depends little on the host's other load. */
+function cpuSeconds(runs: number): string {
   const { user, system } = process.cpuUsage();
-  return ((user + system) / 1_000_000 / histories).toFixed(2);
+  return ((user + system) / 1_000_000 / runs).toFixed(2);
 }
 
 function quantile(values: number[], share: number): string {

@@ -1,90 +1,92 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
-import type { Ambush, Fault, FaultPlan, Moment } from "./faults.ts";
+import type { TriggeredFault, Fault, FaultPlan, TriggerPoint } from "./faults.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MachineRunner } from "./simulated-machine.ts";
 import type { SimulatedNetwork } from "./network.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** What faults act on. */
+/** The parts of the simulation that faults affect. */
 export interface FaultHost {
   readonly network: SimulatedNetwork;
   readonly timeline: Timeline;
   readonly fleet: Fleet;
   readonly runner: MachineRunner;
   readonly isRevoked: (nodeId: NodeId) => boolean;
-  /** Nothing is expected to be well before `end`. */
+  /** Declares that the cluster need not be healthy before `end`. */
   readonly disturbUntil: (end: Instant) => void;
   readonly note: (what: string, machine?: number) => void;
 }
 
-/** Carries out a fault plan: what is to happen at a time, and what at a moment. */
+/** Executes a fault plan, which has both timed faults and faults triggered by protocol events. */
 export class FaultInjector {
   readonly #host: FaultHost;
   readonly #plan: FaultPlan;
-  readonly #ambushes: Map<Moment, Ambush>;
-  /** The machines that came to a moment. */
-  readonly #arrived = new Map<Moment, Set<number>>();
+  readonly #triggeredFaults: Map<TriggerPoint, TriggeredFault>;
+  /** The nodes that have reached each trigger point. */
+  readonly #arrived = new Map<TriggerPoint, Set<number>>();
   #disturbedUntil: Instant = -Infinity;
 
   constructor(plan: FaultPlan, host: FaultHost) {
     this.#host = host;
     this.#plan = plan;
-    this.#ambushes = new Map(plan.ambushes.map((ambush) => [ambush.moment, ambush]));
+    this.#triggeredFaults = new Map(plan.triggeredFaults.map((triggered) => [triggered.point, triggered]));
   }
 
   begin(): void {
     for (const fault of this.#plan.faults) {
       this.#host.disturbUntil(fault.at + fault.ms);
-      this.#host.timeline.at(fault.at, () => this.#begin(fault));
+      this.#host.timeline.at(fault.at, () => this.#startFault(fault));
     }
   }
 
-  /** When the last of the faults that have begun is put right. */
+  /** When the last fault that has started ends. */
   get disturbedUntil(): Instant {
     return this.#disturbedUntil;
   }
 
-  /** Something goes wrong now. */
-  strike(fault: Fault): void {
-    this.#begin(fault);
+  /** Injects a fault now. */
+  inject(fault: Fault): void {
+    this.#startFault(fault);
   }
 
-  /** A machine came to a moment that an ambush may wait for. */
-  spring(moment: Moment, machine: number): void {
-    const ambush = this.#ambushes.get(moment);
-    const arrived = this.#arrived.get(moment) ?? new Set<number>();
-    this.#arrived.set(moment, arrived.add(machine));
-    if (!ambush || arrived.size <= ambush.skip) return;
-    this.#ambushes.delete(moment);
-    const at = this.#host.timeline.now + ambush.afterMs;
-    this.#host.disturbUntil(at + ambush.ms);
-    // Within the very step that knows, so that nobody is told; or some time after it.
-    if (ambush.afterMs === 0) this.#attack(ambush, machine);
-    else this.#host.timeline.at(at, () => this.#attack(ambush, machine));
+  /** Records that a node has reached a trigger point, and injects the fault that waits for it. */
+  trigger(point: TriggerPoint, machine: number): void {
+    const triggered = this.#triggeredFaults.get(point);
+    const arrived = this.#arrived.get(point) ?? new Set<number>();
+    this.#arrived.set(point, arrived.add(machine));
+    if (!triggered || arrived.size <= triggered.skip) return;
+    this.#triggeredFaults.delete(point);
+    const at = this.#host.timeline.now + triggered.afterMs;
+    this.#host.disturbUntil(at + triggered.ms);
+    // Without a delay, the fault hits within the same step, before the node can notify any other.
+    if (triggered.afterMs === 0) this.#attack(triggered, machine);
+    else this.#host.timeline.at(at, () => this.#attack(triggered, machine));
   }
 
-  #attack({ kind, ms, afterMs, isForever, pick }: Ambush, machine: number): void {
+  #attack({ kind, ms, afterMs, isPermanent, pick }: TriggeredFault, machine: number): void {
     const at = this.#host.timeline.now;
     const others = this.#host.fleet.numbers.filter((other) => other !== machine);
     switch (kind) {
       case "isolate":
-        return this.#begin({ kind: "partition", at, ms, side: [machine], isOneWay: false });
+        return this.#startFault({ kind: "partition", at, ms, side: [machine], isOneWay: false });
       case "mute":
-        return this.#begin({ kind: "mute", at, ms, machine });
+        return this.#startFault({ kind: "mute", at, ms, machine });
       case "sever": {
         const other = others[Math.floor(pick * others.length)];
-        return other === undefined ? undefined : this.#begin({ kind, at, ms, machines: [machine, other] });
+        return other === undefined
+          ? undefined
+          : this.#startFault({ kind, at, ms, machines: [machine, other] });
       }
       case "crash":
-        if (isForever) this.#loseForever(machine);
-        return this.#begin({ kind: "crash", at, ms, machine, isMidStep: afterMs === 0 });
+        if (isPermanent) this.#failPermanently(machine);
+        return this.#startFault({ kind: "crash", at, ms, machine, isMidStep: afterMs === 0 });
       default:
         kind satisfies never;
     }
   }
 
-  #begin(fault: Fault): void {
+  #startFault(fault: Fault): void {
     const { fleet, runner, network, timeline, note, disturbUntil } = this.#host;
     const end = timeline.now + fault.ms;
     const numbers = fleet.numbers;
@@ -132,16 +134,16 @@ export class FaultInjector {
     }
   }
 
-  #loseForever(number: number): void {
+  #failPermanently(number: number): void {
     const machine = this.#host.fleet.get(number);
-    // One server of two, or the only one, is no loss that others could make up for.
+    // A cluster with fewer than three servers cannot recover from losing one.
     const servers = machine.protocol?.genesis?.payload.servers ?? [];
     if (servers.filter((nodeId) => !this.#host.isRevoked(nodeId)).length < 3) return;
     machine.isLost = true;
     this.#host.note("is lost for good", number);
   }
 
-  /** One way: what the side sends is lost; it hears the others. */
+  /** In a one-way partition, `side` still receives packets, but those that it sends are dropped. */
   #partition(side: readonly number[], end: Instant, isOneWay: boolean): void {
     const others = this.#host.fleet.numbers.filter((number) => !side.includes(number));
     const across = side.flatMap((one) => others.map((other) => [one, other] as const));
@@ -156,7 +158,7 @@ export class FaultInjector {
     for (const [from, to] of links) network.cut(from, to);
     timeline.at(end, () => {
       note(`end of ${what}`);
-      for (const [from, to] of links) network.mend(from, to);
+      for (const [from, to] of links) network.restore(from, to);
     });
   }
 }

@@ -1,7 +1,7 @@
 import { randomInteger, seededRng, shuffled, type Instant, type Rng } from "@cluster-os/std";
 import type { Conditions } from "./network.ts";
 
-/** Something that goes wrong at a time, and is put right after `ms`. Machines go by number. */
+/** A fault that starts at `at` and ends after `ms`. Nodes are identified by number. */
 export type Fault =
   | {
       readonly kind: "crash";
@@ -15,12 +15,12 @@ export type Fault =
       readonly at: Instant;
       readonly ms: number;
       readonly side: readonly number[];
-      /** The side is not heard, but hears the others. */
+      /** The side receives packets, but those that it sends are dropped. */
       readonly isOneWay: boolean;
     }
-  /** The process does not run, and then goes on: a machine that swaps, a virtual machine that is moved. */
+  /** The process pauses and then resumes, as when a host swaps or a VM is migrated. */
   | { readonly kind: "freeze"; readonly at: Instant; readonly ms: number; readonly machine: number }
-  /** The wall clock is set, for good. */
+  /** The wall clock jumps permanently. */
   | {
       readonly kind: "clock";
       readonly at: Instant;
@@ -28,11 +28,11 @@ export type Fault =
       readonly machine: number;
       readonly byMs: number;
     }
-  /** What it sends is lost; it hears all. */
+  /** Drops the node's outgoing packets. */
   | { readonly kind: "mute"; readonly at: Instant; readonly ms: number; readonly machine: number }
-  /** It hears nothing; what it sends arrives. */
+  /** Drops the node's incoming packets. */
   | { readonly kind: "deafen"; readonly at: Instant; readonly ms: number; readonly machine: number }
-  /** Two machines do not hear each other; everyone else hears both. */
+  /** Drops the packets between two nodes. All others still reach both. */
   | {
       readonly kind: "sever";
       readonly at: Instant;
@@ -41,73 +41,76 @@ export type Fault =
     }
   | { readonly kind: "storm"; readonly at: Instant; readonly ms: number; readonly conditions: Conditions };
 
-/** The moments at which a fault hurts most. */
-export type Moment =
-  /** A machine begins a ballot on genesis, and nobody heard of it yet. */
+/** Trigger points: the protocol events at which a fault does the most damage. */
+export type TriggerPoint =
+  /** A node has started a genesis ballot, and no other node has received it yet. */
   | "proposing"
-  /** A machine accepted a genesis value. */
+  /** A node has accepted a genesis value. */
   | "accepted"
-  /** A machine knows first that genesis is decided, and has not said so yet. */
+  /** A node has learned that genesis is decided, and has not announced it yet. */
   | "decided"
-  /** A machine was told to begin Kubernetes in epoch 0. */
+  /** A node has been chosen to initialize Kubernetes in bootstrap epoch 0. */
   | "appointed"
-  /** A machine knows first that an epoch follows the first one, and has not said so yet. */
+  /** A node has learned of a bootstrap epoch after the first, and has not announced it yet. */
   | "superseded"
-  /** A machine knows first that an epoch is established, and has not said so yet. */
+  /** A node has learned that a bootstrap epoch is established, and has not announced it yet. */
   | "established";
 
-/** A fault of the machine that a moment is about, some time after it. Once in a history. */
-export interface Ambush {
-  readonly moment: Moment;
-  /** How many machines come to that moment before it; 0 is the first. */
+/** A fault that hits a node `afterMs` after it reaches a trigger point. It fires once per run. */
+export interface TriggeredFault {
+  readonly point: TriggerPoint;
+  /** How many nodes pass the trigger point unharmed first. */
   readonly skip: number;
-  /** "sever": it and one other machine, by `pick`, do not hear each other. */
+  /** "sever" disconnects the node from one other node, chosen by `pick`. */
   readonly kind: "crash" | "isolate" | "mute" | "sever";
-  /** A number in [0, 1) that picks the other machine. */
+  /** A number in [0, 1) that selects the other node. */
   readonly pick: number;
   readonly afterMs: number;
   readonly ms: number;
-  /** It never comes back. */
-  readonly isForever: boolean;
+  /** The node never restarts. */
+  readonly isPermanent: boolean;
 }
 
 export interface FaultPlan {
-  /** How many machines each was told to wait for; undefined if none was. */
+  /** The `expect` setting of all nodes, if any. */
   readonly expect: number | undefined;
   readonly bootAt: readonly Instant[];
   readonly conditions: Conditions;
   readonly faults: readonly Fault[];
-  readonly ambushes: readonly Ambush[];
+  readonly triggeredFaults: readonly TriggeredFault[];
 }
 
-/** What a history is like besides its faults. */
+/** The parameters of a run other than its faults. */
 export interface Setting {
-  /** The network carries no multicast, ever: machines know some others by address. */
+  /** The network never delivers multicast, so nodes are configured with seed addresses. */
   readonly isFiltered: boolean;
-  /** When a member is revoked, as soon as there is somebody to do it, whatever else goes wrong then; Infinity if none is. */
+  /**
+   * The earliest time at which a member is revoked, even during faults. The revocation waits until a server
+   * can commit it. Infinity means never.
+   */
   readonly revokeAt: Instant;
-  /** Whether all lose their power once all is well. */
+  /** Whether all nodes lose power once the cluster is healthy. */
   readonly hasBlackout: boolean;
 }
 
-/** What a history is mostly about: everything, or many faults around genesis or around the first epochs. */
+/** Where the faults are concentrated: nowhere, around genesis, or around the first bootstrap epochs. */
 export type Focus = "all" | "genesis" | "epochs";
 
 interface Style {
   readonly bootSpreadMs: number;
-  /** Longest delay and highest loss of the whole history. */
+  /** The run's maximum delay and packet loss. */
   readonly slowestMs: number;
   readonly loss: number;
-  /** Probability that nothing goes wrong, but for a loss now and then. */
+  /** The probability of a run without faults other than occasional packet loss. */
   readonly calm: number;
   readonly mostFaults: number;
   readonly faultsFromMs: number;
   readonly faultsUntilMs: number;
   readonly longestFaultMs: number;
-  readonly ambushes: Readonly<Record<Moment, number>>;
+  readonly triggeredFaults: Readonly<Record<TriggerPoint, number>>;
 }
 
-/** What goes wrong in the history of one seed. */
+/** Plans the faults of one run. */
 export function planFaults(rng: Rng, machines: number, focus: Focus): FaultPlan {
   const style = styleOf(rng, focus);
   const faults = rng.fraction() < style.calm ? 0 : randomInteger(rng, style.mostFaults + 1);
@@ -120,12 +123,12 @@ export function planFaults(rng: Rng, machines: number, focus: Focus): FaultPlan 
       delayMs: [0.5, style.slowestMs],
     },
     faults: Array.from({ length: faults }, () => planFault(rng, numbers, style)),
-    ambushes: faults === 0 && style.calm > 0 ? [] : planAmbushes(rng, machines, style),
+    triggeredFaults: faults === 0 && style.calm > 0 ? [] : planTriggeredFaults(rng, machines, style),
     expect: expectation(rng, machines, focus),
   };
 }
 
-/** The setting of one seed. It has chance of its own, so that the faults of each seed stay what they are. */
+/** Plans the setting of one run. It uses its own generator, so that it does not change the seed's faults. */
 export function planSetting(seed: number, focus: Focus): Setting {
   const rng = seededRng(-seed);
   const isRevoked = rng.fraction() < 0.3;
@@ -137,7 +140,7 @@ export function planSetting(seed: number, focus: Focus): Setting {
 
 function expectation(rng: Rng, machines: number, focus: Focus): number | undefined {
   if (focus === "all" && rng.fraction() < 0.1) return undefined;
-  // One machine more than an even number expected cannot found a second cluster, whatever happens: see formation.
+  // If `expect` is even, one extra node can never bootstrap a second cluster. See libs/formation.
   const hasSurplus = machines > 1 && machines % 2 === 1 && rng.fraction() < 0.3;
   return machines - (hasSurplus ? 1 : 0);
 }
@@ -155,7 +158,7 @@ function styleOf(rng: Rng, focus: Focus): Style {
         faultsFromMs: 0,
         faultsUntilMs: 60_000,
         longestFaultMs: 30_000,
-        ambushes: {
+        triggeredFaults: {
           proposing: 0.2,
           accepted: 0.4,
           decided: 0.4,
@@ -174,7 +177,7 @@ function styleOf(rng: Rng, focus: Focus): Style {
         faultsFromMs: 0,
         faultsUntilMs: 8_000,
         longestFaultMs: 5_000,
-        ambushes: {
+        triggeredFaults: {
           proposing: 0.6,
           accepted: 0.5,
           decided: 0.8,
@@ -193,7 +196,7 @@ function styleOf(rng: Rng, focus: Focus): Style {
         faultsFromMs: 5_000,
         faultsUntilMs: 45_000,
         longestFaultMs: 30_000,
-        ambushes: {
+        triggeredFaults: {
           proposing: 0,
           accepted: 0,
           decided: 0,
@@ -207,7 +210,7 @@ function styleOf(rng: Rng, focus: Focus): Style {
   }
 }
 
-/** A day. */
+/** One day. */
 const LONGEST_CLOCK_STEP_MS = 86_400_000;
 
 function planFault(rng: Rng, numbers: readonly number[], style: Style): Fault {
@@ -234,14 +237,14 @@ function planFault(rng: Rng, numbers: readonly number[], style: Style): Fault {
   };
 }
 
-function planAmbushes(rng: Rng, machines: number, style: Style): Ambush[] {
+function planTriggeredFaults(rng: Rng, machines: number, style: Style): TriggeredFault[] {
   const between = (least: number, most: number): number => least + (most - least) * rng.fraction();
-  const now = { skip: 0, afterMs: 0, isForever: false, pick: rng.fraction() };
-  const makers: Readonly<Record<Moment, () => Ambush>> = {
-    proposing: () => ({ ...now, moment: "proposing", kind: "sever", ms: between(1_000, 5_000) }),
+  const now = { skip: 0, afterMs: 0, isPermanent: false, pick: rng.fraction() };
+  const makers: Readonly<Record<TriggerPoint, () => TriggeredFault>> = {
+    proposing: () => ({ ...now, point: "proposing", kind: "sever", ms: between(1_000, 5_000) }),
     accepted: () => ({
       ...now,
-      moment: "accepted",
+      point: "accepted",
       skip: randomInteger(rng, Math.min(3, machines)),
       kind: "crash",
       afterMs: between(0, 20),
@@ -249,35 +252,35 @@ function planAmbushes(rng: Rng, machines: number, style: Style): Ambush[] {
     }),
     decided: () =>
       rng.fraction() < 0.5
-        ? { ...now, moment: "decided", kind: "isolate", ms: between(2_000, 40_000) }
-        : { ...now, moment: "decided", kind: "crash", ms: between(500, 20_000) },
+        ? { ...now, point: "decided", kind: "isolate", ms: between(2_000, 40_000) }
+        : { ...now, point: "decided", kind: "crash", ms: between(500, 20_000) },
     appointed: () =>
       rng.fraction() < 0.5
         ? {
             ...now,
-            moment: "appointed",
+            point: "appointed",
             kind: "mute",
             afterMs: between(0, 8_000),
             ms: between(20_000, 60_000),
           }
         : {
             ...now,
-            moment: "appointed",
+            point: "appointed",
             kind: "crash",
             afterMs: between(0, 25_000),
             ms: between(1_000, 60_000),
-            // One machine of three or more may be lost for good, once there is a cluster.
-            isForever: machines >= 3 && rng.fraction() < 0.5,
+            // With three or more nodes, one may fail permanently after the cluster has formed.
+            isPermanent: machines >= 3 && rng.fraction() < 0.5,
           },
     superseded: () => ({
       ...now,
-      moment: "superseded",
+      point: "superseded",
       kind: rng.fraction() < 0.5 ? "mute" : "isolate",
       ms: between(2_000, 30_000),
     }),
-    established: () => ({ ...now, moment: "established", kind: "isolate", ms: between(5_000, 60_000) }),
+    established: () => ({ ...now, point: "established", kind: "isolate", ms: between(5_000, 60_000) }),
   };
-  return Object.entries(style.ambushes)
+  return Object.entries(style.triggeredFaults)
     .filter(([, probability]) => rng.fraction() < probability)
-    .map(([moment]) => makers[moment as Moment]());
+    .map(([point]) => makers[point as TriggerPoint]());
 }

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import { invariant } from "@cluster-os/std";
 import type { SimulatedMachine } from "./simulated-machine.ts";
 
-/** All machines, by number, address and node ID. */
+/** All nodes, indexed by number, address and node ID. */
 export class Fleet {
   readonly #byNumber = new Map<number, SimulatedMachine>();
   readonly #byAddress = new Map<string, SimulatedMachine>();

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Member, MembershipConfig, MembershipEffect, MembershipInput } from "@cluster-os/membership";
 import { seededRng, type Instant, type Rng } from "@cluster-os/std";
 import { SimulatedNetwork, type Conditions } from "./network.ts";
-import { quickenCrypto } from "./quick-crypto.ts";
+import { installFastCrypto } from "./quick-crypto.ts";
 import { Runner, type RunnerHost } from "./runner.ts";
 import { addressOf, SimulatedMember } from "./simulated-member.ts";
 import { Timeline } from "./timeline.ts";
@@ -12,16 +12,18 @@ export interface GossipOptions {
   readonly members: number;
   readonly conditions: Conditions;
   readonly config?: Partial<MembershipConfig>;
-  /** All start within so many milliseconds. */
+  /** All members start within this time. */
   readonly startWithinMs: number;
-  /** Somebody's view of somebody else changed. */
+  /** Called when one member's view of another changes. */
   readonly onChange?: (observer: SimulatedMember, member: Member, now: Instant) => void;
 }
 
-/** Who is tried first by everyone. */
+/** The addresses that every member contacts first. */
 const SEEDS = [addressOf(1), addressOf(2), addressOf(3)];
 
-/** Machines with nothing but membership, in virtual time: to measure how soon and how rightly they know of each other. */
+/**
+ * Runs only the membership protocol in virtual time, to measure the speed and accuracy of failure detection.
+ */
 export class GossipWorld {
   readonly members: readonly SimulatedMember[];
   readonly timeline = new Timeline();
@@ -33,7 +35,7 @@ export class GossipWorld {
   readonly #byNodeId: ReadonlyMap<NodeId, SimulatedMember>;
 
   constructor(options: GossipOptions) {
-    quickenCrypto();
+    installFastCrypto();
     this.#options = options;
     const { seed, conditions, config = {}, startWithinMs } = options;
     this.rng = seededRng(seed);
@@ -56,7 +58,7 @@ export class GossipWorld {
       this.timeline.at(startWithinMs * this.rng.fraction(), () => this.#start(member));
   }
 
-  /** How many inputs all members had. */
+  /** The total number of inputs that the members have processed. */
   get steps(): number {
     return this.#runner.steps;
   }
@@ -65,13 +67,13 @@ export class GossipWorld {
     return this.#byNodeId.get(nodeId);
   }
 
-  /** Lets time pass until `end`, or until `isDone` holds; says when that was. */
+  /** Advances time until `end` or until `isDone` returns true, and returns the time reached. */
   run(end: Instant, isDone: () => boolean = () => false): Instant {
     while (!isDone() && this.timeline.nextAt <= end) this.timeline.advance();
     return this.timeline.now;
   }
 
-  /** It stops, and does not come back. */
+  /** Stops a member permanently. */
   kill(member: SimulatedMember): void {
     member.isLost = true;
     this.#runner.crash(member, 0, false);
@@ -94,7 +96,7 @@ export class GossipWorld {
     const to = this.#byAddress.get(effect.to);
     if (!to) return;
     const { bytes, byStream } = effect;
-    this.#network.carry(from.number, to.number, effect, (delayMs) =>
+    this.#network.transmit(from.number, to.number, effect, (delayMs) =>
       this.timeline.after(delayMs, () =>
         this.#runner.step(to, { kind: "datagram", from: from.address, bytes, byStream }),
       ),

@@ -1,4 +1,7 @@
-/** Whole clusters in one process: virtual time, a lossy network, crashes, one seed that replays it all. */
+/**
+ * Simulates whole clusters in one process, with virtual time, a lossy network and crashes. One seed
+ * reproduces a run.
+ */
 export { simulate } from "./simulation.ts";
 export * from "./options.ts";
 export type { Focus } from "./faults.ts";

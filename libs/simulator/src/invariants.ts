@@ -1,12 +1,15 @@
 import type { EstablishedPayload } from "@cluster-os/admission";
 import type { NodeId } from "@cluster-os/identity";
 
-/** A rule that must hold in every history, and did not. */
+/** A violation of a rule that must hold in every run. */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
 }
 
-/** Watches what all machines of one cluster ever said; throws an InvariantViolation at the step that breaks a rule. */
+/**
+ * Checks everything that the nodes of one cluster report, and throws an InvariantViolation at the step that
+ * breaks a rule.
+ */
 export class ClusterInvariants {
   readonly #owners = new Map<number, NodeId>();
   readonly #initialisers = new Map<number, NodeId>();
@@ -47,14 +50,14 @@ export class ClusterInvariants {
   }
 }
 
-/** Watches which clusters there are, and who belongs to which. */
+/** Tracks which clusters exist and which node belongs to which. */
 export class Clusters {
   readonly #expected: number | undefined;
   readonly #clusters = new Map<string, ClusterInvariants>();
   readonly #homes = new Map<NodeId, string>();
-  readonly #lives = new Map<NodeId, number>();
+  readonly #bootCounters = new Map<NodeId, number>();
 
-  /** Machines that were told how many they are found one cluster; others may found more while they do not hear each other. */
+  /** With `expect`, only one cluster may form. Without it, partitioned nodes may form several. */
   constructor(expected: number | undefined) {
     this.#expected = expected;
   }
@@ -66,9 +69,9 @@ export class Clusters {
   of(clusterId: string): ClusterInvariants {
     const known = this.#clusters.get(clusterId);
     if (known) return known;
-    const made = new ClusterInvariants();
-    this.#clusters.set(clusterId, made);
-    return made;
+    const created = new ClusterInvariants();
+    this.#clusters.set(clusterId, created);
+    return created;
   }
 
   noteMember(nodeId: NodeId, clusterId: string, index: number): void {
@@ -80,12 +83,14 @@ export class Clusters {
       this.#clusters.size <= 1, `two clusters were founded: ${[...this.#clusters.keys()].join(" and ")}`);
   }
 
-  /** The boot counter that a machine has on its disk: what gossip's nonces and incarnations begin with. */
-  noteLife(nodeId: NodeId, bootCounter: number): void {
-    const highest = this.#lives.get(nodeId) ?? 0;
+  /**
+   * Checks that the stored boot counter never decreases. Gossip derives its nonces and incarnations from it.
+   */
+  noteBootCounter(nodeId: NodeId, bootCounter: number): void {
+    const highest = this.#bootCounters.get(nodeId) ?? 0;
     require(bootCounter >=
       highest, `the boot counter of ${nodeId} goes back from ${highest} to ${bootCounter}`);
-    this.#lives.set(nodeId, bootCounter);
+    this.#bootCounters.set(nodeId, bootCounter);
   }
 }
 

@@ -3,32 +3,31 @@ import type { Rng } from "@cluster-os/std";
 export interface Conditions {
   /** Probability that a datagram is lost. */
   readonly loss: number;
-  /** Probability that it arrives twice. */
+  /** Probability that a datagram is duplicated. */
   readonly duplication: number;
-  /** Shortest and longest time on the way, in milliseconds; so datagrams overtake each other. */
+  /** Minimum and maximum latency. The variation reorders datagrams. */
   readonly delayMs: readonly [number, number];
 }
 
-/** Larger datagrams travel over TCP: not lost at random and not doubled, but a cut stops them too. */
+/** Larger messages use TCP. They are never randomly lost or duplicated, but a partition still stops them. */
 const MAX_DATAGRAM_BYTES = 1_200;
-/** A message as it is sent. */
-export interface Carried {
+export interface Packet {
   readonly bytes: Uint8Array;
-  /** By a stream, however small it is. */
+  /** Forces TCP, whatever the size. */
   readonly byStream?: true;
 }
 
-/** More machines than any history has: two numbers make one. */
-const MOST_MACHINES = 2 ** 16;
+/** Exceeds the size of any run, so that two node numbers can be packed into one key. */
+const MAX_NODES = 2 ** 16;
 
 /**
- * The wire between numbered machines: what is lost, doubled, late or cut off. Cuts are counted, so that faults that
- * overlap are healed one by one.
+ * A network between numbered nodes that drops, duplicates, delays and partitions. Cuts are reference-counted,
+ * so that overlapping faults heal independently.
  */
 export class SimulatedNetwork {
   readonly #rng: Rng;
   conditions: Conditions;
-  /** Whether anybody hears what is sent to all. Some switches see to it that nobody does. */
+  /** Whether multicast is delivered. Some switches filter it. */
   hasMulticast = true;
   readonly #cuts = new Map<number, number>();
 
@@ -37,8 +36,8 @@ export class SimulatedNetwork {
     this.conditions = conditions;
   }
 
-  /** Calls `arrive` for each time that a message sent now arrives, with the milliseconds until then. */
-  carry(from: number, to: number, message: Carried, arrive: (delayMs: number) => void): void {
+  /** Calls `arrive` with the delay of each delivery of the message, of which there are zero, one or two. */
+  transmit(from: number, to: number, message: Packet, arrive: (delayMs: number) => void): void {
     if (this.isCut(from, to)) return;
     const { loss, duplication } = this.conditions;
     const isStream = message.byStream ?? message.bytes.length > MAX_DATAGRAM_BYTES;
@@ -48,20 +47,20 @@ export class SimulatedNetwork {
   }
 
   isCut(from: number, to: number): boolean {
-    return this.#cuts.size > 0 && this.#cuts.has(from * MOST_MACHINES + to);
+    return this.#cuts.size > 0 && this.#cuts.has(from * MAX_NODES + to);
   }
 
-  /** Stops what `from` sends to `to`, until it is mended as often. */
+  /** Drops packets from `from` to `to` until each `cut` has been matched by a `restore`. */
   cut(from: number, to: number): void {
     this.#change(from, to, 1);
   }
 
-  mend(from: number, to: number): void {
+  restore(from: number, to: number): void {
     this.#change(from, to, -1);
   }
 
   #change(from: number, to: number, by: number): void {
-    const name = from * MOST_MACHINES + to;
+    const name = from * MAX_NODES + to;
     const count = (this.#cuts.get(name) ?? 0) + by;
     if (count > 0) this.#cuts.set(name, count);
     else this.#cuts.delete(name);

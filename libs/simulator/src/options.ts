@@ -4,45 +4,48 @@ import type { MembershipConfig, MembershipRules } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import type { Focus } from "./faults.ts";
 
-/** Parts of the system that tests replace by broken ones, to show that it is noticed. */
+/** Components that tests replace with broken ones, to show that the bug is detected. */
 export interface Variation {
   readonly rules?: Partial<FormationRules>;
   readonly membershipRules?: Partial<MembershipRules>;
   readonly membershipConfig?: Partial<MembershipConfig>;
   readonly formationConfig?: Partial<FormationConfig>;
-  /** What a restart finds on the disk, given what was written. */
+  /** Maps the written state to the state that is read after a restart. */
   readonly readDisk?: (disk: Uint8Array | undefined) => Uint8Array | undefined;
-  /** What is to be persisted reaches the disk so much later than what follows it leaves, in milliseconds; 0 is right. */
+  /** Delays persistence by this much relative to the effects that follow it. The correct value is 0. */
   readonly persistLateMs?: number;
-  /** Whether a machine wipes what it began under an epoch that another one followed. */
+  /** Whether a node wipes its Kubernetes state from a superseded bootstrap epoch. */
   readonly wipesStale?: boolean;
-  /** How a server comes to the index of an applicant. */
+  /** Chooses the index of a joining node. */
   readonly planIndex?: typeof planIndex;
 }
 
 export interface SimulationOptions extends Variation {
   readonly seed: number;
   readonly machines: number;
-  /** Default "all". */
+  /** Defaults to "all". */
   readonly focus?: Focus;
 }
 
 export interface Outcome {
-  /** Virtual milliseconds until all was well. */
+  /** Virtual time until the run ended with a healthy cluster. */
   readonly durationMs: Instant;
-  /** Virtual milliseconds from the last of several faults until all members agreed who is alive: the longest in this history. */
+  /**
+   * The run's longest virtual time from the end of a series of faults until all members agreed on which nodes
+   * are alive.
+   */
   readonly convergedMs: number;
-  /** The same until all was well: everybody is a member, and Kubernetes is established. */
+  /** Likewise, until all nodes were members and Kubernetes was established. */
   readonly wellMs: number;
   readonly steps: number;
   readonly epochs: number;
   /** More than one only without `expect`. */
   readonly clusters: number;
-  /** The initialiser was lost for good at the one moment after which only a person can decide. */
+  /** The initializer failed permanently at the one point after which only an administrator can recover. */
   readonly needsPerson: boolean;
 }
 
-/** A history that went wrong; the message has the seed that replays it and its last events. */
+/** A failed run. The message contains the seed that reproduces it and its last events. */
 export class SimulationError extends Error {
   override readonly name = "SimulationError";
 }

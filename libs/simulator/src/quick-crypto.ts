@@ -3,26 +3,26 @@ import { syncBuiltinESMExports } from "node:module";
 import { ByteMemo } from "@cluster-os/std";
 
 /*
- * All machines of a history run in this process and nobody listens, so what costs most of a real node's time is replaced by
- * keyed checksums of the same sizes below node:crypto, where the cores do not see it: Ed25519 signatures,
- * ChaCha20-Poly1305, X25519 and HMACs. A changed bit, another key, another nonce or another audience is refused as
- * ever; that nothing can be read or forged without the key is what the real ones are for, and the tests of identity. Keys and hashes are
- * the real ones; public keys and sub-keys, which depend only on what they are made of, are made once.
+ * Cryptography takes most of a real node's CPU time, and the simulation has no attacker. This file therefore
+ * patches node:crypto, invisibly to the cores, and replaces Ed25519 signatures, ChaCha20-Poly1305, X25519 and
+ * HMACs with keyed checksums of the same sizes. A flipped bit or a wrong key, nonce or audience is still
+ * rejected. Confidentiality and unforgeability are not modelled: the tests of libs/identity cover the real
+ * algorithms. Keys and hashes are real. Public keys and subkeys are deterministic, so they are cached.
  */
 
 const SIGNATURE_BYTES = 64;
 const TAG_BYTES = 16;
 const SECRET_BYTES = 32;
 const MAC_BYTES = 32;
-const MAX_MADE = 100_000;
+const MAX_CACHED = 100_000;
 let isInstalled = false;
 
-/** Replaces the dear parts of node:crypto in this process. Once is enough. */
-export function quickenCrypto(): void {
+/** Replaces the expensive functions of node:crypto in this process. Idempotent. */
+export function installFastCrypto(): void {
   if (isInstalled) return;
   isInstalled = true;
   const { createPublicKey, hkdfSync } = crypto;
-  // Nothing here is signed by any other kind of key.
+  // The simulation signs only with Ed25519 keys.
   const quickSign = (_: null, message: Uint8Array, key: KeyObject): Buffer => signatureOf(key, message);
   const quickVerify = (_: null, message: Uint8Array, key: KeyObject, signature: Uint8Array): boolean =>
     Buffer.compare(signature, signatureOf(key, message)) === 0;
@@ -35,11 +35,11 @@ export function quickenCrypto(): void {
     createDecipheriv: makeChecksum,
     createHmac: (_: string, key: Uint8Array | KeyObject): Mac => new Mac(key),
     createSecretKey: (key: Uint8Array): Secret => new Secret(key),
-    createPublicKey: makingOnce(createPublicKey),
-    diffieHellman: agreed,
-    hkdfSync: derivingOnce(hkdfSync),
+    createPublicKey: cachedPublicKeys(createPublicKey),
+    diffieHellman: sharedSecret,
+    hkdfSync: cachedDerivation(hkdfSync),
   });
-  // Named imports of a built-in module follow only when told to.
+  // Named imports of a built-in module are updated only by this call.
   syncBuiltinESMExports();
 }
 
@@ -51,8 +51,8 @@ type Derive = (
   length: number,
 ) => ArrayBuffer;
 
-function derivingOnce(derive: Derive): Derive {
-  const derived = new ByteMemo<ArrayBuffer>(MAX_MADE);
+function cachedDerivation(derive: Derive): Derive {
+  const derived = new ByteMemo<ArrayBuffer>(MAX_CACHED);
   return (digest, secret, salt, info, length) => {
     const about = [salt, info].map((bytes) => Buffer.from(bytes).toString("latin1")).join("\0");
     return derived.of(secret, () => derive(digest, secret, salt, info, length), about);
@@ -61,13 +61,13 @@ function derivingOnce(derive: Derive): Derive {
 
 type MakePublicKey = (from: KeyObject | PublicKeyInput) => KeyObject;
 
-function makingOnce(make: MakePublicKey): MakePublicKey {
-  const made = new ByteMemo<KeyObject>(MAX_MADE);
+function cachedPublicKeys(make: MakePublicKey): MakePublicKey {
+  const cache = new ByteMemo<KeyObject>(MAX_CACHED);
   return (from) =>
-    "key" in from && from.key instanceof Uint8Array ? made.of(from.key, () => make(from)) : make(from);
+    "key" in from && from.key instanceof Uint8Array ? cache.of(from.key, () => make(from)) : make(from);
 }
 
-/** In place of a secret key's object, which costs more than what is done with it here. */
+/** Replaces a secret KeyObject, which costs more to create than the operations that use it here. */
 class Secret {
   readonly #bytes: Uint8Array;
 
@@ -80,7 +80,7 @@ class Secret {
   }
 }
 
-/** In place of a cipher: the text stays as it is, and the tag depends on every bit that went in. */
+/** Replaces a cipher. The text is not encrypted, but the tag depends on every input bit. */
 class Checksum {
   readonly #state: Mix;
   #expected: Uint8Array | undefined;
@@ -117,7 +117,7 @@ class Checksum {
   }
 }
 
-/** In place of an HMAC. */
+/** Replaces an HMAC. */
 class Mac {
   readonly #state = new Mix();
 
@@ -145,8 +145,8 @@ function signatureOf(key: KeyObject, message: Uint8Array): Buffer {
   return mix.digest(SIGNATURE_BYTES);
 }
 
-/** The same for both of a pair, and for no other. */
-function agreed({ privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject }): Buffer {
+/** Replaces X25519. Both sides get the same secret, which is unique to the pair. */
+function sharedSecret({ privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject }): Buffer {
   const mix = new Mix();
   for (const bytes of [privateKey, publicKey]
     .map(publicBytesOf)
@@ -168,7 +168,7 @@ function publicBytesOf(key: KeyObject): Uint8Array {
   return bytes;
 }
 
-/** Two lanes of 32 bits over all that is added, each part with its length (the rounds of MurmurHash3). */
+/** A checksum with two 32-bit lanes, using MurmurHash3's rounds. It includes the length of each input. */
 class Mix {
   #left = 0x9747b28c;
   #right = 0x1b873593;

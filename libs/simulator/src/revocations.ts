@@ -12,30 +12,34 @@ export interface RevocationsHost {
   readonly fleet: Fleet;
   readonly runner: MachineRunner;
   readonly now: () => Instant;
-  /** When the last of the faults that have begun is put right. */
+  /** When the last fault that has started ends. */
   readonly disturbedUntil: () => Instant;
-  /** Who runs the control plane of a machine's cluster; nobody before that is established. */
+  /** Returns the servers of the node's cluster, or none before the control plane is established. */
   readonly serversOf: (machine: SimulatedMachine) => readonly SimulatedMachine[];
-  /** Those of them that vote and that the machine reaches. */
-  readonly votersNear: (machine: SimulatedMachine) => readonly SimulatedMachine[];
-  /** Whether a machine can have the API decide something: a majority of the servers hears it. */
+  /** Returns those servers that are voters and reachable from the node. */
+  readonly reachableVoters: (machine: SimulatedMachine) => readonly SimulatedMachine[];
+  /** Whether the node can commit an API write, which needs a majority of the servers. */
   readonly canDecide: (machine: SimulatedMachine) => boolean;
   readonly note: (what: string) => void;
 }
 
-/** A revoked machine is nobody's member after this, in milliseconds, where nothing else is wrong. */
+/** Without faults, all members drop a revoked node within this time. */
 export const REVOKED_WITHIN_MS = 15_000;
 
 /**
- * Who was revoked, as the API has it, and what must follow: whoever serves signs it until all know, nobody holds the machine a
- * member after its time, and it never holds a ring key whose maker knew.
+ * Models the revocations stored in the API and checks their effects. Servers sign a revocation until all
+ * members know it. After a deadline, no member may list the revoked node, and that node must never get a ring
+ * key whose creator knew of the revocation.
  */
 export class Revocations {
   readonly #host: RevocationsHost;
   readonly #revokedAt = new Map<NodeId, Instant>();
-  /** The ring keys that a machine ever held, by ID, and the one that it seals with; of none that has had but that of genesis. */
+  /**
+   * The IDs of all ring keys that each node has held, and of the one that it encrypts with. Nodes that have
+   * had only the genesis key may be missing.
+   */
   readonly #rings = new Map<NodeId, { readonly held: Set<number>; sealing: number }>();
-  /** By the ID of a ring key, whom its maker had shut out. */
+  /** For each ring key ID, the nodes that its creator knew to be revoked. */
   readonly #shutOut = new Map<number, ReadonlySet<NodeId>>();
 
   constructor(host: RevocationsHost) {
@@ -46,7 +50,7 @@ export class Revocations {
     return new Set(this.#revokedAt.keys());
   }
 
-  /** Has some member revoked, whether it is there or not, also a server. Says whether anybody could decide it. */
+  /** Revokes a random member, which may be down or a server. Returns whether a revocation was committed. */
   decide(): boolean {
     const { fleet, rng, now, canDecide, note } = this.#host;
     const server = fleet.all.find((machine) => machine.isUp && canDecide(machine));
@@ -65,17 +69,22 @@ export class Revocations {
     return true;
   }
 
-  /** A server takes its vote with it: a majority of those that stay must be there, as bootstrap's `planRevocation` has it. */
+  /**
+   * Revoking a server removes a voter, so a majority of the remaining servers must be reachable, as in
+   * bootstrap's `planRevocation`.
+   */
   #canDoWithout(server: SimulatedMachine, victim: SimulatedMachine): boolean {
-    const { serversOf, votersNear } = this.#host;
+    const { serversOf, reachableVoters } = this.#host;
     const isOther = (machine: SimulatedMachine): boolean => machine !== victim;
-    const [staying, living] = [serversOf(server), votersNear(server)].map(
+    const [staying, living] = [serversOf(server), reachableVoters(server)].map(
       (all) => all.filter(isOther).length,
     );
     return (living ?? 0) * 2 > (staying ?? 0);
   }
 
-  /** To be called every now and then: whoever reaches the API signs what it finds there and its machine does not know yet. */
+  /**
+   * Makes each server with API access sign the revocations that it does not know yet. Call it periodically.
+   */
   repeat(): void {
     if (this.#revokedAt.size === 0) return;
     const { fleet, canDecide } = this.#host;
@@ -92,7 +101,7 @@ export class Revocations {
     return this.#revokedAt.has(nodeId);
   }
 
-  /** Whether nobody may hold the machine a member any more: everybody had the time to hear of it. */
+  /** Whether the deadline has passed by which all members must have dropped the revoked node. */
   isOut(nodeId: NodeId): boolean {
     const revokedAt = this.#revokedAt.get(nodeId);
     if (revokedAt === undefined) return false;
@@ -100,8 +109,11 @@ export class Revocations {
     return now() >= Math.max(revokedAt + REVOKED_WITHIN_MS, disturbedUntil() + AGREED_WITHIN_MS);
   }
 
-  /** A revoked machine that can read what a member sends, though everybody had the time for another ring key. */
-  whoReadsOn(): string | undefined {
+  /**
+   * Describes a revoked node that can still decrypt a member's messages after the deadline for a key
+   * rotation.
+   */
+  findRevokedReader(): string | undefined {
     const { fleet } = this.#host;
     for (const nodeId of this.#revokedAt.keys()) {
       if (!this.isOut(nodeId)) continue;
@@ -128,7 +140,7 @@ export class Revocations {
     return ring;
   }
 
-  /** What a machine says of the ring keys it holds. Whoever holds one first made it. */
+  /** Records the ring keys that a node reports. The first node to hold a key is its creator. */
   noteRing({ nodeId, number, protocol }: SimulatedMachine, { held, sealing }: RingKeyStatus): void {
     const ring = this.#ringOf(nodeId);
     ring.held.add(held);

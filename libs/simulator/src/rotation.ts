@@ -4,28 +4,28 @@ import { describeError, randomInteger, seededRng, type Instant, type Rng } from 
 import { Eavesdropper } from "./eavesdropper.ts";
 import { EventQueue } from "./event-queue.ts";
 import { SimulationError } from "./options.ts";
-import { SimulatedNetwork, type Carried, type Conditions } from "./network.ts";
-import { quickenCrypto } from "./quick-crypto.ts";
+import { SimulatedNetwork, type Packet, type Conditions } from "./network.ts";
+import { installFastCrypto } from "./quick-crypto.ts";
 import { SimulatedMachine } from "./simulated-machine.ts";
 
 export interface RotationOptions {
   readonly seed: number;
-  /** At least 4: three serve, and one may be away or be revoked. */
+  /** At least 4: three servers, and one node that can be absent or revoked. */
   readonly machines: number;
-  /** Share of datagrams that are lost, from the first rotation on. Default 0. */
+  /** The fraction of datagrams that are lost, from the first rotation on. Defaults to 0. */
   readonly loss?: number;
-  /** False runs the same history without a rotation, to compare with. */
+  /** False runs the same scenario without rotations, as a control. */
   readonly rotates?: boolean;
 }
 
 export interface RotationOutcome {
   readonly rotations: number;
-  /** From asking for a rotation to all who were there sealing with the new key: the longest, in virtual milliseconds. */
+  /** The longest virtual time from a rotation request until all present members encrypt with the new key. */
   readonly longestMs: Instant;
-  /** Of members that were there: how often one was suspected, and held failed. */
+  /** How often a present member was suspected, and how often one was declared failed. */
   readonly suspicions: number;
   readonly falseDeaths: number;
-  /** Messages that the revoked node overheard after the rotation that shut it out. */
+  /** The number of messages that the revoked node captured after the rotation that excluded it. */
   readonly overheard: number;
 }
 
@@ -33,11 +33,12 @@ const ROUND_LIMIT_MS = 90_000;
 const QUIET_MS = 6_000;
 
 /**
- * A cluster whose ring key is rotated: by one server or by several at once, while a member is away and comes back, and after
- * one was revoked that goes on with all it has. Throws a SimulationError where a member is left behind or a revoked one is not.
+ * Simulates ring key rotations: by one or several servers at once, while a member is absent, and after the
+ * revocation of a node that keeps running with its keys. Throws a SimulationError if a member misses the new
+ * key or the revoked node gets it.
  */
 export function simulateRotation(options: RotationOptions): RotationOutcome {
-  quickenCrypto();
+  installFastCrypto();
   try {
     return new RotationHistory(options).run();
   } catch (cause) {
@@ -52,7 +53,7 @@ class RotationHistory {
   readonly #network: SimulatedNetwork;
   readonly #machines: readonly SimulatedMachine[];
   readonly #wakes = new Map<number, Instant>();
-  /** Who is away or revoked: what it holds of others, or others of it, is not counted. */
+  /** Absent or revoked nodes. Suspicions by them or about them are not counted. */
   readonly #excused = new Set<NodeId>();
   #eavesdropper: Eavesdropper | undefined;
   #now: Instant = 0;
@@ -68,9 +69,9 @@ class RotationHistory {
     this.#network = new SimulatedNetwork(this.#rng, conditions(0));
     this.#machines = Array.from(
       { length: options.machines },
-      (_, place) =>
+      (_, index) =>
         new SimulatedMachine({
-          number: place + 1,
+          number: index + 1,
           seed: options.seed,
           expect: options.machines,
           seeds: [],
@@ -97,14 +98,14 @@ class RotationHistory {
     };
   }
 
-  /** One server, or several at one time. */
+  /** Rotates on one server, or on several at once. */
   #rotateTogether(): void {
     const servers = this.#servers();
     this.#rotate(servers.slice(0, 1 + randomInteger(this.#rng, servers.length)), this.#machines);
     this.#runFor(QUIET_MS * this.#rng.fraction());
   }
 
-  /** One machine is down meanwhile, longer than old keys last; or it only hears nobody. */
+  /** Rotates while one node is down or partitioned, possibly for longer than old keys stay valid. */
   #rotateWithoutOne(): void {
     const away = this.#anyWorker();
     const others = this.#machines.filter((machine) => machine !== away);
@@ -115,10 +116,10 @@ class RotationHistory {
     this.#runFor(1_000 + 20_000 * this.#rng.fraction());
     this.#rotate(this.#servers().slice(0, 1), others);
     this.#runFor(90_000 * this.#rng.fraction());
-    // That two sides meet again has news of its own: what each held of the other.
+    // When the sides reconnect, they gossip their stale views of each other, which must not be counted.
     this.#isWatched = false;
     if (isDown) this.#start(away);
-    else for (const other of others) this.#cut(away, other, "mend");
+    else for (const other of others) this.#cut(away, other, "restore");
     this.#runUntil("who was away is back", () =>
       this.#machines.every((machine) => this.#hasNewest(machine) && this.#seesAll(machine)),
     );
@@ -127,7 +128,10 @@ class RotationHistory {
     this.#isWatched = true;
   }
 
-  /** A revoked machine goes on with what it has, and asks; everything that the others send is overheard with its keys. */
+  /**
+   * Revokes a node that keeps running and requesting keys. Its keys are tried on all messages of the other
+   * nodes.
+   */
   #rotateAgainstOne(): void {
     if (this.#options.rotates === false) return;
     const revoked = this.#anyWorker();
@@ -136,13 +140,13 @@ class RotationHistory {
     this.#excused.add(revoked.nodeId);
     this.#rotations += 1;
     const before = newestOf(server);
-    const begunAt = this.#now;
+    const startedAt = this.#now;
     this.#step(server, { kind: "revoke", nodeId: revoked.nodeId });
     if (this.#rng.fraction() < 0.5) this.#step(server, { kind: "rotate-ring-key" });
     this.#runUntil("all but the revoked have a new key", () =>
       others.every((machine) => sealingOf(machine) > before && this.#hasNewest(machine)),
     );
-    this.#longestMs = Math.max(this.#longestMs, this.#now - begunAt);
+    this.#longestMs = Math.max(this.#longestMs, this.#now - startedAt);
     this.#eavesdropper = new Eavesdropper(revoked, server);
     this.#runFor(10_000);
     revoked.crash();
@@ -159,15 +163,15 @@ class RotationHistory {
     if (this.#options.rotates === false) return this.#runFor(QUIET_MS);
     this.#rotations += 1;
     const before = Math.max(...present.map(newestOf));
-    const begunAt = this.#now;
+    const startedAt = this.#now;
     for (const server of servers) this.#step(server, { kind: "rotate-ring-key" });
     this.#runUntil("all who are there have rotated", () =>
       present.every((machine) => sealingOf(machine) > before && this.#hasNewest(machine)),
     );
-    this.#longestMs = Math.max(this.#longestMs, this.#now - begunAt);
+    this.#longestMs = Math.max(this.#longestMs, this.#now - startedAt);
   }
 
-  /** Seals with the newest key that any server knows. */
+  /** Whether the node encrypts with the newest key that any server knows. */
   #hasNewest(machine: SimulatedMachine): boolean {
     const newest = Math.max(...this.#servers().map((server) => server.protocol?.status.ringKey?.newest ?? 0));
     return sealingOf(machine) === newest;
@@ -186,7 +190,7 @@ class RotationHistory {
     return this.#machines.every((other) => seesAlive(machine, other));
   }
 
-  #cut(one: SimulatedMachine, other: SimulatedMachine, how: "cut" | "mend"): void {
+  #cut(one: SimulatedMachine, other: SimulatedMachine, how: "cut" | "restore"): void {
     this.#network[how](one.number, other.number);
     this.#network[how](other.number, one.number);
   }
@@ -220,11 +224,11 @@ class RotationHistory {
     }
   }
 
-  #send(from: SimulatedMachine, message: Carried, isRecipient: (to: SimulatedMachine) => boolean): void {
+  #send(from: SimulatedMachine, message: Packet, isRecipient: (to: SimulatedMachine) => boolean): void {
     const { bytes, byStream } = message;
     this.#eavesdropper?.overhear(from, bytes);
     for (const to of this.#machines.filter(isRecipient)) {
-      this.#network.carry(from.number, to.number, message, (delayMs) =>
+      this.#network.transmit(from.number, to.number, message, (delayMs) =>
         this.#queue.put(this.#now + delayMs, () =>
           this.#step(to, { kind: "datagram", from: from.address, bytes, byStream }),
         ),
@@ -238,9 +242,9 @@ class RotationHistory {
     this.#now = end;
   }
 
-  #runUntil(what: string, isSo: () => boolean): void {
+  #runUntil(what: string, condition: () => boolean): void {
     const end = this.#now + ROUND_LIMIT_MS;
-    while (!isSo()) {
+    while (!condition()) {
       if (this.#now > end) throw new Error(`not within ${ROUND_LIMIT_MS / 1_000} s: ${what}`);
       this.#runFor(100);
     }
@@ -250,7 +254,7 @@ class RotationHistory {
     const event = this.#queue.take();
     if (!event) return;
     this.#now = event.at;
-    event.act();
+    event.action();
   }
 }
 

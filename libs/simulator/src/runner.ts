@@ -1,13 +1,13 @@
 import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
 import type { Timeline } from "./timeline.ts";
 
-/** A machine with a core in it. */
+/** A node that runs a protocol core. */
 export interface Runnable<Input, Effect> {
   readonly number: number;
   readonly isUp: boolean;
-  /** Never to start again. */
+  /** The node never restarts. */
   readonly isLost: boolean;
-  /** When it wants to be woken; Infinity while it is down. */
+  /** The time of its next wake-up, or Infinity while it is down. */
   readonly wakeAt: Instant;
   start(now: Instant): void;
   crash(): void;
@@ -22,10 +22,13 @@ export interface RunnerHost<Machine, Effect> {
   readonly crashed: (machine: Machine) => void;
 }
 
-/** A kernel keeps so many datagrams for a process that does not run, and drops the rest. */
+/** The kernel buffers this many datagrams for a paused process and drops the rest. */
 const BACKLOG = 256;
 
-/** Makes machines run: gives them their inputs at their times, carries out what they say in order, stops them amid it. */
+/**
+ * Runs nodes: delivers their inputs on time, executes their effects in order, and injects crashes between
+ * effects.
+ */
 export class Runner<
   Machine extends Runnable<Input, Effect>,
   Input extends { readonly kind: string },
@@ -34,13 +37,13 @@ export class Runner<
   readonly #host: RunnerHost<Machine, Effect>;
   readonly #wake: Input;
   readonly #wakes = new Map<number, Instant>();
-  /** Machines that are to crash amid the effects of their next step, and for how long. */
+  /** The nodes that will crash between the effects of their next step, with the downtime of each. */
   readonly #crashMidStep = new Map<number, number>();
-  /** What waits for machines that are frozen. */
+  /** The queued inputs of frozen nodes. */
   readonly #backlogs = new Map<number, Input[]>();
   steps = 0;
 
-  /** `wake` is the input that says that it is time. */
+  /** `wake` is the input that signals a timer expiry. */
   constructor(host: RunnerHost<Machine, Effect>, wake: Input) {
     this.#host = host;
     this.#wake = wake;
@@ -53,7 +56,10 @@ export class Runner<
     this.step(machine, this.#wake);
   }
 
-  /** Down for so many milliseconds, unless it is lost for good; at once, or amid the effects of its next step. */
+  /**
+   * Crashes a node, either now or between the effects of its next step. It restarts after `ms` unless it has
+   * failed permanently.
+   */
   crash(machine: Machine, ms: number, isMidStep: boolean): void {
     if (isMidStep && machine.isUp) {
       this.#crashMidStep.set(machine.number, ms);
@@ -67,7 +73,7 @@ export class Runner<
     this.#host.crashed(machine);
   }
 
-  /** The process does not run for so many milliseconds, and then goes on as if nothing had been. */
+  /** Pauses the process for `ms`. It then resumes with its state intact. */
   freeze(machine: Machine, ms: number): void {
     if (!machine.isUp || this.#backlogs.has(machine.number)) return;
     const backlog: Input[] = [];
@@ -76,7 +82,7 @@ export class Runner<
       if (this.#backlogs.get(machine.number) !== backlog) return;
       this.#backlogs.delete(machine.number);
       this.#wakes.delete(machine.number);
-      // Timers that are due come before what waits in sockets.
+      // Expired timers run before queued datagrams.
       this.step(machine, this.#wake);
       for (const input of backlog) this.step(machine, input);
     });
@@ -93,17 +99,17 @@ export class Runner<
     }
     this.steps += 1;
     const effects = machine.step(input, timeline.now);
-    const mayCarryOut = this.#crashMidStep.has(machine.number)
+    const effectLimit = this.#crashMidStep.has(machine.number)
       ? randomInteger(rng, effects.length + 1)
       : Infinity;
-    for (let place = 0; place < effects.length; place += 1) {
+    for (let index = 0; index < effects.length; index += 1) {
       const crashMs = this.#crashMidStep.get(machine.number);
-      // Before an effect by chance, or because the one before it sprang an ambush.
-      if (crashMs !== undefined && (place >= mayCarryOut || mayCarryOut === Infinity)) {
+      // Crash before a random effect, or because the previous effect triggered a fault.
+      if (crashMs !== undefined && (index >= effectLimit || effectLimit === Infinity)) {
         this.#crashMidStep.delete(machine.number);
         return this.crash(machine, crashMs, false);
       }
-      apply(machine, effects[place] as Effect);
+      apply(machine, effects[index] as Effect);
     }
     this.#scheduleWake(machine);
   }

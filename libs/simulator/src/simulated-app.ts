@@ -11,39 +11,39 @@ export interface AppHost {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
   readonly runner: MachineRunner;
-  /** Whether the machine can have the API decide something. */
+  /** Whether the node can commit an API write. */
   readonly canDecide: (machine: SimulatedMachine) => boolean;
   readonly planIndex: typeof planIndex;
 }
 
-/** The API takes so long for one call. */
-const ANSWER_MS = [25, 525] as const;
+/** The minimum and maximum latency of an API call. */
+const API_LATENCY_MS = [25, 525] as const;
 const MAX_INDEX = 4_000;
 const TOPIC = "simulator/word";
 
-/** What the app of a machine does that formation and membership leave to it: takes indexes, and talks to others. */
+/** Models the application's part of formation and membership: it allocates indexes and sends messages. */
 export class SimulatedApp {
   readonly #host: AppHost;
-  /** The objects that give indexes, in the API of each cluster. */
+  /** The index objects in each cluster's API. */
   readonly #indexes = new Map<string, Map<number, NodeId>>();
-  readonly #heard = new Set<string>();
-  #words = 0;
+  readonly #received = new Set<string>();
+  #sent = 0;
 
   constructor(host: AppHost) {
     this.#host = host;
   }
 
-  /** On a server: someone asks to be admitted, and perhaps someone else another server. */
+  /** Handles a join request on a server. Other servers may be handling requests concurrently. */
   admit(server: SimulatedMachine, nodeId: NodeId): void {
     const { planIndex, runner } = this.#host;
     const admitUnder = (index: number): void => runner.step(server, { kind: "admit", nodeId, index });
-    this.#ask(server, (taken) => {
+    this.#callApi(server, (taken) => {
       const admitted = server.protocol?.roster?.entries() ?? [];
       const plan = planIndex({ nodeId, maxIndex: MAX_INDEX, taken, admitted });
       invariant(plan.kind !== "none-left", "there are more indexes than machines");
       const { kind, index } = plan;
       if (kind === "given") return admitUnder(index);
-      this.#ask(server, () => {
+      this.#callApi(server, () => {
         if (taken.has(index)) return this.admit(server, nodeId);
         taken.set(index, nodeId);
         admitUnder(index);
@@ -51,8 +51,8 @@ export class SimulatedApp {
     });
   }
 
-  /** What the server that leads does now and then: whoever is admitted has an object for its index. */
-  keepIndexes(): void {
+  /** Models the leader's periodic task of creating an index object for every admitted node. */
+  reconcileIndexes(): void {
     const { fleet, canDecide } = this.#host;
     const leaders = new Map(fleet.all.filter(canDecide).map((server) => [server.clusterId, server]));
     for (const leader of leaders.values()) {
@@ -62,32 +62,32 @@ export class SimulatedApp {
     }
   }
 
-  /** Some machine says a word to another, that is to arrive once at most. */
-  talk(): void {
+  /** Sends a message between two random nodes. It must be delivered at most once. */
+  sendMessage(): void {
     const { rng, fleet, runner } = this.#host;
     const [from, to] = [0, 1].map(() => fleet.all[randomInteger(rng, fleet.all.length)] as SimulatedMachine);
     if (!from || !to || from === to) return;
-    this.#words += 1;
-    const body = utf8(String(this.#words));
+    this.#sent += 1;
+    const body = utf8(String(this.#sent));
     runner.step(from, { kind: "send-message", to: to.nodeId, topic: TOPIC, body });
   }
 
-  /** A message came to a machine's app. */
-  hear(machine: SimulatedMachine, topic: string, body: Uint8Array): void {
+  /** Checks that a delivered message is not a duplicate. */
+  receive(machine: SimulatedMachine, topic: string, body: Uint8Array): void {
     if (topic !== TOPIC) return;
-    const word = `${machine.number}.${machine.starts} ${Buffer.from(body).toString("latin1")}`;
-    if (this.#heard.has(word))
+    const delivery = `${machine.number}.${machine.starts} ${Buffer.from(body).toString("latin1")}`;
+    if (this.#received.has(delivery))
       throw new InvariantViolation(`${machine.number} acts twice on one message that was sent once`);
-    this.#heard.add(word);
+    this.#received.add(delivery);
   }
 
-  /** Has the API do something, some time later; nothing comes of it where a majority of it does not hear. */
-  #ask(server: SimulatedMachine, act: (taken: Map<number, NodeId>) => void): void {
+  /** Runs an API call after a delay. The call is dropped if the server has no quorum. */
+  #callApi(server: SimulatedMachine, action: (taken: Map<number, NodeId>) => void): void {
     const { timeline, rng, canDecide } = this.#host;
-    const [shortest, longest] = ANSWER_MS;
+    const [shortest, longest] = API_LATENCY_MS;
     const { starts } = server;
     timeline.after(shortest + (longest - shortest) * rng.fraction(), () => {
-      if (server.isUp && server.starts === starts && canDecide(server)) act(this.#indexesOf(server));
+      if (server.isUp && server.starts === starts && canDecide(server)) action(this.#indexesOf(server));
     });
   }
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Rng } from "@cluster-os/std";
 
-/** What one machine's disk holds of Kubernetes: the epoch it was begun under, and whether it is a voter. */
+/** A node's Kubernetes state on disk: its bootstrap epoch, and whether the node is a voter. */
 interface Installation {
   readonly epoch: number;
   readonly isVoter: boolean;
@@ -9,12 +9,12 @@ interface Installation {
 
 export interface KubernetesHost {
   readonly rng: Rng;
-  /** Whether a machine wipes what it began under another epoch than the one it is told of. */
+  /** Whether a node wipes its state from a bootstrap epoch other than the current one. */
   readonly wipesStale: boolean;
-  /** Runs `act` after so many milliseconds unless the machine is down by then. */
-  readonly after: (machine: number, ms: number, act: () => void) => void;
+  /** Runs the callback after `ms`, unless the node has gone down by then. */
+  readonly after: (machine: number, ms: number, action: () => void) => void;
   readonly numberOf: (nodeId: NodeId) => number;
-  /** Whether both are up and reach each other over the mesh. */
+  /** Whether both nodes are up and reach each other over the mesh. */
   readonly isConnected: (one: number, other: number) => boolean;
   readonly joined: (machine: number, epoch: number) => void;
 }
@@ -24,13 +24,14 @@ const JOIN_MS = [3_000, 8_000] as const;
 const RETRY_MS = 1_000;
 
 /**
- * Kubernetes as far as formation sees it: beginning takes a while, joining needs a voter of the same epoch at its start
- * and at its end, and what is done is on disk. It obeys formation's epochs the way apps/bootstrap does.
+ * Models Kubernetes as formation sees it. Initialization takes time, a join needs a voter of the same
+ * bootstrap epoch at both its start and its end, and completed work is durable. It follows formation's epochs
+ * as apps/bootstrap does.
  */
 export class SimulatedKubernetes {
   readonly #host: KubernetesHost;
   readonly #installed = new Map<number, Installation>();
-  /** Counts what each machine was told to do, so that it drops what it was at. */
+  /** Counts each node's tasks, so that a new task cancels the previous one. */
   readonly #tasks = new Map<number, number>();
 
   constructor(host: KubernetesHost) {
@@ -42,35 +43,38 @@ export class SimulatedKubernetes {
     return installed?.epoch === epoch && installed.isVoter;
   }
 
-  /** Whether the machine holds what was begun under another epoch. */
+  /** Whether the node has state from another bootstrap epoch. */
   isStale(machine: number, epoch: number): boolean {
     const installed = this.#installed.get(machine);
     return installed !== undefined && installed.epoch !== epoch;
   }
 
-  /** The machine was told who begins, or (`initialiser` undefined) what is established. */
+  /**
+   * Makes the node initialize or join `epoch`. `initialiser` is undefined if the epoch is already
+   * established.
+   */
   follow(machine: number, epoch: number, initialiser: NodeId | undefined): void {
     const task = (this.#tasks.get(machine) ?? 0) + 1;
     this.#tasks.set(machine, task);
     if (this.isStale(machine, epoch)) {
-      // Whoever does not wipe goes on with what it has.
+      // The mutant that does not wipe keeps its stale state.
       if (!this.#host.wipesStale && this.#installed.get(machine)?.isVoter) return;
       this.#installed.delete(machine);
     }
     if (this.isVoter(machine, epoch)) return this.#host.joined(machine, epoch);
     const isCurrent = (): boolean => this.#tasks.get(machine) === task;
     const first = initialiser && this.#host.numberOf(initialiser);
-    if (first === machine) this.#begin(machine, epoch, isCurrent);
+    if (first === machine) this.#initialize(machine, epoch, isCurrent);
     else this.#join(machine, epoch, first, isCurrent);
   }
 
-  /** The machine went down: what was half done is undone at its next start. */
+  /** Handles a crash. Incomplete work is discarded. */
   drop(machine: number): void {
     this.#tasks.set(machine, (this.#tasks.get(machine) ?? 0) + 1);
     if (!this.#installed.get(machine)?.isVoter) this.#installed.delete(machine);
   }
 
-  #begin(machine: number, epoch: number, isCurrent: () => boolean): void {
+  #initialize(machine: number, epoch: number, isCurrent: () => boolean): void {
     this.#host.after(machine, this.#between(INIT_MS), () => {
       if (isCurrent()) this.#finish(machine, epoch);
     });
@@ -90,7 +94,7 @@ export class SimulatedKubernetes {
     });
   }
 
-  /** A voter of the epoch that can be reached. */
+  /** Returns a reachable voter of the epoch. */
   #helper(machine: number, epoch: number, first: number | undefined): number | undefined {
     const voters = first === undefined ? [...this.#installed.keys()] : [first];
     return voters.find((voter) => this.isVoter(voter, epoch) && this.#host.isConnected(machine, voter));

@@ -20,7 +20,7 @@ export interface MachineOptions extends Variation {
   readonly number: number;
   readonly seed: number;
   readonly expect: number | undefined;
-  /** Numbers of machines whose addresses it was given. */
+  /** The numbers of the nodes whose addresses are configured as seeds. */
   readonly seeds: readonly number[];
 }
 
@@ -29,26 +29,26 @@ const EPOCH_MS = 1_700_000_000_000;
 
 export type MachineRunner = Runner<SimulatedMachine, NodeProtocolInput, NodeProtocolEffect>;
 
-/** One machine: keys and a disk that survive a crash, and a protocol that does not. */
+/** One node. Its keys and disk survive a crash, but its protocol state does not. */
 export class SimulatedMachine implements Runnable<NodeProtocolInput, NodeProtocolEffect> {
   readonly number: number;
   readonly address: string;
   readonly identity: Identity;
   readonly sealing: AgreementKey;
   readonly #options: MachineOptions;
-  /** Undefined while the machine is down. */
+  /** Undefined while the node is down. */
   protocol: NodeProtocol | undefined;
-  /** Counts starts, so that what belonged to an earlier one is dropped. */
+  /** Counts starts, so that callbacks from an earlier start can be dropped. */
   starts = 0;
-  /** Never to start again. */
+  /** The node never restarts. */
   isLost = false;
-  /** How far its wall clock is off, in milliseconds. */
+  /** The error of its wall clock. */
   clockOffsetMs = 0;
-  /** What this life of the machine said it is a member of. */
+  /** The cluster that the node has reported since its last start. */
   clusterId: string | undefined;
-  /** The same of any life. */
+  /** The last cluster that the node reported. Survives restarts. */
   homeId: string | undefined;
-  /** Whether this life of the machine said that an epoch is established. */
+  /** Whether the node has reported an established epoch since its last start. */
   isEstablished = false;
   disk: Uint8Array | undefined;
 

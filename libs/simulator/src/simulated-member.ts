@@ -18,7 +18,7 @@ export interface MemberOptions {
 const CLUSTER_ID = "0123456789abcdef0123456789abcdef";
 const RING_KEY = { id: 1, key: new Uint8Array(32).fill(7) };
 
-/** One machine with nothing but membership in it, admitted from the start. */
+/** A node that runs only the membership protocol and is admitted from the start. */
 export class SimulatedMember implements Runnable<MembershipInput, MembershipEffect> {
   readonly number: number;
   readonly address: string;

@@ -3,14 +3,14 @@ import type { NodeProtocolEffect } from "@cluster-os/formation";
 import { describeError, seededRng, type Instant, type Rng } from "@cluster-os/std";
 import { EffectRunner } from "./effect-runner.ts";
 import { deathKnownWithinMs } from "./ending.ts";
-import { Finale } from "./finale.ts";
+import { RecoveryPhase } from "./recovery-phase.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { planFaults, planSetting, type FaultPlan, type Focus, type Setting } from "./faults.ts";
 import { Fleet } from "./fleet.ts";
 import { Clusters } from "./invariants.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { SimulationError, type Outcome, type SimulationOptions } from "./options.ts";
-import { quickenCrypto } from "./quick-crypto.ts";
+import { installFastCrypto } from "./quick-crypto.ts";
 import { Revocations } from "./revocations.ts";
 import { Runner, type RunnerHost } from "./runner.ts";
 import { SimulatedApp } from "./simulated-app.ts";
@@ -20,16 +20,19 @@ import { Timeline } from "./timeline.ts";
 import { Trace } from "./trace.ts";
 import { Views } from "./views.ts";
 
-/** The machines that all others know where groups are filtered, by number: one of them may be lost for good. */
-const MEETING_PLACES = [1, 2, 3];
+/**
+ * The numbers of the seed nodes, used if multicast is filtered. There are several because one may fail
+ * permanently.
+ */
+const SEED_NODES = [1, 2, 3];
 
-/** Runs one history from power-on until, with every fault put right, all machines are in one cluster. */
+/** Simulates one run, from power-on until all faults have ended and the cluster is complete. */
 export function simulate(options: SimulationOptions): Outcome {
-  quickenCrypto();
+  installFastCrypto();
   return new Simulation(options).run();
 }
 
-/** One history: a world of machines, a wire and faults between them, and what watches them. */
+/** One run: the nodes, the network, the faults and the invariant checkers. */
 class Simulation {
   readonly #options: SimulationOptions;
   readonly #rng: Rng;
@@ -44,7 +47,7 @@ class Simulation {
   readonly #faults: FaultInjector;
   readonly #effects: EffectRunner;
   readonly #revocations: Revocations;
-  readonly #finale: Finale;
+  readonly #recovery: RecoveryPhase;
   readonly #expect: number | undefined;
   readonly #setting: Setting;
 
@@ -65,16 +68,16 @@ class Simulation {
     this.#revocations = this.#makeRevocations();
     const app = this.#makeApp();
     this.#effects = this.#makeEffects(app);
-    this.#finale = this.#makeFinale(app, focus);
+    this.#recovery = this.#makeRecovery(app, focus);
     plan.bootAt.forEach((at) => this.#boot(at));
     this.#faults.begin();
-    this.#finale.begin();
+    this.#recovery.begin();
   }
 
   run(): Outcome {
     try {
       let outcome: Outcome | undefined;
-      while (!(outcome = this.#finale.outcome)) this.#timeline.advance();
+      while (!(outcome = this.#recovery.outcome)) this.#timeline.advance();
       return outcome;
     } catch (cause) {
       const { seed, machines } = this.#options;
@@ -113,7 +116,7 @@ class Simulation {
     return new SimulatedKubernetes({
       rng: this.#rng,
       wipesStale: this.#options.wipesStale ?? true,
-      after: (machine, ms, act) => this.#afterOn(machine, ms, act),
+      after: (machine, ms, action) => this.#afterOn(machine, ms, action),
       numberOf: (nodeId) => this.#fleet.find(nodeId).number,
       isConnected: (one, other) => this.#isConnected(one, other),
       joined: (machine, epoch) => this.#afterOn(machine, 0, () => this.#effects.joined(machine, epoch)),
@@ -139,7 +142,7 @@ class Simulation {
       now: () => this.#timeline.now,
       disturbedUntil: () => this.#faults.disturbedUntil,
       serversOf: (machine) => this.#serversOf(machine),
-      votersNear: (machine) => this.#votersNear(machine),
+      reachableVoters: (machine) => this.#reachableVoters(machine),
       canDecide: (machine) => this.#canDecide(machine),
       note: (what) => this.#note(undefined, what),
     });
@@ -149,7 +152,7 @@ class Simulation {
     return clusterId === undefined ? undefined : this.#clusters.of(clusterId).established;
   }
 
-  /** Who runs the control plane of a machine's cluster: a server that is revoked is taken out of it. */
+  /** Returns the servers of the node's cluster, except revoked ones. */
   #serversOf(machine: SimulatedMachine): readonly SimulatedMachine[] {
     const servers = this.#establishedOf(machine)?.servers ?? [];
     return servers
@@ -157,17 +160,19 @@ class Simulation {
       .map((nodeId) => this.#fleet.find(nodeId));
   }
 
-  /** Those of them that vote and that the machine reaches; itself, if it is one. */
-  #votersNear(machine: SimulatedMachine): readonly SimulatedMachine[] {
+  /**
+   * Returns those servers that are voters and reachable from the node, possibly including the node itself.
+   */
+  #reachableVoters(machine: SimulatedMachine): readonly SimulatedMachine[] {
     const epoch = this.#establishedOf(machine)?.epoch ?? 0;
     return this.#serversOf(machine)
       .filter(({ number }) => this.#kubernetes.isVoter(number, epoch))
       .filter((server) => server === machine || this.#isConnected(server.number, machine.number));
   }
 
-  /** Whether a machine can have the API decide something: a majority of the servers hears it, and it is one of them. */
+  /** Whether the node can commit an API write: it is a server and reaches a majority of the servers. */
   #canDecide(machine: SimulatedMachine): boolean {
-    const near = this.#votersNear(machine);
+    const near = this.#reachableVoters(machine);
     return near.includes(machine) && near.length * 2 > this.#serversOf(machine).length;
   }
 
@@ -178,7 +183,7 @@ class Simulation {
       fleet: this.#fleet,
       runner: this.#runner,
       isRevoked: (nodeId) => this.#revocations.has(nodeId),
-      disturbUntil: (end) => this.#finale.disturbUntil(end),
+      disturbUntil: (end) => this.#recovery.disturbUntil(end),
       note: (what, machine) => this.#note(machine, what),
     });
   }
@@ -200,8 +205,8 @@ class Simulation {
     });
   }
 
-  #makeFinale(app: SimulatedApp, focus: Focus): Finale {
-    return new Finale({
+  #makeRecovery(app: SimulatedApp, focus: Focus): RecoveryPhase {
+    return new RecoveryPhase({
       timeline: this.#timeline,
       rng: this.#rng,
       fleet: this.#fleet,
@@ -222,10 +227,10 @@ class Simulation {
 
   #boot(at: Instant): void {
     const number = this.#fleet.all.length + 1;
-    const seeds = this.#setting.isFiltered ? MEETING_PLACES : [];
+    const seeds = this.#setting.isFiltered ? SEED_NODES : [];
     const machine = new SimulatedMachine({ ...this.#options, number, expect: this.#expect, seeds });
     this.#fleet.add(machine);
-    this.#finale.disturbUntil(at);
+    this.#recovery.disturbUntil(at);
     this.#timeline.at(at, () => this.#runner.start(machine));
   }
 
@@ -233,16 +238,16 @@ class Simulation {
     const [left, right] = [this.#fleet.get(one), this.#fleet.get(other)];
     if (!left.isUp || !right.isUp || left.clusterId !== right.clusterId) return false;
     if ([left, right].some(({ nodeId }) => this.#revocations.has(nodeId))) return false;
-    // One lost direction does not break a mesh link's short exchanges here; a partition does.
+    // In this model, only a cut in both directions breaks the short exchanges over a mesh link.
     return !(this.#network.isCut(one, other) && this.#network.isCut(other, one));
   }
 
-  /** Acts on a machine later, unless it went down in between. */
-  #afterOn(number: number, ms: number, act: () => void): void {
+  /** Runs a callback later, unless the node has gone down in between. */
+  #afterOn(number: number, ms: number, action: () => void): void {
     const machine = this.#fleet.get(number);
     const { starts } = machine;
     this.#timeline.after(ms, () => {
-      if (machine.isUp && machine.starts === starts) act();
+      if (machine.isUp && machine.starts === starts) action();
     });
   }
 

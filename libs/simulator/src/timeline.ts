@@ -1,10 +1,10 @@
 import { invariant, type Instant } from "@cluster-os/std";
 import { EventQueue } from "./event-queue.ts";
 
-/** So many events at one instant are a machine that spins. */
-const MOST_AT_ONCE = 1_000_000;
+/** This many events at one instant mean that a node is in a busy loop. */
+const MAX_EVENTS_AT_ONCE = 1_000_000;
 
-/** Virtual time, and what is to happen in it. */
+/** Virtual time and its scheduled events. */
 export class Timeline {
   readonly #queue = new EventQueue();
   #now: Instant = 0;
@@ -14,26 +14,26 @@ export class Timeline {
     return this.#now;
   }
 
-  /** When the next thing is to happen. */
+  /** The time of the next event. */
   get nextAt(): Instant {
     return this.#queue.nextAt;
   }
 
-  at(at: Instant, act: () => void): void {
-    this.#queue.put(Math.max(at, this.#now), act);
+  at(at: Instant, action: () => void): void {
+    this.#queue.put(Math.max(at, this.#now), action);
   }
 
-  after(ms: number, act: () => void): void {
-    this.#queue.put(this.#now + ms, act);
+  after(ms: number, action: () => void): void {
+    this.#queue.put(this.#now + ms, action);
   }
 
-  /** Does what comes next, at its time. Throws when time stands still. */
+  /** Advances to the next event and runs it. Throws if time has stopped advancing. */
   advance(): void {
     const event = this.#queue.take();
     invariant(event, "something is always to come");
     this.#atOnce = event.at > this.#now ? 0 : this.#atOnce + 1;
-    if (this.#atOnce > MOST_AT_ONCE) throw new Error("a machine spins");
+    if (this.#atOnce > MAX_EVENTS_AT_ONCE) throw new Error("a machine spins");
     this.#now = event.at;
-    event.act();
+    event.action();
   }
 }

@@ -1,13 +1,13 @@
 import type { Instant } from "@cluster-os/std";
 
-/** What is kept, at first twice as much. */
+/** The number of lines reported. Up to twice as many are buffered. */
 const LENGTH = 60;
 
-/** The last events of a history, in words. */
+/** The last events of a run, as text. */
 export class Trace {
   #lines: string[] = [];
 
-  /** `machine` is the number of the machine it happened on; undefined for the world. */
+  /** `machine` is the node's number, or undefined for a global event. */
   note(now: Instant, machine: number | undefined, what: string): void {
     if (this.#lines.length >= 2 * LENGTH) this.#lines = this.#lines.slice(-LENGTH);
     const who = machine === undefined ? "    " : String(machine).padStart(4);

@@ -5,20 +5,20 @@ import type { Revocations } from "./revocations.ts";
 import type { SimulatedMachine } from "./simulated-machine.ts";
 
 interface View {
-  /** The life of the machine that it belongs to. */
+  /** The node's start count when this view was created. */
   readonly starts: number;
   readonly alive: Set<NodeId>;
   readonly incarnations: Map<NodeId, number>;
 }
 
 export interface ViewsHost {
-  /** Whether anything that goes wrong could be the cause of a machine being held failed now. */
+  /** Whether a recent fault could explain a node being declared failed now. */
   readonly isDisturbed: () => boolean;
   readonly find: (nodeId: NodeId) => SimulatedMachine;
   readonly revocations: () => Pick<Revocations, "has" | "isOut">;
 }
 
-/** What each machine holds of the others, followed change by change; throws an InvariantViolation at one that must not be. */
+/** Tracks each node's view of the others, and throws an InvariantViolation on a forbidden change. */
 export class Views {
   readonly #host: ViewsHost;
   readonly #views = new Map<number, View>();
@@ -48,12 +48,15 @@ export class Views {
     else view.alive.delete(nodeId);
   }
 
-  /** Watches who suspects a machine from now on. */
+  /** Starts recording which members suspect the node. */
   watchDeath(nodeId: NodeId): void {
     this.#suspectedBy.set(nodeId, new Set());
   }
 
-  /** All `others` know that a machine is dead, and most suspected it first: a suspicion that nobody hears nobody answers. */
+  /**
+   * Checks that all `others` know that the node is dead, and that at least half suspected it first. A
+   * suspicion must spread, or it could never be refuted.
+   */
   requireDeathKnown(victim: SimulatedMachine, others: readonly SimulatedMachine[]): void {
     const late = others.find((other) => this.alive(other).has(victim.nodeId));
     if (late)
@@ -65,7 +68,7 @@ export class Views {
       );
   }
 
-  /** Members alive on this machine, itself not counted; those of an earlier life are forgotten. */
+  /** Returns the other members that the node sees as alive. A restart clears the view. */
   alive(observer: SimulatedMachine): ReadonlySet<NodeId> {
     return this.#of(observer).alive;
   }

@@ -1,3 +1,3 @@
-import { itRunsHistories } from "./histories.ts";
+import { itPassesRuns } from "./histories.ts";
 
-describe("histories end well, fixed seeds:", () => itRunsHistories(1));
+describe("simulation runs pass with fixed seeds:", () => itPassesRuns(1));

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect } from "chai";
 
-/** How many histories of how many machines. */
+/** The number of runs for each cluster size. */
 const SHARES = [
   { machines: 5, seeds: 100 },
   { machines: 20, seeds: 16 },
@@ -14,10 +14,10 @@ const TIMEOUT_MS = 60 * 60_000;
 
 const program = fileURLToPath(new URL("../src/explore.ts", import.meta.url));
 
-/** Declares one test for each cluster size. It passes only if every seed ran and ended well. */
-export function itRunsHistories(from: number): void {
+/** Declares one test for each cluster size. It passes only if every seed ran and passed. */
+export function itPassesRuns(from: number): void {
   for (const { machines, seeds } of SHARES) {
-    it(`${machines} machines, seeds ${from} to ${from + seeds - 1}`, () => {
+    it(`${machines} nodes, seeds ${from} to ${from + seeds - 1}`, () => {
       const options = { "--seeds": seeds, "--from": from, "--nodes": machines };
       const { status, stdout, stderr } = spawnSync(
         process.execPath,

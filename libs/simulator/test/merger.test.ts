@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { runMergerHistory } from "../src/index.ts";
 
-describe("two sides that founded a cluster each, and then hear each other", () => {
+describe("two clusters that formed separately and then meet", () => {
   const SIDES = [
     [2, 2],
     [3, 2],
@@ -9,17 +9,17 @@ describe("two sides that founded a cluster each, and then hear each other", () =
   const run = (isUsed: readonly [boolean, boolean]): readonly number[] =>
     SIDES.map((sides, at) => runMergerHistory({ seed: 40 + at, sides, isUsed }).clusters);
 
-  it("are one cluster where one of the two is empty, or both", () => {
+  it("merge if at least one is empty", () => {
     expect(run([true, false])).to.deep.equal([1, 1]);
     expect(run([false, true])).to.deep.equal([1, 1]);
     expect(run([false, false])).to.deep.equal([1, 1]);
   }).timeout(60_000);
 
-  it("stay two where both are in use", () => {
+  it("stay separate if both are in use", () => {
     expect(run([true, true])).to.deep.equal([2, 2]);
   }).timeout(60_000);
 
-  it("come to the same end whoever fails meanwhile, and whenever somebody begins to use one", () => {
+  it("settle despite crashes, partitions and user activity", () => {
     for (const seed of [1, 2, 3, 4, 5, 6])
       expect(
         runMergerHistory({

@@ -4,8 +4,8 @@ import { expect } from "chai";
 
 const program = fileURLToPath(new URL("../src/explore-rotation.ts", import.meta.url));
 
-describe("rotations of the ring key", () => {
-  it("six histories of eight machines, some of which are away and one revoked, where datagrams are lost", () => {
+describe("ring key rotations", () => {
+  it("pass six runs of eight nodes with absent members, a revocation and packet loss", () => {
     const argv = ["--conditions=@cluster-os/source", program, "--seeds", "6", "--loss", "0.05"];
     const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: "utf8" });
     console.log(stdout.replace(/^/gm, "      "));

@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import { simulateRotation } from "../src/index.ts";
 
-describe("rotations of the ring key", () => {
-  it("leave nobody behind, raise no suspicion, and shut a revoked node out", () => {
+describe("ring key rotations", () => {
+  it("reach every member, cause no suspicion, and exclude a revoked node", () => {
     for (const seed of [1, 2, 3, 4, 5, 6]) {
       const outcome = simulateRotation({ seed, machines: 5 });
       expect(outcome, `seed ${seed}`).to.include({ rotations: 3, suspicions: 0, falseDeaths: 0 });
@@ -11,7 +11,7 @@ describe("rotations of the ring key", () => {
     }
   }).timeout(60_000);
 
-  it("leave nobody behind where datagrams are lost", () => {
+  it("reach every member despite packet loss", () => {
     for (const seed of [11, 12, 13])
       expect(simulateRotation({ seed, machines: 5, loss: 0.05 }).falseDeaths).to.equal(0);
   }).timeout(60_000);

@@ -1,6 +1,6 @@
 import type { World } from "./world.ts";
 
-/** What was done about etcd's members, and what of it must not have been. */
+/** Records etcd membership changes and the invariants that they violate. */
 export class Journal {
   readonly #world: World;
   readonly acts: Record<string, number> = {};
@@ -11,7 +11,7 @@ export class Journal {
     this.#world = world;
   }
 
-  /** Something is decided: only one machine at a time may be on its way to become a server. */
+  /** Records a decision, and checks that at most one node is being promoted. */
   decided(kind: string, reason: string): void {
     const { etcd } = this.#world;
     this.acts[kind] = (this.acts[kind] ?? 0) + 1;
@@ -20,10 +20,10 @@ export class Journal {
     if (joining.length > 1) this.violations.push(`${kind} while another change is under way: ${this.show()}`);
   }
 
-  /** A change of etcd's members. It must not be what costs the majority. */
-  change(what: string, act: () => void): void {
+  /** Applies an etcd membership change, and checks that it does not cost the quorum. */
+  change(what: string, action: () => void): void {
     const had = this.#world.hasQuorum;
-    act();
+    action();
     this.note(what);
     if (had && !this.#world.hasQuorum) this.violations.push(`${what} cost the majority: ${this.show()}`);
     if (this.#world.etcd.voters.length === 0) this.violations.push(`${what} left no voter`);
@@ -33,7 +33,7 @@ export class Journal {
     this.trace.push(`${this.#world.now / 1_000} s ${what}: ${this.show()}`);
   }
 
-  /** Machines by their ranks; `?` learns, `!` is down. */
+  /** Lists the nodes by rank. `?` marks a learner, and `!` a node that is down. */
   show(): string {
     const { etcd } = this.#world;
     const members = etcd.members.map(({ nodeId, isLearner }) => {

@@ -8,58 +8,60 @@ import {
 import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 
-/** A member of etcd in the model. */
 export interface ModelMember {
   readonly nodeId: NodeId;
-  /** Another one each time that a machine joins. */
+  /** Changes each time the node joins. */
   readonly id: number;
   readonly isLearner: boolean;
 }
 
-/** What was done to the list of etcd's members. */
+/** A change to etcd's member list. */
 export interface MemberChange {
   readonly kind: "announce" | "promote" | "remove";
   readonly nodeId: NodeId;
 }
 
-/** What the world does to a machine, and what it is. */
+/** A node's state, including the faults injected into it. */
 export interface ModelMachine {
   readonly nodeId: NodeId;
   readonly rank: number;
   isOn: boolean;
-  /** It never comes back. */
-  isBurnt: boolean;
-  /** It runs, and answers nobody in time, until then. */
+  /** The node has failed permanently. */
+  isDestroyed: boolean;
+  /** Until this time, the node runs but all requests to it time out. */
   stalledUntil: Instant;
-  /** Only machines of one group hear each other. */
+  /** The network partition. Only nodes in the same group reach each other. */
   group: number;
   isRetiring: boolean;
-  /** What it is in Kubernetes. */
+  /** The node's current role in Kubernetes. */
   role: "server" | "worker";
-  /** The roles it has heard of. */
+  /** The newest roles record that the node has received. */
   epoch: number;
   servers: readonly NodeId[];
   /**
-   * How far it is on its way to become a server: a step takes seconds, and may be cut. "unrecorded" votes, but does not
-   * know that it is through: its last step failed, or was cut off.
+   * The node's progress toward becoming a server. Each step takes seconds and can be interrupted. An
+   * "unrecorded" node is a voter but does not know it, because its last step failed or was interrupted.
    */
   joining: "no" | "granted" | "copying" | "unrecorded";
   stepAt: Instant;
 }
 
-/** What may be broken on purpose, to show that the model notices. */
+/** Rules that tests break on purpose, to show that the model detects the bug. */
 export interface ModelRules {
-  /** The plan of each round. */
+  /** Plans each autopilot iteration. */
   readonly plan: (observed: AutopilotObserved, now: Instant) => AutopilotPlan;
-  /** Whether a server lets another one step down only while all others are well. */
+  /** Whether a server may step down only while all other voters are healthy. */
   readonly stepDownIsChecked: boolean;
-  /** Whether who joins waits until every listed member answers. */
+  /** Whether a joining node waits until every listed member responds. */
   readonly joinIsChecked: boolean;
-  /** Whether a machine that does not know of its vote has etcd forget it before it wipes its data. */
+  /** Whether a node with an unrecorded promotion removes its etcd member before it wipes its data. */
   readonly voteIsGivenBack: boolean;
-  /** Whether it does so only while the others are a majority of themselves. */
+  /** Whether it does so only if the remaining voters have a quorum without it. */
   readonly wipeIsChecked: boolean;
-  /** Whether a removal that comes late, since who planned it was frozen, looks whether it is still about the same member, and silent. */
+  /**
+   * Whether a removal that was delayed by a frozen planner first checks that the member is the same one and
+   * is still unreachable.
+   */
   readonly lateRemovalIsFenced: boolean;
 }
 
@@ -73,9 +75,10 @@ export const SAFE_MODEL: ModelRules = {
 };
 
 /**
- * etcd as far as a change of its members goes: one list, agreed on by a majority of the voters that hear each other. It is
- * harder than the real one in one thing: it removes whom it is told to at once, so every removal that costs the majority
- * shows. etcd refuses such a one, and waits with others until enough of the voters have been connected for 5 s.
+ * Models etcd's membership changes: one member list, agreed by a majority of connected voters. It is less
+ * forgiving than real etcd in one respect: every removal is applied at once, so a removal that costs the
+ * quorum is always detected. Real etcd rejects such a removal, and delays others until enough voters have
+ * been connected for 5 s.
  */
 export class ModelEtcd {
   #members: readonly ModelMember[] = [];
@@ -98,14 +101,14 @@ export class ModelEtcd {
     return this.#voters;
   }
 
-  /** All that were made, the first one first. */
+  /** All changes so far, oldest first. */
   get changes(): readonly MemberChange[] {
     return this.#changes;
   }
 
-  /** Whether those who answer are a majority of the voters. */
-  hasMajority(answers: (nodeId: NodeId) => boolean): boolean {
-    return this.#voters.filter(answers).length * 2 > this.#voters.length;
+  /** Whether a majority of the voters respond. */
+  hasMajority(responds: (nodeId: NodeId) => boolean): boolean {
+    return this.#voters.filter(responds).length * 2 > this.#voters.length;
   }
 
   has(nodeId: NodeId): boolean {

@@ -1,26 +1,26 @@
 import type { MemberChange, ModelMachine } from "./model.ts";
 import type { World } from "./world.ts";
 
-/** A machine of the model at one moment, as far as etcd goes. */
+/** The state of a node at one moment, as far as it affects etcd. */
 export interface RecordedMachine {
-  /** "stalled" runs, and answers nobody in time. */
+  /** A "stalled" node runs, but all requests to it time out. */
   readonly power: "on" | "off" | "stalled";
-  /** Only machines of one group hear each other. */
+  /** The network partition. Only nodes in the same group reach each other. */
   readonly group: number;
-  /** Whether a member of etcd runs on it whenever the machine does. */
+  /** Whether an etcd member runs whenever the node is on. */
   readonly hasMember: boolean;
-  /** Whether its member acknowledges a write: it votes, and hears a majority of the voters. */
+  /** Whether its member acknowledges writes: it is a voter and reaches a majority of the voters. */
   readonly isServed: boolean;
 }
 
-/** How things stand after something happened. */
+/** The state after a change. */
 export interface Moment {
-  /** Seconds of virtual time since the beginning. */
+  /** Seconds of virtual time since the start. */
   readonly atS: number;
-  /** What was done to etcd's members since the moment before, in this order; the model refuses none. */
+  /** The membership changes since the previous moment, in order. The model never rejects one. */
   readonly changes: readonly RecordedChange[];
   readonly members: readonly { readonly rank: number; readonly isLearner: boolean }[];
-  /** The machine of rank 1 first. */
+  /** Ordered by rank, starting at 1. */
   readonly machines: readonly RecordedMachine[];
 }
 
@@ -29,14 +29,14 @@ export interface RecordedChange {
   readonly rank: number;
 }
 
-/** Keeps what becomes of etcd in a history, so that a real one can be led through the same. */
+/** Records etcd's states during a run, so that they can be replayed against real etcd. */
 export class Recording {
   readonly moments: Moment[] = [];
   #seen = "";
   #changesSeen = 0;
 
-  /** Adds a moment if anything is otherwise than at the last look. */
-  look(world: World): void {
+  /** Adds a moment if anything has changed since the last call. */
+  record(world: World): void {
     const changes = world.etcd.changes
       .slice(this.#changesSeen)
       .map(({ kind, nodeId }) => ({ kind, rank: world.find(nodeId).rank }));

@@ -2,12 +2,12 @@ import { nodeIdOf, type NodeId } from "@cluster-os/identity";
 import { randomInteger, seededRng, type Instant, type Rng } from "@cluster-os/std";
 import { ModelEtcd, type ModelMachine } from "./model.ts";
 
-/** How long the members take to agree that a machine is failed, in milliseconds. */
+/** How long the members take to agree that a node has failed. */
 const GOSSIP_DELAY_MS = 6_000;
-/** etcd's HealthInterval: how long all voters have to be connected before a new member is let in, in milliseconds. */
+/** etcd's HealthInterval: how long all voters must be connected before a member can be added. */
 const HEALTH_INTERVAL_MS = 5_000;
 
-/** Machines, their network, and what becomes of both. */
+/** The nodes, their network, and the faults injected into both. */
 export class World {
   readonly rng: Rng;
   readonly machines: readonly ModelMachine[];
@@ -15,9 +15,9 @@ export class World {
   now: Instant = 0;
   crashes = 0;
   readonly #known: ReadonlyMap<NodeId, ModelMachine>;
-  readonly #unheardSince = new Map<string, Instant>();
-  /** When the members on two machines were last not connected, by their ranks. */
-  readonly #apartAt: readonly Instant[][];
+  readonly #unreachableSince = new Map<string, Instant>();
+  /** When each pair of etcd members was last disconnected, indexed by rank. */
+  readonly #disconnectedAt: readonly Instant[][];
 
   constructor(seed: number) {
     this.rng = seededRng(seed);
@@ -27,7 +27,7 @@ export class World {
     this.#known = new Map(this.machines.map((one) => [one.nodeId, one]));
     this.etcd = new ModelEtcd(this.machines.slice(0, count).map(({ nodeId }) => nodeId));
     for (const one of this.machines) one.servers = this.etcd.servers;
-    this.#apartAt = this.machines.map(() => this.machines.map(() => 0));
+    this.#disconnectedAt = this.machines.map(() => this.machines.map(() => 0));
   }
 
   find(nodeId: NodeId): ModelMachine {
@@ -38,86 +38,88 @@ export class World {
     return one.isOn && this.now >= one.stalledUntil;
   }
 
-  hears(one: ModelMachine, other: ModelMachine): boolean {
+  reaches(one: ModelMachine, other: ModelMachine): boolean {
     return this.isUp(one) && this.isUp(other) && one.group === other.group;
   }
 
-  /** Whether a machine keeps a member of etcd running; it may not know that this one was removed. */
+  /** Whether the node runs an etcd member. It may not know that the member has been removed. */
   hasMember(one: ModelMachine): boolean {
     return one.role === "server" || ["copying", "unrecorded"].includes(one.joining);
   }
 
-  /** Whether the member on a machine answers another machine. */
-  answers(asker: ModelMachine, nodeId: NodeId): boolean {
+  /** Whether the etcd member on `nodeId` responds to the given node. */
+  responds(client: ModelMachine, nodeId: NodeId): boolean {
     const other = this.find(nodeId);
-    return this.hears(asker, other) && this.hasMember(other);
+    return this.reaches(client, other) && this.hasMember(other);
   }
 
-  /** A majority of the voters that hear each other, seen from a machine. */
-  isServed(asker: ModelMachine): boolean {
-    return this.etcd.hasMajority((nodeId) => this.answers(asker, nodeId));
+  /** Whether the node reaches a majority of the voters. */
+  isServed(client: ModelMachine): boolean {
+    return this.etcd.hasMajority((nodeId) => this.responds(client, nodeId));
   }
 
-  /** Whether the voters that one hears, itself left out, are a majority of what would be left without it. */
+  /** Whether the node reaches a majority of the voters that would remain without it. */
   isMajorityWithout(one: ModelMachine): boolean {
     const others = this.etcd.voters.filter((nodeId) => nodeId !== one.nodeId);
-    return others.filter((nodeId) => this.answers(one, nodeId)).length * 2 > others.length;
+    return others.filter((nodeId) => this.responds(one, nodeId)).length * 2 > others.length;
   }
 
-  /** Whether the member on a machine lets a new one in: it has been connected to all voters for a while. */
-  mayAnnounce(asked: ModelMachine): boolean {
+  /** Whether the node's etcd member accepts a new member, which needs a stable connection to all voters. */
+  mayAnnounce(server: ModelMachine): boolean {
     const { etcd } = this;
     return etcd.voters.every((nodeId) => {
       const other = this.find(nodeId);
-      return other === asked || this.now - (this.#row(asked)[other.rank - 1] as Instant) > HEALTH_INTERVAL_MS;
+      return (
+        other === server || this.now - (this.#row(server)[other.rank - 1] as Instant) > HEALTH_INTERVAL_MS
+      );
     });
   }
 
-  /** To be called once a second: remembers which members are connected. */
+  /** Records which members are connected. Call it once a second. */
   watchConnections(): void {
     for (const one of this.machines) {
       for (const other of this.machines) {
-        const isConnected = this.hasMember(one) && this.answers(one, other.nodeId);
+        const isConnected = this.hasMember(one) && this.responds(one, other.nodeId);
         if (!isConnected) this.#row(one)[other.rank - 1] = this.now;
       }
     }
   }
 
-  /** What gossip says: it lags. */
-  isFailed(asker: ModelMachine, other: ModelMachine): boolean {
-    const key = `${asker.rank}>${other.rank}`;
-    if (this.hears(asker, other)) this.#unheardSince.delete(key);
-    else if (!this.#unheardSince.has(key)) this.#unheardSince.set(key, this.now);
-    return this.now - (this.#unheardSince.get(key) ?? this.now) >= GOSSIP_DELAY_MS;
+  /** Whether gossip reports `other` as failed. Gossip lags behind the real state. */
+  isFailed(client: ModelMachine, other: ModelMachine): boolean {
+    const key = `${client.rank}>${other.rank}`;
+    if (this.reaches(client, other)) this.#unreachableSince.delete(key);
+    else if (!this.#unreachableSince.has(key)) this.#unreachableSince.set(key, this.now);
+    return this.now - (this.#unreachableSince.get(key) ?? this.now) >= GOSSIP_DELAY_MS;
   }
 
-  /** Whether a majority of the voters runs and is together somewhere. */
+  /** Whether any partition has a majority of the voters running. */
   get hasQuorum(): boolean {
     return this.machines.some((one) => one.role === "server" && this.isServed(one));
   }
 
-  /** One second of bad luck, but never more of it than the voters there are can bear. */
-  strike(): void {
+  /** Injects one second's faults, but never more than the current voters tolerate. */
+  injectFaults(): void {
     for (const one of this.machines) this.#change(one);
     if (this.#chance(400)) this.#splitOrHeal();
   }
 
-  /** Power and network are back, but for what is burnt. */
-  calm(): void {
+  /** Restores power and the network, except on permanently failed nodes. */
+  endFaults(): void {
     for (const one of this.machines) {
-      if (!one.isBurnt) one.isOn = true;
+      if (!one.isDestroyed) one.isOn = true;
       one.group = 0;
       one.stalledUntil = 0;
     }
   }
 
   #row(one: ModelMachine): Instant[] {
-    return this.#apartAt[one.rank - 1] as Instant[];
+    return this.#disconnectedAt[one.rank - 1] as Instant[];
   }
 
   #change(one: ModelMachine): void {
     if (!one.isOn) {
-      if (!one.isBurnt && this.#chance(90)) one.isOn = true;
+      if (!one.isDestroyed && this.#chance(90)) one.isOn = true;
       return;
     }
     if (this.#chance(600)) return this.#try(one, () => this.#crash(one));
@@ -131,17 +133,17 @@ export class World {
   #crash(one: ModelMachine): void {
     this.crashes += 1;
     one.isOn = false;
-    one.isBurnt = this.#chance(3);
-    // Its data and its vote outlive a loss of power.
+    one.isDestroyed = this.#chance(3);
+    // A voter's data and membership survive a power loss.
     if (one.joining !== "unrecorded") one.joining = "no";
   }
 
-  /** Undone if it leaves no majority: then it was more than a cluster can bear, whoever runs it. */
-  #try(one: ModelMachine, act: () => void): void {
+  /** Applies a fault, and undoes it if it costs the quorum, because no autopilot could survive that. */
+  #try(one: ModelMachine, action: () => void): void {
     const before = { ...one };
     const { crashes } = this;
     const had = this.hasQuorum;
-    act();
+    action();
     if (!had || this.hasQuorum) return;
     Object.assign(one, before);
     this.crashes = crashes;
@@ -165,7 +167,7 @@ function machine(rank: number, isServer: boolean): ModelMachine {
     nodeId: nodeIdOf(new Uint8Array(32).fill(rank)),
     rank,
     isOn: true,
-    isBurnt: false,
+    isDestroyed: false,
     stalledUntil: 0,
     group: 0,
     isRetiring: false,

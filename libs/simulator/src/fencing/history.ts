@@ -4,29 +4,29 @@ import { FencedWorld, indexOf, type FencingVariation } from "./world.ts";
 
 export interface FencingHistoryOptions {
   readonly seed: number;
-  /** Seconds of bad luck; then a minute and a half in which the API alone is away for a while. */
+  /** Seconds with faults. A recovery period follows, and then 90 s that test an API outage. */
   readonly durationS?: number;
-  /** One thing broken: the history has to notice. */
+  /** An injected bug that the run must detect. */
   readonly variation?: FencingVariation;
 }
 
 export interface FencingHistoryReport {
   readonly seed: number;
-  /** What went wrong that must not; undefined when all is well. */
+  /** The violated invariant, or undefined if the run passed. */
   readonly violation: string | undefined;
-  /** How often the service began somewhere. */
+  /** How often the service started, on all nodes together. */
   readonly starts: number;
   readonly trace: readonly string[];
 }
 
 const SECOND = 1000;
-const CALM_MS = 40 * SECOND;
+const RECOVERY_MS = 40 * SECOND;
 const OUTAGE_MS = 60 * SECOND;
 
 /**
- * One history of a service that may run on one machine at a time: processes are killed and frozen, machines lose their power and are cut
- * off, from each other or from the API, that is away now and then, clocks differ, and the service is moved. It must never run twice; and
- * when the API alone is away, it stays where it is.
+ * Simulates a service that may run on only one node at a time. Processes are killed and frozen, nodes lose
+ * power and are partitioned from each other or from the API, the API has outages, clocks drift, and the
+ * service is moved. The service must never run twice, and an API outage alone must not move or stop it.
  */
 export function runFencingHistory(options: FencingHistoryOptions): FencingHistoryReport {
   const { seed, durationS = 60, variation = {} } = options;
@@ -35,17 +35,17 @@ export function runFencingHistory(options: FencingHistoryOptions): FencingHistor
   world.runUntil(5 * SECOND);
   while (world.now < durationS * SECOND && ledger.violation === undefined) {
     world.runUntil(world.now + 100 + randomInteger(world.rng, 8 * SECOND));
-    strike(world);
+    injectFault(world);
   }
-  // What was cut or stopped last comes back first.
-  world.runUntil(world.now + CALM_MS);
-  if (ledger.violation === undefined) loseApi(world);
+  // Let the last faults end first.
+  world.runUntil(world.now + RECOVERY_MS);
+  if (ledger.violation === undefined) checkApiOutage(world);
   const starts = world.hosts.reduce((sum, host) => sum + host.starts, 0);
   return { seed, violation: ledger.violation, starts, trace };
 }
 
-/** One piece of bad luck, half of the time for the machine that runs the service. */
-function strike(world: FencedWorld): void {
+/** Injects one fault. Half of the time, it targets the node that runs the service. */
+function injectFault(world: FencedWorld): void {
   const { rng } = world;
   const any = world.hosts[randomInteger(rng, world.hosts.length)] as Host;
   const host = randomInteger(rng, 2) === 0 ? (world.running[0] ?? any) : any;
@@ -56,7 +56,7 @@ function strike(world: FencedWorld): void {
     case 1:
       return stop(world, host, true);
     case 2:
-      // As where node-agent is upgraded.
+      // Models an upgrade of node-agent.
       for (const one of world.hosts) stop(world, one, false);
       return;
     case 3:
@@ -65,15 +65,15 @@ function strike(world: FencedWorld): void {
       return cutOff(world, host, lastsMs);
     case 5:
       world.note(`the API is away for ${lastsMs} ms`);
-      world.apiAwayUntil = world.now + lastsMs;
+      world.apiDownUntil = world.now + lastsMs;
       return;
     case 6:
     case 7:
-      return loseSight(world, world.running[0] ?? any, 5 * SECOND + lastsMs);
+      return disconnectFromApi(world, world.running[0] ?? any, 5 * SECOND + lastsMs);
     case 8:
-      return world.wishMove();
+      return world.requestMove();
     case 9:
-      return world.wishReplicas(
+      return world.requestReplicas(
         shuffled(
           rng,
           world.hosts.map(({ replica: { id } }) => id),
@@ -87,13 +87,13 @@ function freeze(world: FencedWorld, { replica }: Host, lastsMs: number): void {
   replica.frozenUntil = Math.max(replica.frozenUntil, world.now + lastsMs);
 }
 
-/** The API is there for all others. */
-function loseSight(world: FencedWorld, host: Host, lastsMs: number): void {
+/** Disconnects one node from the API. All others still reach it. */
+function disconnectFromApi(world: FencedWorld, host: Host, lastsMs: number): void {
   const { id } = host.replica;
   const isBusy = randomInteger(world.rng, 3) === 0;
   world.note(`${id} does not reach the API for ${lastsMs} ms${isBusy ? ", and has much to do" : ""}`);
   if (isBusy) world.busyUntil.set(id, world.now + lastsMs);
-  world.loseSight(host, lastsMs);
+  world.disconnectFromApi(host, lastsMs);
 }
 
 function stop(world: FencedWorld, host: Host, withPower: boolean): void {
@@ -101,7 +101,7 @@ function stop(world: FencedWorld, host: Host, withPower: boolean): void {
   if (!replica.core) return;
   world.note(`${replica.id} ${withPower ? "loses power" : "is killed"}`);
   replica.stop(withPower);
-  if (withPower) host.lose();
+  if (withPower) host.halt();
   world.in(50 + randomInteger(world.rng, 4 * SECOND), () => replica.start());
 }
 
@@ -110,31 +110,34 @@ function cutOff(world: FencedWorld, host: Host, lastsMs: number): void {
   const others = world.hosts.map(({ replica }) => replica.id).filter(() => randomInteger(world.rng, 4) > 0);
   const withApi = randomInteger(world.rng, 2) === 0;
   world.note(`${id} is cut off from ${others.join(" ")}${withApi ? " and the API" : ""}`);
-  const each = (act: "cut" | "mend"): void => {
+  const each = (action: "cut" | "restore"): void => {
     for (const other of others.filter((one) => one !== id)) {
-      world.network[act](indexOf(id), indexOf(other));
-      world.network[act](indexOf(other), indexOf(id));
+      world.network[action](indexOf(id), indexOf(other));
+      world.network[action](indexOf(other), indexOf(id));
     }
   };
   each("cut");
-  if (withApi) world.loseSight(host, lastsMs);
-  world.in(lastsMs, () => each("mend"));
+  if (withApi) world.disconnectFromApi(host, lastsMs);
+  world.in(lastsMs, () => each("restore"));
 }
 
-/** The API is away, and so are as many machines as a majority can do without: the service stays, and so it does afterwards. */
-function loseApi(world: FencedWorld): void {
+/**
+ * Stops the API and a minority of the replicas. The service must keep running on its node, during the outage
+ * and after it.
+ */
+function checkApiOutage(world: FencedWorld): void {
   const [home] = world.running;
-  if (!home) return world.ledger.accuse("in calm nobody runs the service");
+  if (!home) return world.ledger.reportViolation("in calm nobody runs the service");
   const { starts, replica } = home;
   const replicas = replica.core?.report().replicas ?? [];
   const spare = replicas.filter((id) => id !== replica.id).slice(0, Math.floor((replicas.length - 1) / 2));
   world.note(`the API is lost, and ${spare.join(" ")} with it`);
-  world.apiAwayUntil = world.now + OUTAGE_MS;
+  world.apiDownUntil = world.now + OUTAGE_MS;
   for (const host of world.hosts) if (spare.includes(host.replica.id)) host.replica.stop(true);
   const end = world.now + OUTAGE_MS + 30 * SECOND;
   while (world.now < end && world.ledger.violation === undefined) {
     world.runUntil(world.now + 100);
     if (home.runs === undefined || home.starts !== starts)
-      world.ledger.accuse(`the service on ${replica.id} did not outlive the API's absence`);
+      world.ledger.reportViolation(`the service on ${replica.id} did not outlive the API's absence`);
   }
 }

@@ -2,43 +2,46 @@ import type { ReplicaId } from "@cluster-os/replication";
 import type { Instant } from "@cluster-os/std";
 import type { ReplicaMachine } from "../replication/machine.ts";
 import type { Lease } from "./lease.ts";
-import { AT_WORK_MS, DEADLINE_MARGIN_MS, LEASE_MS } from "./times.ts";
+import { TAKEOVER_TIMEOUT_MS, DEADLINE_MARGIN_MS, LEASE_MS } from "./times.ts";
 
-/** What a host needs of the world. */
-export interface HostSurroundings {
+/** A host's interface to the simulation. */
+export interface HostEnvironment {
   readonly founders: readonly ReplicaId[];
   now(): Instant;
-  /** Writes the Lease in the version that was seen. `done` comes later, or never. */
+  /** Updates the Lease if it still has the version that the host saw. `done` is called later, or never. */
   write(host: Host, changes: Partial<Lease>, done: () => void): void;
   note(what: string): void;
 }
 
-/** The service, and until when the kernel lets it run, by the machine's own clock. */
+/** The running service, with the deadline that the kernel enforces, in the node's local time. */
 interface Service {
   readonly epoch: number;
   readonly deadline: Instant;
 }
 
-/** A machine that may run the service: node-agent, which vouches for it, and the kernel, which ends it at its deadline, whatever is frozen. */
+/**
+ * A node that may run the service. It models node-agent, which extends the service's deadline, and the
+ * kernel, which kills the service at that deadline even if processes are frozen.
+ */
 export class Host {
   readonly replica: ReplicaMachine;
-  readonly #world: HostSurroundings;
-  /** As it was told last. */
+  readonly #world: HostEnvironment;
+  /** The Lease as last received from the API. */
   seen: Lease | undefined;
-  /** Whether the service's unit is up: without it nothing starts. */
+  /** Whether the service's unit is active. The service cannot start without it. */
   #isUp = false;
   #service: Service | undefined;
-  /** Since when it has been the holder. */
+  /** When this node became the holder. */
   #named: { readonly epoch: number; readonly at: Instant } | undefined;
-  /** How often the service began here. */
+  /** How often the service started on this node. */
   starts = 0;
 
-  constructor(replica: ReplicaMachine, world: HostSurroundings) {
+  constructor(replica: ReplicaMachine, world: HostEnvironment) {
     this.replica = replica;
     this.#world = world;
   }
 
-  /** In which epoch the service runs; undefined where it does not, or its deadline has passed. */
+  /** The epoch in which the service runs, or undefined if it is stopped or its deadline has passed. */
   get runs(): number | undefined {
     const service = this.#service;
     return service && this.replica.now < service.deadline ? service.epoch : undefined;
@@ -48,13 +51,13 @@ export class Host {
     return this.seen?.holder === this.replica.id && this.runs === undefined;
   }
 
-  /** The power is gone. */
-  lose(): void {
+  /** Stops the service and its unit at once, as a power loss does. */
+  halt(): void {
     this.#isUp = false;
     this.#service = undefined;
   }
 
-  /** What node-agent does twice a second. */
+  /** Runs one iteration of node-agent, which happens twice a second. */
   round(): void {
     const { seen, runs } = this;
     const { core, id, frozenUntil } = this.replica;
@@ -69,17 +72,17 @@ export class Host {
     this.#renew(epoch);
   }
 
-  /** In order: nobody need wait any longer for what was promised. */
+  /** Stops the service cleanly and releases the replicas' hold, so that a successor need not wait for it. */
   #stop(): void {
     if (this.runs !== undefined) this.#world.note(`${this.replica.id} stops the service`);
-    this.lose();
-    this.replica.give({ kind: "release" });
+    this.halt();
+    this.replica.deliver({ kind: "release" });
   }
 
   #lead(epoch: number): void {
     if (!this.#leads(epoch)) {
       const nomination = { epoch, replicas: this.#world.founders, mayFound: epoch === 1 };
-      this.replica.give({ kind: "lead", nomination });
+      this.replica.deliver({ kind: "lead", nomination });
     } else this.#isUp = true;
   }
 
@@ -88,14 +91,17 @@ export class Host {
     return role?.kind === "leader" && role.epoch === epoch;
   }
 
-  /** The service begins only where the newest state is in place, and goes on whatever becomes of the other copies. */
+  /**
+   * Renews the Lease. The service starts only on a node that has the newest state, but then keeps running
+   * even if the other replicas fail.
+   */
   #renew(epoch: number): void {
     const mayRun = this.runs === epoch || this.#leads(epoch);
     if (this.#named?.epoch !== epoch) this.#named = { epoch, at: this.replica.now };
-    if (!mayRun && this.replica.now - this.#named.at > AT_WORK_MS) return;
-    const askedAt = this.replica.now;
+    if (!mayRun && this.replica.now - this.#named.at > TAKEOVER_TIMEOUT_MS) return;
+    const requestedAt = this.replica.now;
     this.#world.write(this, {}, () => {
-      if (mayRun) this.#extend(epoch, askedAt + LEASE_MS - DEADLINE_MARGIN_MS);
+      if (mayRun) this.#extend(epoch, requestedAt + LEASE_MS - DEADLINE_MARGIN_MS);
     });
   }
 
@@ -108,7 +114,7 @@ export class Host {
 
   #extend(epoch: number, deadline: Instant): void {
     const { runs } = this;
-    // An answer may be late.
+    // The response may have been delayed.
     if (!this.#isUp || deadline <= this.replica.now || epoch < (runs ?? 0)) return;
     if (runs === undefined) {
       this.starts += 1;

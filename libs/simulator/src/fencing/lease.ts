@@ -1,15 +1,15 @@
 import type { ReplicaId } from "@cluster-os/replication";
 
-/** As the Kubernetes API has it. */
+/** The Lease as stored in the Kubernetes API. */
 export interface Lease {
   readonly version: number;
   readonly epoch: number;
-  /** Nobody after it was given back. */
+  /** Undefined after a release. */
   readonly holder: ReplicaId | undefined;
   readonly isReleaseWanted: boolean;
 }
 
-/** What only one of several writers can change at a time: a write names the version that it saw. */
+/** Stores the Lease with optimistic concurrency: each write names the version that it is based on. */
 export class LeaseObject {
   #lease: Lease;
 
@@ -21,7 +21,7 @@ export class LeaseObject {
     return this.#lease;
   }
 
-  /** Says whether nobody else was faster. */
+  /** Returns false if another write came first. */
   write(seen: Lease, changes: Partial<Lease>): boolean {
     if (seen.version !== this.#lease.version) return false;
     this.#lease = { ...seen, ...changes, version: seen.version + 1 };

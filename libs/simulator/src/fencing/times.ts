@@ -1,11 +1,11 @@
-/** Times as in production, in milliseconds. */
+/** The durations in this file match production. */
 export const LEASE_MS = 6000;
-/** Whoever nominates waits for so much longer than a Lease. */
-export const SILENCE_MARGIN_MS = 1000;
-/** A deadline is so much earlier than what gives the right to it. */
+/** The nominator waits this much longer than the Lease duration. */
+export const EXPIRY_MARGIN_MS = 1000;
+/** The service's deadline is this much earlier than the expiry of the Lease or hold. */
 export const DEADLINE_MARGIN_MS = 500;
 export const HOLD_MS = 7000;
-/** An API that was not heard for so long tells nothing about a silence. */
-export const DEAF_MS = 6000;
-/** Who was named and does not lead after so long lets its Lease fall silent. */
-export const AT_WORK_MS = 20_000;
+/** After a gap this long in API responses, the nominator restarts its expiry timer. */
+export const OBSERVATION_GAP_MS = 6000;
+/** A nominee that has not become the leader after this time stops renewing its Lease. */
+export const TAKEOVER_TIMEOUT_MS = 20_000;

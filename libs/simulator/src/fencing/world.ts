@@ -18,17 +18,20 @@ import { HOLD_MS } from "./times.ts";
 
 const SECOND = 1000;
 const ROUND_MS = 500;
-/** The same while the service is to begin. */
-const HURRY_MS = 100;
-/** Two clocks that differ by more than a margin allows would break any promise that is bounded in time. */
-const SOUND_DRIFT = 0.02;
+/** The period while the service is about to start. */
+const TAKEOVER_ROUND_MS = 100;
+/** The default clock drift. Drift beyond the safety margin would break any time-limited promise. */
+const DEFAULT_DRIFT = 0.02;
 
 export interface FencingVariation extends ReplicationVariation {
-  /** By how much a clock may be faster or slower, as a share. */
+  /** The maximum clock drift, as a fraction. */
   readonly drift?: number;
 }
 
-/** Machines that keep the state of a service, of which one may run it; the Kubernetes API with its Lease; and who nominates by that. */
+/**
+ * The nodes that replicate a service's state and may run it, the Kubernetes API with the Lease, and the
+ * nominator.
+ */
 export class FencedWorld {
   readonly ledger = new Ledger();
   readonly trace: string[] = [];
@@ -36,10 +39,13 @@ export class FencedWorld {
   readonly network: SimulatedNetwork;
   readonly hosts: readonly Host[];
   now: Instant = 0;
-  /** The API answers nobody until then. */
-  apiAwayUntil: Instant = 0;
+  /** The API is unavailable until this time. */
+  apiDownUntil: Instant = 0;
   readonly #cutOffUntil = new Map<ReplicaId, Instant>();
-  /** Who has more to do than it can, until when: it often hangs at the worst moment, between a question and its answer. */
+  /**
+   * When each node's overload ends. An overloaded node often hangs at the worst time, between a request and
+   * its response.
+   */
   readonly busyUntil = new Map<ReplicaId, Instant>();
   readonly #events = new EventQueue();
   readonly #lease: LeaseObject;
@@ -58,18 +64,18 @@ export class FencedWorld {
     const ids = Array.from({ length: count }, (_, at) => `n${at}`);
     const founders = ids.slice(0, 3);
     const clock = (): MachineClock => {
-      const rate = 1 + (this.rng.fraction() * 2 - 1) * (variation.drift ?? SOUND_DRIFT);
+      const rate = 1 + (this.rng.fraction() * 2 - 1) * (variation.drift ?? DEFAULT_DRIFT);
       return new MachineClock(-randomInteger(this.rng, 100 * SECOND), rate);
     };
     this.#nominatorClock = clock();
     this.#lease = new LeaseObject(ids[0] ?? "");
-    const surroundings = {
+    const environment = {
       rng: this.rng,
       ledger: this.ledger,
       variation,
       config: { holdMs: HOLD_MS, paceMs: 100 },
       now: () => this.now,
-      at: (when: Instant, act: () => void) => this.#events.put(when, act),
+      at: (when: Instant, action: () => void) => this.#events.put(when, action),
       send: (from: ReplicaId, effect: Extract<ReplicationEffect, { kind: "send" }>) =>
         this.#send(from, effect),
       diskMs: () => 0.2 + this.rng.fraction() * 5,
@@ -77,7 +83,7 @@ export class FencedWorld {
     };
     this.hosts = ids.map(
       (id) =>
-        new Host(new ReplicaMachine(id, surroundings, clock()), {
+        new Host(new ReplicaMachine(id, environment, clock()), {
           founders,
           now: () => this.now,
           write: (host, changes, done) => this.#write(host, changes, done),
@@ -105,10 +111,12 @@ export class FencedWorld {
       const event = this.#events.take();
       if (!event) return;
       this.now = event.at;
-      event.act();
+      event.action();
       const { running } = this;
       if (running.length > 1)
-        this.ledger.accuse(`the service runs on ${running.map(({ replica }) => replica.id).join(" and ")}`);
+        this.ledger.reportViolation(
+          `the service runs on ${running.map(({ replica }) => replica.id).join(" and ")}`,
+        );
     }
     this.now = Math.max(this.now, end);
   }
@@ -117,45 +125,45 @@ export class FencedWorld {
     this.trace.push(`${(this.now / SECOND).toFixed(3)} s ${what}`);
   }
 
-  in(ms: number, act: () => void): void {
-    this.#events.put(this.now + ms, act);
+  in(ms: number, action: () => void): void {
+    this.#events.put(this.now + ms, action);
   }
 
-  /** The holder is asked to let another one lead. */
-  wishMove(): void {
+  /** Requests that the holder release the Lease. */
+  requestMove(): void {
     this.note("the service is to move");
     this.#lease.write(this.#lease.lease, { isReleaseWanted: true });
   }
 
-  wishReplicas(replicas: readonly ReplicaId[]): void {
+  requestReplicas(replicas: readonly ReplicaId[]): void {
     this.note(`the set shall be ${replicas.join(" ")}`);
-    for (const { replica } of this.hosts) replica.give({ kind: "wish-replicas", replicas });
+    for (const { replica } of this.hosts) replica.deliver({ kind: "wish-replicas", replicas });
   }
 
   #round(host: Host): void {
     const { frozenUntil } = host.replica;
     if (this.now < frozenUntil) return this.#events.put(frozenUntil, () => this.#round(host));
-    if (this.#isHeardBy(host)) host.seen = this.#lease.lease;
+    if (this.#reachesApi(host)) host.seen = this.#lease.lease;
     host.round();
-    this.in(host.isTakingOver ? HURRY_MS : ROUND_MS, () => this.#round(host));
+    this.in(host.isTakingOver ? TAKEOVER_ROUND_MS : ROUND_MS, () => this.#round(host));
   }
 
-  /** This machine does not reach the API for a while. */
-  loseSight({ replica: { id } }: Host, ms: number): void {
+  /** Disconnects one node from the API for `ms`. */
+  disconnectFromApi({ replica: { id } }: Host, ms: number): void {
     this.#cutOffUntil.set(id, Math.max(this.#cutOffUntil.get(id) ?? 0, this.now + ms));
   }
 
-  #isHeardBy({ replica: { id } }: Host): boolean {
-    return this.now >= Math.max(this.apiAwayUntil, this.#cutOffUntil.get(id) ?? 0);
+  #reachesApi({ replica: { id } }: Host): boolean {
+    return this.now >= Math.max(this.apiDownUntil, this.#cutOffUntil.get(id) ?? 0);
   }
 
-  /** There and back take their time, of which a frozen process notices nothing. */
+  /** Writes the Lease with a delay in each direction. A frozen process gets the response when it resumes. */
   #write(host: Host, changes: Partial<Lease>, done: () => void): void {
     const { seen, replica } = host;
     const { core } = replica;
     if (!seen) return;
     this.in(this.#delayMs(), () => {
-      if (!this.#isHeardBy(host) || !this.#lease.write(seen, changes)) return;
+      if (!this.#reachesApi(host) || !this.#lease.write(seen, changes)) return;
       const answer = (): void => {
         if (replica.core !== core) return;
         if (this.now < replica.frozenUntil) return this.#events.put(replica.frozenUntil, answer);
@@ -165,26 +173,26 @@ export class FencedWorld {
     });
   }
 
-  /** Mostly milliseconds; now and then as long as a call may take. */
+  /** Usually a few milliseconds, but sometimes as long as the request timeout. */
   #delayMs(): number {
     return this.#chance(20) ? randomInteger(this.rng, 2 * SECOND) : 1 + randomInteger(this.rng, 20);
   }
 
   #nominate(): void {
-    if (this.now < this.apiAwayUntil) return;
+    if (this.now < this.apiDownUntil) return;
     const { lease } = this.#lease;
-    if (!this.#nominator.hears(lease, this.#nominatorClock.read(this.now))) return;
+    if (!this.#nominator.observe(lease, this.#nominatorClock.read(this.now))) return;
     const reports = this.hosts.flatMap(({ replica: { core } }) => (core ? [core.report()] : []));
     const choice = newest(
       reports,
       this.hosts.slice(0, 3).map(({ replica }) => replica.id),
     );
     if (choice.kind === "waiting") return;
-    const able = shuffled(
+    const available = shuffled(
       this.rng,
       choice.replicas.filter((id) => reports.some(({ replica }) => replica === id)),
     );
-    const holder = Nominator.choose(able, lease.holder);
+    const holder = Nominator.choose(available, lease.holder);
     if (holder === undefined) return;
     this.note(`${holder} is named for epoch ${lease.epoch + 1}`);
     this.#lease.write(lease, { epoch: lease.epoch + 1, holder, isReleaseWanted: false });
@@ -204,8 +212,10 @@ export class FencedWorld {
     const bytes = encodeMessage(NAME, message);
     const receiver = this.hosts.find(({ replica: { id } }) => id === to)?.replica;
     if (!receiver) return;
-    this.network.carry(indexOf(from), indexOf(to), { bytes }, (delayMs) =>
-      this.in(delayMs, () => receiver.give({ kind: "message", from, message: decodeMessage(bytes).message })),
+    this.network.transmit(indexOf(from), indexOf(to), { bytes }, (delayMs) =>
+      this.in(delayMs, () =>
+        receiver.deliver({ kind: "message", from, message: decodeMessage(bytes).message }),
+      ),
     );
   }
 
@@ -215,10 +225,10 @@ export class FencedWorld {
       replica.frozenUntil = Math.max(replica.frozenUntil, this.now + randomInteger(this.rng, 5 * SECOND));
   }
 
-  #every(ms: number, act: () => void): void {
+  #every(ms: number, action: () => void): void {
     this.in(ms, () => {
-      act();
-      this.#every(ms, act);
+      action();
+      this.#every(ms, action);
     });
   }
 

@@ -9,9 +9,9 @@ import {
   type Rng,
 } from "@cluster-os/std";
 import { Fleet } from "../fleet.ts";
-import { SimulatedNetwork, type Carried } from "../network.ts";
+import { SimulatedNetwork, type Packet } from "../network.ts";
 import { SimulationError } from "../options.ts";
-import { quickenCrypto } from "../quick-crypto.ts";
+import { installFastCrypto } from "../quick-crypto.ts";
 import { Runner } from "../runner.ts";
 import { SimulatedMachine, type MachineRunner } from "../simulated-machine.ts";
 import { Timeline } from "../timeline.ts";
@@ -20,38 +20,38 @@ import { ModelApi, type MergerPlan } from "./model-api.ts";
 
 export interface MergerHistoryOptions {
   readonly seed: number;
-  /** Of two or more machines each, which boot without hearing those of the other side. */
+  /** The number of nodes on each side, at least two. The sides boot partitioned from each other. */
   readonly sides: readonly [number, number];
-  /** Whether somebody uses what each side founds. */
+  /** Whether each side's cluster is in use. */
   readonly isUsed: readonly [boolean, boolean];
-  /** Whether machines crash, the network is split and somebody begins to use a cluster while the two settle it. Default false. */
+  /** Whether to inject crashes, partitions and user activity during the merge. Defaults to false. */
   readonly isDisturbed?: boolean;
-  /** Only tests replace it. */
+  /** Overridden only by tests. */
   readonly plan?: MergerPlan;
 }
 
 export interface MergerHistoryReport {
-  /** Clusters that are left. */
+  /** The number of remaining clusters. */
   readonly clusters: number;
-  /** From the last fault to the end, in virtual milliseconds. */
+  /** Virtual time from the last fault until the clusters have settled. */
   readonly settledMs: Instant;
   readonly crashes: number;
 }
 
-const FOUNDED_WITHIN_MS = 150_000;
+const FORMED_WITHIN_MS = 150_000;
 const DISTURBED_MS = 120_000;
 const SETTLED_WITHIN_MS = 300_000;
 const ROUND_MS = 2_000;
-/** For so long nothing may change any more at the end. */
+/** At the end, the result must stay stable for this long. */
 const QUIET_MS = 60_000;
 
 /**
- * Two sides found a cluster each, since they do not hear each other and were told no number to wait for; then they do. Throws a
- * SimulationError where a machine is in two clusters, one founds again, clusters dissolve into each other, one in use dissolves, or
- * more are left than are in use.
+ * Simulates two partitioned sides without `expect` that each bootstrap a cluster and are then connected.
+ * Throws a SimulationError if a node is in two clusters or bootstraps again, if the clusters dissolve into
+ * each other, if a cluster in use dissolves, or if a redundant empty cluster remains.
  */
 export function runMergerHistory(options: MergerHistoryOptions): MergerHistoryReport {
-  quickenCrypto();
+  installFastCrypto();
   const history = new MergerHistory(options);
   try {
     return history.run();
@@ -70,7 +70,7 @@ class MergerHistory {
   readonly #network: SimulatedNetwork;
   readonly #runner: MachineRunner;
   readonly #apis = new Map<string, ModelApi>();
-  /** Machines whose work for a cluster that dissolved is ending, by the start in which it does. */
+  /** The nodes that are resetting after their cluster dissolved, each with its start count at that time. */
   readonly #ending = new Map<SimulatedMachine, number>();
   #crashes = 0;
 
@@ -100,22 +100,25 @@ class MergerHistory {
     this.#split(halves, "cut");
     for (const machine of all)
       this.#timeline.after(500 * this.#rng.fraction(), () => this.#runner.start(machine));
-    this.#runUntil("each side has a cluster", FOUNDED_WITHIN_MS, () => halves.every((half) => isOne(half)));
+    this.#runUntil("each side has a cluster", FORMED_WITHIN_MS, () => halves.every((half) => isOne(half)));
     for (const [at, half] of halves.entries()) this.#apiOf(half[0]!)!.isInUse = isUsed[at]!;
-    this.#beat();
+    this.#runLeaders();
     this.#runFor(10_000 * this.#rng.fraction());
-    this.#split(halves, "mend");
+    this.#split(halves, "restore");
     this.#note(undefined, "the sides hear each other");
     if (isDisturbed) this.#disturb();
-    const calmAt = this.#timeline.now;
+    const faultsEndedAt = this.#timeline.now;
     this.#runUntil("all is settled", SETTLED_WITHIN_MS, () => this.#isSettled());
-    const settledMs = this.#timeline.now - calmAt;
+    const settledMs = this.#timeline.now - faultsEndedAt;
     this.#runFor(QUIET_MS);
     if (!this.#isSettled()) throw new Error("it does not stay so");
     return { clusters: this.#living().length, settledMs, crashes: this.#crashes };
   }
 
-  /** All machines are in clusters that live, and of those are as many as are in use, or one. */
+  /**
+   * Whether all nodes are in surviving clusters, and only the clusters in use survive (or one, if none is in
+   * use).
+   */
   #isSettled(): boolean {
     const living = this.#living();
     const isHome = ({ protocol }: SimulatedMachine): boolean =>
@@ -128,7 +131,7 @@ class MergerHistory {
     return [...this.#apis.values()].filter(({ decision }) => decision?.kind !== "dissolved");
   }
 
-  /** Crashes, splits and users by chance. Afterwards all is whole again. */
+  /** Injects random crashes, partitions and user activity, and waits until all faults have ended. */
   #disturb(): void {
     const end = this.#timeline.now + DISTURBED_MS;
     while (this.#timeline.now < end) {
@@ -142,7 +145,7 @@ class MergerHistory {
         const size = 1 + randomInteger(this.#rng, machines.length - 1);
         const groups = [machines.slice(0, size), machines.slice(size)] as const;
         this.#split(groups, "cut");
-        this.#timeline.after(30_000 * this.#rng.fraction(), () => this.#split(groups, "mend"));
+        this.#timeline.after(30_000 * this.#rng.fraction(), () => this.#split(groups, "restore"));
       } else {
         const apis = [...this.#apis.values()];
         const api = apis[randomInteger(this.#rng, apis.length)]!;
@@ -154,8 +157,10 @@ class MergerHistory {
     this.#runFor(30_000);
   }
 
-  /** Every server that reaches a majority of its cluster's servers may lead; one at a time does, but for moments. */
-  #beat(): void {
+  /**
+   * Runs each cluster's leader. Any server with a quorum may lead, and sometimes two leaders briefly overlap.
+   */
+  #runLeaders(): void {
     for (const api of this.#apis.values()) {
       const able = this.#fleet.all.filter(
         (machine) => this.#apiOf(machine) === api && this.#hasQuorum(machine),
@@ -163,7 +168,7 @@ class MergerHistory {
       const count = this.#rng.fraction() < 0.1 ? 2 : 1;
       for (const server of able.slice(0, count)) this.#lead(server, api);
     }
-    this.#timeline.after(ROUND_MS, () => this.#beat());
+    this.#timeline.after(ROUND_MS, () => this.#runLeaders());
   }
 
   #lead(server: SimulatedMachine, api: ModelApi): void {
@@ -171,21 +176,21 @@ class MergerHistory {
     if (!protocol) return;
     if (api.decision?.kind === "dissolved")
       return this.#runner.step(server, { kind: "dissolve", into: api.decision.other });
-    const heard = protocol.otherClusters;
-    if (heard.length === 0 && api.decision?.kind !== "yields") return;
-    const look = api.look(this.#timeline.now, protocol.roster?.entries().length ?? 0, heard);
+    const discovered = protocol.otherClusters;
+    if (discovered.length === 0 && api.decision?.kind !== "yields") return;
+    const observation = api.observe(this.#timeline.now, protocol.roster?.entries().length ?? 0, discovered);
     this.#timeline.after(3_000 * this.#rng.fraction() ** 3, () => {
       if (server.starts !== starts || !this.#hasQuorum(server)) return;
       const before = api.decision;
-      api.decide(look, toHex(this.#rng.bytes(8)), this.#timeline.now);
+      api.decide(observation, toHex(this.#rng.bytes(8)), this.#timeline.now);
       const { decision, clusterId } = api;
       if (decision !== before)
         this.#note(
           server.number,
           `${short(clusterId)} ${decision?.kind ?? "resumes"} ${short(decision?.other)}`,
         );
-      this.#refuseCircles();
-      const { isInUse, nodes } = look.standing;
+      this.#checkNoCycle();
+      const { isInUse, nodes } = observation.standing;
       this.#runner.step(server, {
         kind: "standing",
         standing: { isInUse, nodes, ...(decision && { decision }) },
@@ -193,7 +198,7 @@ class MergerHistory {
     });
   }
 
-  #refuseCircles(): void {
+  #checkNoCycle(): void {
     if (this.#apis.size > 0 && this.#living().length === 0)
       throw new Error("clusters dissolved into each other");
   }
@@ -236,7 +241,7 @@ class MergerHistory {
     }
   }
 
-  /** A machine changes its cluster only when that has dissolved, and founds once. */
+  /** Checks that a node changes clusters only after its own has dissolved, and bootstraps at most once. */
   #enter(machine: SimulatedMachine, clusterId: string): void {
     const home = machine.homeId === undefined ? undefined : this.#apis.get(machine.homeId);
     if (home && home.clusterId !== clusterId && home.decision?.kind !== "dissolved")
@@ -253,14 +258,14 @@ class MergerHistory {
   #admit(server: SimulatedMachine, nodeId: SimulatedMachine["nodeId"]): void {
     if (!this.#hasQuorum(server)) return;
     const { starts } = server;
-    // Each machine has one index for ever, whichever cluster it comes to: what it is does not matter here.
+    // Each node has the same index in every cluster. Its value does not matter here.
     const index = 100 + this.#fleet.find(nodeId).number;
     this.#timeline.after(1_500 * this.#rng.fraction(), () => {
       if (server.starts === starts) this.#runner.step(server, { kind: "admit", nodeId, index });
     });
   }
 
-  /** Its Kubernetes is reset, which takes a while; then another process begins without a cluster. */
+  /** Resets the node's Kubernetes, which takes a while, and then restarts the process without a cluster. */
   #end(machine: SimulatedMachine): void {
     const { starts } = machine;
     this.#note(machine.number, "hears that its cluster has dissolved");
@@ -277,10 +282,10 @@ class MergerHistory {
     return this.#apis.get(protocol?.status.clusterId ?? "");
   }
 
-  #send(from: SimulatedMachine, message: Carried, isRecipient: (to: SimulatedMachine) => boolean): void {
+  #send(from: SimulatedMachine, message: Packet, isRecipient: (to: SimulatedMachine) => boolean): void {
     const { bytes, byStream } = message;
     for (const to of this.#fleet.all.filter(isRecipient)) {
-      this.#network.carry(from.number, to.number, message, (delayMs) =>
+      this.#network.transmit(from.number, to.number, message, (delayMs) =>
         this.#timeline.after(delayMs, () =>
           this.#runner.step(to, { kind: "datagram", from: from.address, bytes, byStream }),
         ),
@@ -288,7 +293,7 @@ class MergerHistory {
     }
   }
 
-  #split([left, right]: readonly (readonly SimulatedMachine[])[], how: "cut" | "mend"): void {
+  #split([left, right]: readonly (readonly SimulatedMachine[])[], how: "cut" | "restore"): void {
     for (const one of left ?? [])
       for (const other of right ?? []) {
         this.#network[how](one.number, other.number);
@@ -298,14 +303,14 @@ class MergerHistory {
 
   #runFor(ms: number): void {
     const end = this.#timeline.now + ms;
-    // So that time gets there though nothing happens then.
+    // An empty event makes the clock reach `end` even if nothing else is scheduled.
     this.#timeline.at(end, () => {});
     while (this.#timeline.now < end) this.#timeline.advance();
   }
 
-  #runUntil(what: string, limitMs: number, isSo: () => boolean): void {
+  #runUntil(what: string, limitMs: number, condition: () => boolean): void {
     const end = this.#timeline.now + limitMs;
-    while (!isSo()) {
+    while (!condition()) {
       if (this.#timeline.now > end) throw new Error(`not within ${limitMs / 1_000} s: ${what}`);
       this.#runFor(250);
     }

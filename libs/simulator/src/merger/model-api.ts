@@ -2,21 +2,24 @@ import type { MergerDecision, StandingPayload } from "@cluster-os/admission";
 import type { MergerStep, OtherCluster, planMerger } from "@cluster-os/formation";
 import type { Instant } from "@cluster-os/std";
 
-/** The step is planned by this; tests replace it by a broken one, to show that it is noticed. */
+/** Plans a merge step. Tests substitute a broken planner to show that the bug is detected. */
 export type MergerPlan = typeof planMerger;
 
-/** So long after a decision all API servers know of it, in milliseconds; the servers wait for longer. */
+/** All API servers know a decision within this time. The servers wait longer (`SETTLE_MS`). */
 const FROZEN_WITHIN_MS = 1_000;
 const SETTLE_MS = 8_000;
 
-/** What one server saw, and is about to act on. */
-export interface Look {
+/** The state that one server read, and the step that it planned from it. */
+export interface Observation {
   readonly version: number;
   readonly standing: StandingPayload;
   readonly step: MergerStep;
 }
 
-/** The API of one cluster, as far as its merger rests on it: what users make, and one decision, changed only as it was read. */
+/**
+ * Models what a merge needs from a cluster's API: whether users have created objects, and one decision that
+ * is updated with optimistic concurrency.
+ */
 export class ModelApi {
   readonly clusterId: string;
   readonly #plan: MergerPlan;
@@ -30,17 +33,17 @@ export class ModelApi {
     this.#plan = plan;
   }
 
-  /** A user makes an object. It is refused while the cluster takes in nothing new. */
+  /** Models a user who creates an object. The request is rejected while the cluster is frozen. */
   use(now: Instant): void {
     const isFrozen = this.decision?.kind === "yields" || this.decision?.kind === "dissolved";
     if (!isFrozen || (this.decision?.kind === "yields" && now - this.#decidedAt < FROZEN_WITHIN_MS))
       this.isInUse = true;
   }
 
-  look(now: Instant, nodes: number, heard: readonly OtherCluster[]): Look {
+  observe(now: Instant, nodes: number, discovered: readonly OtherCluster[]): Observation {
     const { clusterId, isInUse, decision } = this;
     const standing = { clusterId, isInUse, nodes, ...(decision && { decision }) };
-    const others = heard.flatMap((other) => other.standing ?? []);
+    const others = discovered.flatMap((other) => other.standing ?? []);
     const isSettled = now - this.#decidedAt >= SETTLE_MS;
     return {
       version: this.#version,
@@ -49,8 +52,8 @@ export class ModelApi {
     };
   }
 
-  /** Carries out what followed from a look, unless another server was faster. Throws where a cluster in use would go. */
-  decide({ version, step }: Look, id: string, now: Instant): void {
+  /** Applies a planned step, unless another server wrote first. Throws if a cluster in use would dissolve. */
+  decide({ version, step }: Observation, id: string, now: Instant): void {
     if (step.kind === "wait" || version !== this.#version) return;
     if (step.kind === "dissolve" && this.isInUse)
       throw new Error(`${this.clusterId} is in use and dissolves`);

@@ -1,22 +1,22 @@
 import type { Instant } from "@cluster-os/std";
 
-/** A machine's own clock: it began at some time, and goes a little faster or slower than the world. */
+/** A node's local clock, with its own origin and a slight drift from simulation time. */
 export class MachineClock {
-  readonly #beganAt: Instant;
+  readonly #origin: Instant;
   readonly #rate: number;
 
-  constructor(beganAt: Instant = 0, rate = 1) {
-    this.#beganAt = beganAt;
+  constructor(origin: Instant = 0, rate = 1) {
+    this.#origin = origin;
     this.#rate = rate;
   }
 
-  /** What it shows when the world's time is this. */
+  /** Converts simulation time to local time. */
   read(worldTime: Instant): Instant {
-    return (worldTime - this.#beganAt) * this.#rate;
+    return (worldTime - this.#origin) * this.#rate;
   }
 
-  /** The world's time when it shows this. */
+  /** Converts local time to simulation time. */
   worldTimeOf(shown: Instant): Instant {
-    return shown / this.#rate + this.#beganAt;
+    return shown / this.#rate + this.#origin;
   }
 }

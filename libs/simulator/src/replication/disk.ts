@@ -1,26 +1,28 @@
 import { randomInteger, type Rng } from "@cluster-os/std";
 import type { DiskStep } from "@cluster-os/replication";
 
-/** A file that is not flushed is what it was, what it shall be, or part of it, once the power is back. */
+/**
+ * After a power loss, an unsynced file has its old content, its new content, or a prefix of the new content.
+ */
 interface Content {
   bytes: Uint8Array;
-  /** What was flushed last. */
+  /** The content at the last sync. */
   synced: Uint8Array | undefined;
 }
 
-/** The disk has no room, or the file is not there. */
+/** The disk is full, or the file does not exist. */
 export class SimulatedDiskError extends Error {
   override readonly name = "SimulatedDiskError";
 }
 
 /**
- * A file system that promises no more than POSIX: content is safe when the file was synced, a name when its folder was. A power cut
- * keeps or forgets each other thing by chance.
+ * A file system with only POSIX's guarantees: content is durable once the file is synced, and a name once its
+ * directory is synced. A power loss randomly keeps or discards each unsynced change.
  */
 export class SimulatedDisk {
   readonly #rng: Rng;
   #names = new Map<string, Content>();
-  #safeNames = new Map<string, Content>();
+  #durableNames = new Map<string, Content>();
   isFull = false;
 
   constructor(rng: Rng) {
@@ -40,7 +42,7 @@ export class SimulatedDisk {
         }
         return;
       case "sync-folder":
-        return this.#syncFolder(step.path);
+        return this.#syncDirectory(step.path);
       case "rename":
         this.#names.set(step.to, this.#find(step.from));
         this.#names.delete(step.from);
@@ -57,13 +59,13 @@ export class SimulatedDisk {
     return this.#names.get(path)?.bytes;
   }
 
-  /** The files in and below a folder, by their whole paths. */
-  list(folder: string): readonly string[] {
-    return [...this.#names.keys()].filter((path) => path.startsWith(`${folder}/`));
+  /** Returns the full paths of the files in a directory, recursively. */
+  list(directory: string): readonly string[] {
+    return [...this.#names.keys()].filter((path) => path.startsWith(`${directory}/`));
   }
 
-  /** Bits that fell over, unnoticed. */
-  rot(path: string): void {
+  /** Silently flips a bit in a file. */
+  corrupt(path: string): void {
     const content = this.#find(path);
     const changed = Uint8Array.from(content.bytes);
     const at = randomInteger(this.#rng, Math.max(1, changed.length));
@@ -74,9 +76,9 @@ export class SimulatedDisk {
 
   cutPower(): void {
     const names = new Map<string, Content>();
-    for (const path of new Set([...this.#names.keys(), ...this.#safeNames.keys()])) {
+    for (const path of new Set([...this.#names.keys(), ...this.#durableNames.keys()])) {
       const now = this.#names.get(path);
-      const safe = this.#safeNames.get(path);
+      const safe = this.#durableNames.get(path);
       const kept = now === safe || this.#isLucky() ? now : safe;
       if (kept) names.set(path, kept);
     }
@@ -85,7 +87,7 @@ export class SimulatedDisk {
       content.synced = content.bytes;
     }
     this.#names = names;
-    this.#safeNames = new Map(names);
+    this.#durableNames = new Map(names);
   }
 
   #write(path: string, bytes: Uint8Array): void {
@@ -95,14 +97,14 @@ export class SimulatedDisk {
     else this.#names.set(path, { bytes, synced: undefined });
   }
 
-  #syncFolder(folder: string): void {
+  #syncDirectory(directory: string): void {
     const isIn = (path: string): boolean =>
-      path.lastIndexOf("/") === (folder === "." ? -1 : folder.length) &&
-      (folder === "." || path.startsWith(`${folder}/`));
-    for (const path of [...this.#safeNames.keys()]) {
-      if (isIn(path) && !this.#names.has(path)) this.#safeNames.delete(path);
+      path.lastIndexOf("/") === (directory === "." ? -1 : directory.length) &&
+      (directory === "." || path.startsWith(`${directory}/`));
+    for (const path of [...this.#durableNames.keys()]) {
+      if (isIn(path) && !this.#names.has(path)) this.#durableNames.delete(path);
     }
-    for (const [path, content] of this.#names) if (isIn(path)) this.#safeNames.set(path, content);
+    for (const [path, content] of this.#names) if (isIn(path)) this.#durableNames.set(path, content);
   }
 
   #survivorOf({ bytes, synced }: Content): Uint8Array {

@@ -4,28 +4,29 @@ import { ReplicationWorld } from "./world.ts";
 
 export interface ReplicationHistoryOptions {
   readonly seed: number;
-  /** Seconds of bad luck; then half a minute without any. */
+  /** Seconds with faults. A recovery period without faults follows. */
   readonly durationS?: number;
-  /** Replication with one thing broken: the history has to notice. */
+  /** An injected bug that the run must detect. */
   readonly variation?: ReplicationVariation;
 }
 
 export interface ReplicationHistoryReport {
   readonly seed: number;
-  /** What went wrong that must not; undefined when all is well. */
+  /** The violated invariant, or undefined if the run passed. */
   readonly violation: string | undefined;
   readonly acknowledgements: number;
-  /** How often a machine put a snapshot into its directory to lead from there. */
+  /** How often a node restored a snapshot into its directory in order to lead. */
   readonly takeovers: number;
   readonly trace: readonly string[];
 }
 
 const SECOND = 1_000;
-const CALM_MS = 40 * SECOND;
+const RECOVERY_MS = 40 * SECOND;
 
 /**
- * One history of a directory that is kept on several machines: they crash, lose power with half-written disks, hang, are cut off,
- * have slow, full and rotting disks, burn, and the replica set changes. What a majority acknowledged must never be lost.
+ * Simulates a replicated directory. Nodes crash, lose power during writes, hang, are partitioned and fail
+ * permanently. Disks are slow, full or corrupt, and the replica set changes. Data that a majority has
+ * acknowledged must never be lost.
  */
 export function runReplicationHistory(options: ReplicationHistoryOptions): ReplicationHistoryReport {
   const { seed, durationS = 40, variation = {} } = options;
@@ -34,14 +35,14 @@ export function runReplicationHistory(options: ReplicationHistoryOptions): Repli
   try {
     while (world.now < durationS * SECOND && ledger.violation === undefined) {
       world.runUntil(world.now + 100 + randomInteger(world.rng, 2 * SECOND));
-      if (ledger.violation === undefined) world.strike();
+      if (ledger.violation === undefined) world.injectFault();
     }
-    world.calm();
-    // What was cut or stopped last comes back first.
-    world.runUntil(world.now + CALM_MS);
+    world.endFaults();
+    // Let the last faults end first.
+    world.runUntil(world.now + RECOVERY_MS);
     if (ledger.violation === undefined) world.checkEnd();
   } catch (error) {
-    ledger.accuse(
+    ledger.reportViolation(
       `something was thrown: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
     );
   }

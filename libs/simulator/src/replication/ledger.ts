@@ -11,24 +11,24 @@ import {
   type ReplicaReport,
 } from "@cluster-os/replication";
 
-interface Sealed {
+interface Snapshot {
   readonly manifest: Manifest;
   readonly digest: string;
-  /** What the directory held. */
+  /** The directory's files. */
   readonly content: ReadonlyMap<string, string>;
-  /** The snapshot that this one went on from; undefined for one that began anew. */
-  readonly before: Sealed | undefined;
-  /** Whether it was ever on a disk for good: one that was not may be forgotten, and its name be given again. */
+  /** The parent snapshot, or undefined for a snapshot that started from scratch. */
+  readonly before: Snapshot | undefined;
+  /** Whether it was ever durable on a disk. If not, it may be lost and its position reused. */
   isPublished: boolean;
 }
 
-/** What somebody who sees everything knows, and what of it must not be. */
+/** A global observer that records every snapshot and checks the invariants. */
 export class Ledger {
-  readonly #sealed = new Map<string, Sealed>();
-  /** The newest that was acknowledged. */
-  #acknowledged: Sealed | undefined;
-  /** The newest of each epoch. */
-  readonly #acknowledgedIn = new Map<number, Sealed>();
+  readonly #snapshot = new Map<string, Snapshot>();
+  /** The newest acknowledged snapshot. */
+  #acknowledged: Snapshot | undefined;
+  /** The newest acknowledged snapshot of each epoch. */
+  readonly #acknowledgedIn = new Map<number, Snapshot>();
   readonly #promised = new Map<ReplicaId, number>();
   violation: string | undefined;
   acknowledgements = 0;
@@ -38,17 +38,22 @@ export class Ledger {
     return this.#acknowledged !== undefined;
   }
 
-  /** A leader writes a snapshot of its own. Says whether it is new. */
-  seal(manifest: Manifest, content: ReadonlyMap<string, string>, before: Position | undefined): boolean {
+  /** Records a snapshot that a leader has created, and returns whether it is new. */
+  recordSnapshot(
+    manifest: Manifest,
+    content: ReadonlyMap<string, string>,
+    before: Position | undefined,
+  ): boolean {
     const name = showPosition(manifest);
     const digest = hashOf(encodeManifest(manifest));
-    const known = this.#sealed.get(name);
+    const known = this.#snapshot.get(name);
     const isSame = known?.digest === digest;
-    if (known?.isPublished && !isSame) this.#accuse(`two snapshots are called ${name}`);
+    if (known?.isPublished && !isSame) this.reportViolation(`two snapshots are called ${name}`);
     if (known && (isSame || known.isPublished)) return false;
-    const parent = before && this.#sealed.get(showPosition(before));
-    if (!parent && this.#acknowledged) this.#accuse(`${name} begins anew though something was acknowledged`);
-    this.#sealed.set(name, {
+    const parent = before && this.#snapshot.get(showPosition(before));
+    if (!parent && this.#acknowledged)
+      this.reportViolation(`${name} begins anew though something was acknowledged`);
+    this.#snapshot.set(name, {
       manifest,
       digest,
       content: new Map(content),
@@ -59,91 +64,96 @@ export class Ledger {
   }
 
   publish(manifest: Manifest): void {
-    const sealed = this.#sealed.get(showPosition(manifest));
-    if (sealed?.digest === hashOf(encodeManifest(manifest))) sealed.isPublished = true;
+    const snapshot = this.#snapshot.get(showPosition(manifest));
+    if (snapshot?.digest === hashOf(encodeManifest(manifest))) snapshot.isPublished = true;
   }
 
   acknowledge(position: Position): void {
-    const sealed = this.#sealed.get(showPosition(position));
-    if (!sealed) return this.#accuse(`${showPosition(position)} is acknowledged, and nobody sealed it`);
+    const snapshot = this.#snapshot.get(showPosition(position));
+    if (!snapshot)
+      return this.reportViolation(`${showPosition(position)} is acknowledged, and nobody sealed it`);
     const last = this.#acknowledged;
     this.acknowledgements += 1;
-    if (last && !descends(sealed, last) && !descends(last, sealed)) {
-      return this.#accuse(`${showPosition(position)} is acknowledged beside ${showPosition(last.manifest)}`);
+    if (last && !descends(snapshot, last) && !descends(last, snapshot)) {
+      return this.reportViolation(
+        `${showPosition(position)} is acknowledged beside ${showPosition(last.manifest)}`,
+      );
     }
-    if (!last || descends(sealed, last)) this.#acknowledged = sealed;
+    if (!last || descends(snapshot, last)) this.#acknowledged = snapshot;
     const ofEpoch = this.#acknowledgedIn.get(position.epoch);
-    if (!ofEpoch || descends(sealed, ofEpoch)) this.#acknowledgedIn.set(position.epoch, sealed);
+    if (!ofEpoch || descends(snapshot, ofEpoch)) this.#acknowledgedIn.set(position.epoch, snapshot);
   }
 
-  /** A machine has put a snapshot into its directory, to go on from there under this epoch; undefined if it is deposed already. */
+  /**
+   * Checks a snapshot that a node has restored in order to lead in `epoch`, which is undefined if the node is
+   * already deposed.
+   */
   restored(manifest: Manifest, content: ReadonlyMap<string, string>, epoch: number | undefined): void {
     this.takeovers += 1;
-    const sealed = this.#sealed.get(showPosition(manifest));
-    if (!sealed) return this.#accuse(`${showPosition(manifest)} is restored, and nobody sealed it`);
-    if (!sameContent(sealed.content, content)) {
-      this.#accuse(`the directory that is to be ${showPosition(manifest)} is a mixture`);
+    const snapshot = this.#snapshot.get(showPosition(manifest));
+    if (!snapshot) return this.reportViolation(`${showPosition(manifest)} is restored, and nobody sealed it`);
+    if (!sameContent(snapshot.content, content)) {
+      this.reportViolation(`the directory that is to be ${showPosition(manifest)} is a mixture`);
     }
-    // A candidate that slept may still be at it when a later epoch has come far: then nobody will follow it.
+    // A paused candidate may still be restoring when a later epoch has progressed. No replica will follow it,
+    // so only earlier epochs count.
     const before = [...this.#acknowledgedIn.keys()].filter((one) => one < (epoch ?? 0));
     const last = this.#acknowledgedIn.get(Math.max(...before));
-    if (last) this.#expect(sealed, last, "a leader goes on from");
+    if (last) this.#expect(snapshot, last, "a leader goes on from");
   }
 
-  /** What is found on a disk after a restart. */
+  /** Checks the state that a node reads from its disk after a restart. */
   found(replica: ReplicaId, promised: number, snapshots: readonly Manifest[]): void {
     this.promises(replica, promised);
     for (const manifest of snapshots) {
       this.publish(manifest);
-      const known = this.#sealed.get(showPosition(manifest));
+      const known = this.#snapshot.get(showPosition(manifest));
       if (known?.digest !== hashOf(encodeManifest(manifest))) {
-        this.#accuse(`${replica} keeps ${showPosition(manifest)}, which nobody sealed so`);
+        this.reportViolation(`${replica} keeps ${showPosition(manifest)}, which nobody sealed so`);
       }
     }
   }
 
-  /** What a machine told others that it will not go behind. */
+  /** Checks that the epoch that a node has promised never decreases. */
   promises(replica: ReplicaId, epoch: number): void {
     const before = this.#promised.get(replica) ?? 0;
-    if (epoch < before) this.#accuse(`${replica} goes back from epoch ${before} to ${epoch}`);
+    if (epoch < before) this.reportViolation(`${replica} goes back from epoch ${before} to ${epoch}`);
     this.#promised.set(replica, Math.max(before, epoch));
   }
 
-  /** What whoever nominates would choose, from what some machines say. */
+  /** Checks the choice that a nominator would make from these reports. */
   nominates(reports: readonly ReplicaReport[], replicas: readonly ReplicaId[]): void {
     const choice = newest(reports, replicas);
     if (choice.kind === "waiting") return;
     if (choice.kind === "empty") {
-      if (this.#acknowledged) this.#accuse("nobody is said to have anything, and something was acknowledged");
+      if (this.#acknowledged)
+        this.reportViolation("nobody is said to have anything, and something was acknowledged");
       return;
     }
-    const sealed = this.#sealed.get(showPosition(choice.position));
-    if (sealed && this.#acknowledged) this.#expect(sealed, this.#acknowledged, "the newest is said to be");
+    const snapshot = this.#snapshot.get(showPosition(choice.position));
+    if (snapshot && this.#acknowledged)
+      this.#expect(snapshot, this.#acknowledged, "the newest is said to be");
   }
 
   contentOf(position: Position): ReadonlyMap<string, string> | undefined {
-    return this.#sealed.get(showPosition(position))?.content;
+    return this.#snapshot.get(showPosition(position))?.content;
   }
 
-  /** Something that is wrong at the end. */
-  accuse(what: string): void {
-    this.#accuse(what);
-  }
-
-  #expect(sealed: Sealed, last: Sealed, what: string): void {
-    if (descends(sealed, last)) return;
-    const names = [sealed, last].map(({ manifest }) => showPosition(positionOf(manifest)));
-    this.#accuse(`${what} ${names[0]}, and ${names[1]}, which was acknowledged, is lost`);
-  }
-
-  #accuse(what: string): void {
+  /** Records a violation. Only the first one is kept. */
+  reportViolation(what: string): void {
     this.violation ??= what;
+  }
+
+  #expect(snapshot: Snapshot, last: Snapshot, what: string): void {
+    if (descends(snapshot, last)) return;
+    const names = [snapshot, last].map(({ manifest }) => showPosition(positionOf(manifest)));
+    this.reportViolation(`${what} ${names[0]}, and ${names[1]}, which was acknowledged, is lost`);
   }
 }
 
-/** Whether `sealed` is `ancestor` or came from it. */
-function descends(sealed: Sealed, ancestor: Sealed): boolean {
-  for (let at: Sealed | undefined = sealed; at; at = at.before) {
+/** Whether `snapshot` is `ancestor` or descends from it. */
+function descends(snapshot: Snapshot, ancestor: Snapshot): boolean {
+  for (let at: Snapshot | undefined = snapshot; at; at = at.before) {
     if (at === ancestor) return true;
     if (comparePositions(at.manifest, ancestor.manifest) < 0) return false;
   }

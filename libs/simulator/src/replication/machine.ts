@@ -25,58 +25,61 @@ import type { Ledger } from "./ledger.ts";
 
 export const NAME = "state";
 
-/** What may be broken on purpose, to show that the world notices. */
+/** Components that tests break on purpose, to show that the simulation detects the bug. */
 export interface ReplicationVariation {
   readonly rules?: Partial<ReplicationRules>;
-  /** What becomes of the steps that a store plans. */
+  /** Transforms the disk steps that the store plans. */
   readonly steps?: (steps: readonly DiskStep[]) => readonly DiskStep[];
-  /** What a restarted machine reads of its promise. */
+  /** Transforms the promise that a node reads after a restart. */
   readonly readPromise?: (bytes: Uint8Array | undefined) => Uint8Array | undefined;
 }
 
-/** What a machine needs of the world. */
-export interface Surroundings {
+/** A node's interface to the simulation. */
+export interface ReplicaEnvironment {
   readonly rng: Rng;
   readonly ledger: Ledger;
   readonly variation: ReplicationVariation;
   readonly config: Partial<ReplicationConfig>;
   now(): Instant;
-  at(when: Instant, act: () => void): void;
+  at(when: Instant, action: () => void): void;
   send(from: ReplicaId, effect: Extract<ReplicationEffect, { kind: "send" }>): void;
-  /** How long the disk takes for one thing, in milliseconds. */
+  /** Returns the duration of one disk operation. */
   diskMs(machine: ReplicaMachine): number;
   note(machine: ReplicaMachine, what: string): void;
 }
 
 type DiskEffect = Exclude<ReplicationEffect, { kind: "send" | "leading" | "acknowledged" | "deposed" }>;
 
-/** One machine: the core, a disk that does one thing after the other, and a directory on which a service works. */
+/**
+ * One node: the replication core, a disk that runs operations in sequence, and the directory that a service
+ * writes to.
+ */
 export class ReplicaMachine {
   readonly id: ReplicaId;
   readonly disk: SimulatedDisk;
   readonly clock: MachineClock;
-  readonly #world: Surroundings;
+  readonly #world: ReplicaEnvironment;
   directory = new Map<string, string>();
   core: Replication | undefined;
-  /** Whether something works on the directory. */
+  /** Whether the service is using the directory. */
   isServing = false;
-  isBurnt = false;
+  isDestroyed = false;
   frozenUntil: Instant = 0;
   #planner: StorePlanner | undefined;
   #queue: DiskEffect[] = [];
-  #life = 0;
+  #generation = 0;
   #wakeAt: Instant = Infinity;
-  /** The snapshot from which the directory came: it outlives the process, as the directory does. */
+  /** The snapshot that the directory is based on. Like the directory, it survives the process. */
   #base: Position | undefined;
 
-  constructor(id: ReplicaId, world: Surroundings, clock = new MachineClock()) {
+  constructor(id: ReplicaId, world: ReplicaEnvironment, clock = new MachineClock()) {
     this.id = id;
     this.clock = clock;
     this.#world = world;
     this.disk = new SimulatedDisk(world.rng);
   }
 
-  /** By its own clock. */
+  /** The local time. */
   get now(): Instant {
     return this.clock.read(this.#world.now());
   }
@@ -93,7 +96,7 @@ export class ReplicaMachine {
       },
       NAME,
     );
-    this.#life += 1;
+    this.#generation += 1;
     this.#wakeAt = Infinity;
     this.#planner = new StorePlanner(inventory);
     this.core = new Replication({
@@ -109,30 +112,33 @@ export class ReplicaMachine {
     this.#wakeLater();
   }
 
-  /** The process ends amid what the disk is at; with the power, what was not flushed may be gone. */
+  /**
+   * Kills the process in the middle of its current disk operation. A power loss may also discard unsynced
+   * data.
+   */
   stop(withPower: boolean): void {
     const [current] = this.#queue;
     if (current && this.core) this.#runSome(current);
     this.core = undefined;
     this.isServing = false;
-    this.#life += 1;
+    this.#generation += 1;
     this.#queue = [];
     if (withPower) this.disk.cutPower();
   }
 
-  give(input: ReplicationInput): void {
+  deliver(input: ReplicationInput): void {
     if (!this.core) return;
-    if (this.#world.now() < this.frozenUntil) return this.#later(this.frozenUntil, () => this.give(input));
-    for (const effect of this.core.step(input, this.now)) this.#carryOut(effect);
+    if (this.#world.now() < this.frozenUntil) return this.#later(this.frozenUntil, () => this.deliver(input));
+    for (const effect of this.core.step(input, this.now)) this.#execute(effect);
     this.#wakeLater();
   }
 
   write(path: string, text: string): void {
     this.directory.set(path, text);
-    this.give({ kind: "changed" });
+    this.deliver({ kind: "changed" });
   }
 
-  #carryOut(effect: ReplicationEffect): void {
+  #execute(effect: ReplicationEffect): void {
     const { ledger } = this.#world;
     switch (effect.kind) {
       case "send":
@@ -149,26 +155,27 @@ export class ReplicaMachine {
         this.isServing = false;
         return;
       case "commit":
-        if (effect.manifest.leader === this.id) this.#seal(effect.manifest);
+        if (effect.manifest.leader === this.id) this.#recordSnapshot(effect.manifest);
         break;
       default:
     }
     this.#queue.push(effect);
-    if (this.#queue.length === 1) this.#workOn();
+    if (this.#queue.length === 1) this.#processQueue();
   }
 
-  #seal(manifest: Manifest): void {
-    if (this.#world.ledger.seal(manifest, this.#contentOf(manifest), this.#base)) this.#base = manifest;
+  #recordSnapshot(manifest: Manifest): void {
+    if (this.#world.ledger.recordSnapshot(manifest, this.#contentOf(manifest), this.#base))
+      this.#base = manifest;
   }
 
-  #workOn(): void {
+  #processQueue(): void {
     const [effect] = this.#queue;
     if (!effect) return;
     this.#later(this.#world.now() + this.#world.diskMs(this), () => {
       const input = this.#do(effect);
       this.#queue.shift();
-      this.#workOn();
-      if (input) this.give(input);
+      this.#processQueue();
+      if (input) this.deliver(input);
     });
   }
 
@@ -176,11 +183,11 @@ export class ReplicaMachine {
     switch (effect.kind) {
       case "promise":
         if (this.#try(effect)) return { kind: "promised", epoch: effect.promise.epoch };
-        // Until it is written, nothing else is.
+        // Retry the promise before any other write.
         this.#queue.splice(1, 0, effect);
         return undefined;
       case "put":
-        if (!this.#try(effect)) this.give({ kind: "damaged", hashes: [effect.hash] });
+        if (!this.#try(effect)) this.deliver({ kind: "damaged", hashes: [effect.hash] });
         return undefined;
       case "commit":
         if (!this.#try(effect)) return { kind: "commit-failed", position: effect.manifest, reason: "disk" };
@@ -224,14 +231,14 @@ export class ReplicaMachine {
     }
   }
 
-  /** Cut short: as many of its steps as there was time for. */
+  /** Runs a random prefix of an operation's steps, to model an interruption. */
   #runSome(effect: DiskEffect): void {
     const steps = this.#stepsOf(effect);
     try {
       for (const step of steps.slice(0, randomInteger(this.#world.rng, steps.length + 1)))
         this.disk.run(step);
     } catch {
-      // The disk was full: what was begun stays so.
+      // The disk is full, so the operation stays incomplete.
     }
   }
 
@@ -251,7 +258,7 @@ export class ReplicaMachine {
   #restore(manifest: Manifest): ReplicationInput {
     const damaged = [...new Set(manifest.entries.map(hashOfEntry))].filter((hash) => !this.#isSound(hash));
     if (damaged.length > 0 && !this.#world.variation.rules?.isSound) {
-      this.give({ kind: "damaged", hashes: damaged });
+      this.deliver({ kind: "damaged", hashes: damaged });
       return { kind: "restore-failed", position: manifest, reason: "damaged" };
     }
     this.directory = new Map(this.#contentOf(manifest));
@@ -297,7 +304,7 @@ export class ReplicaMachine {
 
   #soundBlocks(): ReadonlySet<Hash> {
     const hashes = this.disk.list(BLOCKS_FOLDER).map((path) => path.split("/").at(-1) as Hash);
-    // Whoever does not look at content takes a name for it.
+    // The mutant that skips content verification trusts the block's name.
     return new Set(hashes.filter((hash) => this.#world.variation.rules?.isSound || this.#isSound(hash)));
   }
 
@@ -308,16 +315,16 @@ export class ReplicaMachine {
     this.#wakeAt = Math.max(wakeAt, this.#world.now() + 1);
     this.#later(this.#wakeAt, () => {
       this.#wakeAt = Infinity;
-      if (core && core.wakeAt <= this.now) this.give({ kind: "wake" });
+      if (core && core.wakeAt <= this.now) this.deliver({ kind: "wake" });
       else this.#wakeLater();
     });
   }
 
-  /** In this life of the process only. */
-  #later(when: Instant, act: () => void): void {
-    const life = this.#life;
+  /** Schedules a callback that is dropped if the process restarts first. */
+  #later(when: Instant, action: () => void): void {
+    const generation = this.#generation;
     this.#world.at(when, () => {
-      if (this.#life === life) act();
+      if (this.#generation === generation) action();
     });
   }
 }

@@ -11,26 +11,26 @@ import { randomInteger, seededRng, shuffled, type Instant, type Rng } from "@clu
 import { EventQueue } from "../event-queue.ts";
 import { SimulatedNetwork } from "../network.ts";
 import { Ledger, sameContent } from "./ledger.ts";
-import { NAME, ReplicaMachine, type ReplicationVariation, type Surroundings } from "./machine.ts";
+import { NAME, ReplicaMachine, type ReplicationVariation, type ReplicaEnvironment } from "./machine.ts";
 
 const SECOND = 1_000;
-/** Whoever nominates looks this often, and gives a leader so long. */
-const LOOK_MS = 500;
-const PATIENCE_MS = 3 * SECOND;
+/** The nominator's polling period, and the time that it gives a nominee to become the leader. */
+const POLL_MS = 500;
+const NOMINATION_TIMEOUT_MS = 3 * SECOND;
 
-/** Machines that keep a directory, who nominates, what works on the directory, and what goes wrong. */
+/** The replicas of a directory, the nominator, the service that writes to the directory, and the faults. */
 export class ReplicationWorld {
   readonly ledger = new Ledger();
   readonly trace: string[] = [];
   readonly machines: readonly ReplicaMachine[];
-  /** The replica set that is wished for. */
-  wish: readonly ReplicaId[];
-  /** The set that whoever nominates remembers: the first. */
+  /** The desired replica set. */
+  desiredSet: readonly ReplicaId[];
+  /** The initial replica set, which is the only one that the nominator knows. */
   readonly #founders: readonly ReplicaId[];
   now: Instant = 0;
-  /** Nothing goes wrong any more, and nothing is written. */
-  isCalm = false;
-  /** Milliseconds that a disk takes at most. */
+  /** Faults and writes have stopped. */
+  isRecovering = false;
+  /** The maximum duration of a disk operation. */
   slowDiskMs = 5;
   readonly rng: Rng;
   readonly network: SimulatedNetwork;
@@ -39,7 +39,7 @@ export class ReplicationWorld {
   #leader: ReplicaMachine | undefined;
   #nominatedAt: Instant = -Infinity;
   #writes = 0;
-  /** One machine at most is lost or damaged in a history: more is more than a set of three bears. */
+  /** At most one node per run is destroyed or corrupted, because three replicas tolerate no more. */
   #isHarmed = false;
 
   constructor(seed: number, variation: ReplicationVariation) {
@@ -49,26 +49,26 @@ export class ReplicationWorld {
       duplication: 0.05,
       delayMs: [0.2, 1 + this.rng.fraction() * 40],
     });
-    const surroundings: Surroundings = {
+    const environment: ReplicaEnvironment = {
       rng: this.rng,
       ledger: this.ledger,
       variation,
-      // One that does not wait comes far ahead of the others alone.
+      // With a short pace, the leader can get far ahead of the other replicas.
       config: { paceMs: this.#chance(2) ? 50 : SECOND },
       now: () => this.now,
-      at: (when, act) => this.#events.put(when, act),
+      at: (when, action) => this.#events.put(when, action),
       send: (from, effect) => this.#send(from, effect),
       diskMs: () => 0.2 + this.rng.fraction() * this.slowDiskMs,
       note: (machine, what) => this.note(`${machine.id} ${what}`),
     };
     const count = 3 + randomInteger(this.rng, 4);
-    this.machines = Array.from({ length: count }, (_, at) => new ReplicaMachine(`n${at}`, surroundings));
-    this.wish = this.machines.slice(0, count >= 5 && this.#chance(2) ? 5 : 3).map(({ id }) => id);
-    this.#founders = this.wish;
+    this.machines = Array.from({ length: count }, (_, at) => new ReplicaMachine(`n${at}`, environment));
+    this.desiredSet = this.machines.slice(0, count >= 5 && this.#chance(2) ? 5 : 3).map(({ id }) => id);
+    this.#founders = this.desiredSet;
     for (const machine of this.machines) machine.start();
-    this.#every(LOOK_MS, () => this.#nominate());
+    this.#every(POLL_MS, () => this.#nominate());
     this.#every(60, () => this.#work());
-    this.#every(200, () => this.#ask());
+    this.#every(200, () => this.#checkNomination());
   }
 
   runUntil(end: Instant): void {
@@ -76,7 +76,7 @@ export class ReplicationWorld {
       const event = this.#events.take();
       if (!event) return;
       this.now = event.at;
-      event.act();
+      event.action();
     }
     this.now = Math.max(this.now, end);
   }
@@ -85,10 +85,10 @@ export class ReplicationWorld {
     this.trace.push(`${(this.now / SECOND).toFixed(3)} s ${what}`);
   }
 
-  /** One piece of bad luck. */
-  strike(): void {
+  /** Injects one random fault. */
+  injectFault(): void {
     const machine = this.machines[randomInteger(this.rng, this.machines.length)] as ReplicaMachine;
-    if (machine.isBurnt) return;
+    if (machine.isDestroyed) return;
     switch (randomInteger(this.rng, 11)) {
       case 0:
       case 1:
@@ -114,41 +114,43 @@ export class ReplicationWorld {
       case 9:
         return this.#isHarmed ? undefined : this.#harm(machine);
       case 10:
-        return this.#wishAnother();
+        return this.#changeDesiredSet();
     }
   }
 
-  /** All is mended but what is lost for good. */
-  calm(): void {
-    this.isCalm = true;
+  /** Ends the faults, and replaces permanently failed nodes in the desired set. */
+  endFaults(): void {
+    this.isRecovering = true;
     this.slowDiskMs = 5;
     this.network.conditions = { ...this.network.conditions, loss: 0.01 };
-    this.wish = this.wish.map((id) => (this.#find(id).isBurnt ? (this.#spare() ?? id) : id));
-    this.note(`calm; the set shall be ${this.wish.join(" ")}`);
+    this.desiredSet = this.desiredSet.map((id) => (this.#find(id).isDestroyed ? (this.#spare() ?? id) : id));
+    this.note(`calm; the set shall be ${this.desiredSet.join(" ")}`);
   }
 
-  /** What has to be so when all has been calm for a while. */
+  /** Checks the invariants that must hold after the recovery period. */
   checkEnd(): void {
     const leader = this.#leader;
     const status = leader?.core?.status();
-    if (!leader || status?.role.kind !== "leader") return this.ledger.accuse("at the end nobody leads");
+    if (!leader || status?.role.kind !== "leader")
+      return this.ledger.reportViolation("at the end nobody leads");
     const { position, replicas = [] } = status.report;
     const content = position && this.ledger.contentOf(position);
     if (!content || !sameContent(content, leader.directory)) {
-      this.ledger.accuse("at the end the newest snapshot is not what the leader's directory is");
+      this.ledger.reportViolation("at the end the newest snapshot is not what the leader's directory is");
     }
-    const burnt = this.machines.filter(({ isBurnt }) => isBurnt).map(({ id }) => id);
-    const wished = [...this.wish].sort().join(" ");
-    const isReached = [...replicas].sort().join(" ") === wished || burnt.some((id) => this.wish.includes(id));
-    if (!isReached && this.wish.includes(leader.id)) {
-      this.ledger.accuse(`at the end the set is ${replicas.join(" ")}, wished was ${wished}`);
+    const destroyed = this.machines.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id);
+    const desired = [...this.desiredSet].sort().join(" ");
+    const isReached =
+      [...replicas].sort().join(" ") === desired || destroyed.some((id) => this.desiredSet.includes(id));
+    if (!isReached && this.desiredSet.includes(leader.id)) {
+      this.ledger.reportViolation(`at the end the set is ${replicas.join(" ")}, wished was ${desired}`);
     }
     for (const id of replicas) {
       const report = this.#find(id).core?.report();
-      if (burnt.includes(id) || !report) continue;
+      if (destroyed.includes(id) || !report) continue;
       const isSame =
         report.position?.epoch === position?.epoch && report.position?.sequence === position?.sequence;
-      if (!isSame) this.ledger.accuse(`at the end ${id} does not keep what the leader keeps`);
+      if (!isSame) this.ledger.reportViolation(`at the end ${id} does not keep what the leader keeps`);
     }
   }
 
@@ -156,26 +158,29 @@ export class ReplicationWorld {
     const bytes = encodeMessage(NAME, message);
     const receiver = this.machines.find(({ id }) => id === to);
     if (!receiver) return;
-    this.network.carry(indexOf(from), indexOf(to), { bytes }, (delayMs) =>
+    this.network.transmit(indexOf(from), indexOf(to), { bytes }, (delayMs) =>
       this.#in(delayMs, () =>
-        receiver.give({ kind: "message", from, message: decodeMessage(bytes).message }),
+        receiver.deliver({ kind: "message", from, message: decodeMessage(bytes).message }),
       ),
     );
   }
 
-  /** Nominates as an operator would: whoever is newest by what is said, or somebody who cannot know better. */
+  /**
+   * Nominates a leader as an operator would. Usually it picks a node that reports the newest snapshot, but
+   * sometimes any node, as if its information were stale.
+   */
   #nominate(): void {
     const leader = this.#leader;
-    const isWell =
+    const isHealthy =
       leader?.isServing &&
       this.now >= leader.frozenUntil &&
       this.ledger.violation === undefined &&
-      this.#isHeard(leader);
-    if (isWell) {
-      if (leader.core) leader.give({ kind: "wish-replicas", replicas: this.wish });
-      if (this.isCalm || !this.#chance(60)) return;
+      this.#isReachable(leader);
+    if (isHealthy) {
+      if (leader.core) leader.deliver({ kind: "wish-replicas", replicas: this.desiredSet });
+      if (this.isRecovering || !this.#chance(60)) return;
     }
-    if (this.now < this.#nominatedAt + PATIENCE_MS && !this.#chance(10)) return;
+    if (this.now < this.#nominatedAt + NOMINATION_TIMEOUT_MS && !this.#chance(10)) return;
     const again = leader?.core && !leader.isServing && this.#chance(2);
     const candidate = again ? leader : this.#candidate();
     if (!candidate) return;
@@ -189,7 +194,7 @@ export class ReplicationWorld {
       mayFound: !this.ledger.hasAcknowledged,
     };
     candidate.isServing = false;
-    candidate.give({ kind: "lead", nomination });
+    candidate.deliver({ kind: "lead", nomination });
   }
 
   #candidate(): ReplicaMachine | undefined {
@@ -201,25 +206,25 @@ export class ReplicationWorld {
     return id === undefined ? undefined : this.#find(id);
   }
 
-  /** In calm, whom to nominate has to be somebody that can lead: a member of the newest set. */
+  /** During recovery, the nominee must be able to lead, so it must belong to the newest replica set. */
   #isMember(id: ReplicaId): boolean {
     const choice = newest(this.#reports(), this.#founders);
-    return !this.isCalm || choice.kind !== "newest" || choice.replicas.includes(id);
+    return !this.isRecovering || choice.kind !== "newest" || choice.replicas.includes(id);
   }
 
   #reports(): readonly ReplicaReport[] {
     return this.machines.flatMap(({ core }) => (core ? [core.report()] : []));
   }
 
-  /** What an operator would believe that hears some of them at this moment. */
-  #ask(): void {
+  /** Checks what an operator would conclude from a random subset of the current reports. */
+  #checkNomination(): void {
     const some = this.#reports().filter(() => !this.#chance(3));
     this.ledger.nominates(some, this.#founders);
   }
 
-  /** The service: a job's file first, then what speaks of the job. */
+  /** Models the service, which writes a job's file before the state that refers to it. */
   #work(): void {
-    if (this.isCalm) return;
+    if (this.isRecovering) return;
     for (const machine of this.machines) {
       if (!machine.isServing || this.now < machine.frozenUntil || !this.#chance(2)) continue;
       this.#writes += 1;
@@ -229,11 +234,11 @@ export class ReplicationWorld {
   }
 
   #stop(machine: ReplicaMachine, withPower: boolean): void {
-    if (!machine.core || machine.isBurnt) return;
+    if (!machine.core || machine.isDestroyed) return;
     this.note(`${machine.id} ${withPower ? "loses power" : "is killed"}`);
     machine.stop(withPower);
     this.#in(50 + randomInteger(this.rng, 4 * SECOND), () => {
-      if (!machine.isBurnt && !machine.core) machine.start();
+      if (!machine.isDestroyed && !machine.core) machine.start();
     });
   }
 
@@ -242,30 +247,30 @@ export class ReplicationWorld {
     const isOneWay = this.#chance(4);
     this.note(`${machine.id} is cut off from ${others.map(({ id }) => id).join(" ")}`);
     const own = indexOf(machine.id);
-    const each = (act: "cut" | "mend"): void => {
+    const each = (action: "cut" | "restore"): void => {
       for (const { id } of others) {
-        this.network[act](own, indexOf(id));
-        if (!isOneWay) this.network[act](indexOf(id), own);
+        this.network[action](own, indexOf(id));
+        if (!isOneWay) this.network[action](indexOf(id), own);
       }
     };
     each("cut");
-    this.#in(500 + randomInteger(this.rng, 8 * SECOND), () => each("mend"));
+    this.#in(500 + randomInteger(this.rng, 8 * SECOND), () => each("restore"));
   }
 
-  #isHeard(machine: ReplicaMachine): boolean {
+  #isReachable(machine: ReplicaMachine): boolean {
     return this.machines.some(
       ({ id, core }) => id !== machine.id && core && !this.network.isCut(indexOf(machine.id), indexOf(id)),
     );
   }
 
-  /** A machine is lost for good, or its disk has changed what it keeps. */
+  /** Destroys a node permanently, or corrupts a file on its disk. */
   #harm(machine: ReplicaMachine): void {
     this.#isHarmed = true;
     if (this.#chance(2) && this.#spare() !== undefined) {
       this.note(`${machine.id} burns`);
       machine.stop(true);
-      machine.isBurnt = true;
-      this.wish = this.wish.map((id) => (id === machine.id ? (this.#spare() ?? id) : id));
+      machine.isDestroyed = true;
+      this.desiredSet = this.desiredSet.map((id) => (id === machine.id ? (this.#spare() ?? id) : id));
       return;
     }
     const report = machine.core?.report();
@@ -277,35 +282,35 @@ export class ReplicationWorld {
     const path = paths[randomInteger(this.rng, Math.max(1, paths.length))];
     if (path === undefined || !report) return;
     this.note(`${machine.id} keeps a damaged ${path}`);
-    machine.disk.rot(path);
+    machine.disk.corrupt(path);
     this.#stop(machine, this.#chance(2));
   }
 
-  #wishAnother(): void {
-    const able = this.machines.filter(({ isBurnt }) => !isBurnt).map(({ id }) => id);
-    const size = Math.min(able.length, this.#chance(2) ? 3 : 5);
+  #changeDesiredSet(): void {
+    const available = this.machines.filter(({ isDestroyed }) => !isDestroyed).map(({ id }) => id);
+    const size = Math.min(available.length, this.#chance(2) ? 3 : 5);
     if (size < 3) return;
-    this.wish = shuffled(this.rng, able).slice(0, size);
-    this.note(`the set shall be ${this.wish.join(" ")}`);
+    this.desiredSet = shuffled(this.rng, available).slice(0, size);
+    this.note(`the set shall be ${this.desiredSet.join(" ")}`);
   }
 
   #spare(): ReplicaId | undefined {
-    return this.machines.find(({ id, isBurnt }) => !isBurnt && !this.wish.includes(id))?.id;
+    return this.machines.find(({ id, isDestroyed }) => !isDestroyed && !this.desiredSet.includes(id))?.id;
   }
 
   #find(id: ReplicaId): ReplicaMachine {
     return this.machines[indexOf(id)] as ReplicaMachine;
   }
 
-  #every(ms: number, act: () => void): void {
+  #every(ms: number, action: () => void): void {
     this.#in(ms, () => {
-      act();
-      this.#every(ms, act);
+      action();
+      this.#every(ms, action);
     });
   }
 
-  #in(ms: number, act: () => void): void {
-    this.#events.put(this.now + ms, act);
+  #in(ms: number, action: () => void): void {
+    this.#events.put(this.now + ms, action);
   }
 
   #chance(oneIn: number): boolean {

@@ -2,34 +2,34 @@ import { planAutopilot, type AutopilotObserved, type AutopilotPlan } from "@clus
 import { expect } from "chai";
 import { recordHistory, runHistory, type Moment, type ModelRules } from "../../src/index.ts";
 
-/** A few; `nx run simulator:explore-autopilot` runs as many as wanted. */
+/** Only a few. Use `nx run simulator:explore-autopilot` for more. */
 const SEEDS = 12;
 const DURATION_S = 900;
-/** What `explore-autopilot` runs, whose seeds are known. */
+/** The default duration of `explore-autopilot`, with which the known seeds were found. */
 const LONG_S = 1_800;
-/** A broken one is noticed by one of so many. */
-const MOST_SEEDS = 60;
-/** etcd lets nobody in sooner after a voter came back. */
+/** Each mutant must be detected within this many seeds. */
+const MAX_SEEDS = 60;
+/** After a voter reconnects, etcd accepts no new member for this long. */
 const HEALTH_INTERVAL_S = 5;
 
 interface Mutant {
   readonly name: string;
   readonly rules: Partial<ModelRules>;
   readonly violation: RegExp;
-  /** One that is known to show it, where few do. */
+  /** A seed that detects the mutant, if few do. */
   readonly seed?: number;
 }
 
 const mutants: readonly Mutant[] = [
   {
-    name: "a live voter is removed while another one does not answer",
+    name: "a live voter is removed while another is unresponsive",
     rules: {
-      plan: (observed, now) => removingBeforeAllAreWell(observed) ?? planAutopilot(observed, now),
+      plan: (observed, now) => removingBesideUnhealthy(observed) ?? planAutopilot(observed, now),
     },
     violation: /cost the majority/,
   },
   {
-    name: "a live voter is told to go while another one does not answer, and nobody looks as it goes",
+    name: "a live voter is demoted while another is unresponsive, and stepping down is unchecked",
     rules: {
       plan: (observed, now) => retiringTooSoon(observed) ?? planAutopilot(observed, now),
       stepDownIsChecked: false,
@@ -37,23 +37,23 @@ const mutants: readonly Mutant[] = [
     violation: /cost the majority/,
   },
   {
-    name: "a second change in the round of the first",
+    name: "a second change starts before the first has finished",
     rules: { plan: (observed, now) => planAutopilot(withoutJoining(observed), now) },
     violation: /while another change is under way/,
   },
   {
-    name: "a join that fails late is wiped with its vote",
+    name: "a node wipes its data after a late join failure but stays a voter",
     rules: { voteIsGivenBack: false },
     violation: /wipes its vote's data cost the majority/,
   },
   {
-    name: "a vote is given back that the others cannot do without",
+    name: "a voter removes itself although the quorum depends on it",
     rules: { wipeIsChecked: false },
     violation: /wipes its vote's data cost the majority/,
     seed: 141,
   },
   {
-    name: "a removal that comes late is not about the member that it was planned for",
+    name: "a delayed removal does not check that the member is unchanged",
     rules: { lateRemovalIsFenced: false },
     violation: /bury late cost the majority/,
     seed: 152,
@@ -66,25 +66,25 @@ const mutants: readonly Mutant[] = [
 ];
 
 describe("a control plane under autopilot", () => {
-  it(`never loses its majority by a change, and is whole after peace: seeds 1 to ${SEEDS}`, () => {
+  it(`never loses quorum through a membership change, and recovers after the faults: seeds 1 to ${SEEDS}`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const { violations } = runHistory({ seed, durationS: DURATION_S });
       expect(violations, `seed ${seed}`).to.deep.equal([]);
     }
   }).timeout(60_000);
 
-  it("replays from its seed", () => {
+  it("is reproducible from its seed", () => {
     const run = () => runHistory({ seed: 3, durationS: DURATION_S });
     expect(run()).to.deep.equal(run());
   }).timeout(60_000);
 
-  it("is the same when it is recorded", () => {
+  it("gives the same result when it is recorded", () => {
     const { moments, ...report } = recordHistory({ seed: 3, durationS: DURATION_S });
     expect(moments.length).to.be.greaterThan(0);
     expect(report).to.deep.equal(runHistory({ seed: 3, durationS: DURATION_S }));
   }).timeout(60_000);
 
-  it("lets a new member in only when all voters were connected for a while", () => {
+  it("adds a member only after all voters have been connected for a while", () => {
     let announced = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const { moments } = recordHistory({ seed, durationS: DURATION_S });
@@ -100,13 +100,13 @@ describe("a control plane under autopilot", () => {
   }).timeout(60_000);
 });
 
-describe("a broken autopilot is noticed:", () => {
+describe("detects a broken autopilot:", () => {
   for (const { name, rules, violation, seed: known } of mutants) {
     it(name, () => {
-      for (let seed = known ?? 1; seed <= (known ?? MOST_SEEDS); seed += 1) {
+      for (let seed = known ?? 1; seed <= (known ?? MAX_SEEDS); seed += 1) {
         const durationS = known === undefined ? DURATION_S : LONG_S;
         const { violations } = runHistory({ seed, durationS, rules });
-        // One seed alone may show anything: it is the rule that makes the difference.
+        // The same seed must pass without the mutation, to show that the mutation causes the violation.
         if (known !== undefined) expect(runHistory({ seed, durationS }).violations).to.deep.equal([]);
         if (violations.some((what) => violation.test(what))) return;
       }
@@ -115,37 +115,37 @@ describe("a broken autopilot is noticed:", () => {
   }
 });
 
-/** What was so within etcd's interval before a moment. */
+/** Returns the states within etcd's health interval before a moment. */
 function recent(moments: readonly Moment[], at: number): readonly Moment[] {
   const since = (moments[at] as Moment).atS - HEALTH_INTERVAL_S;
   return moments.slice(0, at).filter((_, index) => (moments[index + 1] as Moment).atS > since);
 }
 
-/** Whether one of these did not answer, or heard not all others. */
+/** Whether any of the voters was unresponsive or partitioned from the others. */
 function isApart({ machines }: Moment, voters: readonly number[]): boolean {
   const theirs = machines.filter((_, at) => voters.includes(at + 1));
   const areUp = theirs.every(({ power, hasMember }) => power === "on" && hasMember);
   return !areUp || new Set(theirs.map(({ group }) => group)).size > 1;
 }
 
-function removingBeforeAllAreWell(observed: AutopilotObserved): AutopilotPlan | undefined {
-  const live = liveBesideUnwell(observed);
+function removingBesideUnhealthy(observed: AutopilotObserved): AutopilotPlan | undefined {
+  const live = healthyBesideUnhealthy(observed);
   return live && { action: { kind: "bury", nodeId: live }, reason: "broken on purpose", wanted: 1 };
 }
 
 function retiringTooSoon(observed: AutopilotObserved): AutopilotPlan | undefined {
-  const live = liveBesideUnwell(observed);
+  const live = healthyBesideUnhealthy(observed);
   return live && { action: { kind: "demote", nodeId: live }, reason: "broken on purpose", wanted: 1 };
 }
 
-/** A server that answers, of voters of which another one does not. */
-function liveBesideUnwell({ voters = [], servers }: AutopilotObserved) {
+/** Returns a healthy server if another voter is unhealthy. */
+function healthyBesideUnhealthy({ voters = [], servers }: AutopilotObserved) {
   const full = voters.filter(({ isLearner }) => !isLearner);
   if (full.every(({ isHealthy }) => isHealthy)) return undefined;
   return full.find(({ nodeId, isHealthy }) => isHealthy && servers.includes(nodeId))?.nodeId;
 }
 
-/** As if nobody were on the way to become a server. */
+/** Hides the nodes that are being promoted. */
 function withoutJoining(observed: AutopilotObserved): AutopilotObserved {
   const isVoter = (nodeId: string): boolean =>
     (observed.voters ?? []).some((voter) => voter.nodeId === nodeId && !voter.isLearner);

@@ -2,11 +2,11 @@ import { expect } from "chai";
 import { runFencingHistory } from "../../src/index.ts";
 import { fencingMutants, MUTANTS_DURATION_S } from "./mutants.ts";
 
-/** A few; `nx run simulator:explore-fencing` runs as many as wanted. */
+/** Only a few. Use `nx run simulator:explore-fencing` for more. */
 const SEEDS = 3;
 
-describe("a service that may run on one machine at a time", () => {
-  it(`never runs twice, and outlives the API's absence: seeds 1 to ${SEEDS}`, () => {
+describe("a fenced service", () => {
+  it(`never runs twice, and survives an API outage: seeds 1 to ${SEEDS}`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const { violation, starts } = runFencingHistory({ seed, durationS: 30 });
       expect(violation, `seed ${seed}`).to.equal(undefined);
@@ -14,13 +14,13 @@ describe("a service that may run on one machine at a time", () => {
     }
   }).timeout(120_000);
 
-  it("replays from its seed", () => {
+  it("is reproducible from its seed", () => {
     const run = () => runFencingHistory({ seed: 3, durationS: 10 });
     expect(run()).to.deep.equal(run());
   }).timeout(60_000);
 
-  it("each broken one was noticed by a seed that is known", () => {
-    // Hunting for them anew takes minutes: nx run simulator:mutants.
+  it("detects each mutant with its known seed", () => {
+    // Searching for new seeds takes minutes: nx run simulator:mutants.
     for (const { name, seed, variation, violation } of fencingMutants) {
       const report = runFencingHistory({ seed, variation, durationS: MUTANTS_DURATION_S });
       expect(report.violation, name).to.match(violation);

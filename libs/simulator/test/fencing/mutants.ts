@@ -3,27 +3,27 @@ import type { FencingVariation } from "../../src/index.ts";
 export interface FencingMutant {
   readonly name: string;
   readonly variation: FencingVariation;
-  /** What must be said of it, by one of the first 200 seeds. */
+  /** The violation that one of the first 200 seeds must report. */
   readonly violation: RegExp;
-  /** The seed that showed it when it was last hunted. */
+  /** The seed that detected it in the last search. */
   readonly seed: number;
 }
 
 const TWICE = /the service runs on n\d and n\d/;
 
-/** So long histories show it sooner than many short ones: what has to come together is rare. Seconds. */
+/** The failures need a rare coincidence, which long runs find sooner than many short ones. */
 export const MUTANTS_DURATION_S = 300;
 
-/** The right to run a service, with one thing broken. */
+/** Variants of fencing with one injected bug each. */
 export const fencingMutants: readonly FencingMutant[] = [
   {
-    name: "a machine that begins anew has forgotten whom it holds to",
+    name: "a restarted node forgets the hold that it granted",
     variation: { rules: { quietMs: () => 0 } },
     violation: TWICE,
     seed: 3,
   },
   {
-    name: "a leader counts from when an answer came",
+    name: "a leader measures its hold from the response instead of the request",
     variation: { rules: { heldFrom: (_askedAt, answeredAt) => answeredAt } },
     violation: TWICE,
     seed: 3,

@@ -1,10 +1,10 @@
 import { planIndex, Roster } from "@cluster-os/admission";
 import type { Mutant } from "./mutant.ts";
 
-/** Who is in, under which index. */
+/** Mutants of node admission, index allocation and revocation. */
 export const admissionMutants: readonly Mutant[] = [
   {
-    name: "an index that is taken without asking whether it is free",
+    name: "an index is allocated without checking that it is free",
     machines: 5,
     focus: "all",
     variation: {
@@ -13,12 +13,12 @@ export const admissionMutants: readonly Mutant[] = [
         index: Math.max(...admitted.map(({ index }) => index)),
       }),
     },
-    // The roster lets nobody share an index: whoever was given one that is taken never gets in.
+    // The roster rejects duplicate indexes, so a node that gets a used index never joins.
     violation: /index .* belongs to|is no member/,
     seed: 2,
   },
   {
-    name: "an index that is used before the API has given it",
+    name: "an index is used before the API has committed it",
     machines: 5,
     focus: "all",
     variation: {
@@ -31,7 +31,7 @@ export const admissionMutants: readonly Mutant[] = [
     seed: 40,
   },
   {
-    name: "a revocation that is known, and heeded by nobody",
+    name: "a revocation is stored but not enforced",
     machines: 5,
     focus: "all",
     variation: {},
@@ -47,7 +47,7 @@ export const admissionMutants: readonly Mutant[] = [
     seed: 6,
   },
   {
-    name: "an admission that counts more than a revocation",
+    name: "an admission overrides a revocation",
     machines: 5,
     focus: "all",
     variation: {},
@@ -60,7 +60,7 @@ export const admissionMutants: readonly Mutant[] = [
     seed: 6,
   },
   {
-    name: "a revocation after which nobody makes another ring key",
+    name: "a revocation does not rotate the ring key",
     machines: 5,
     focus: "all",
     variation: { formationConfig: { ringFollowMs: Infinity } },

@@ -1,10 +1,10 @@
 import { decodeNodeState, encodeNodeState } from "@cluster-os/formation";
 import type { Mutant } from "./mutant.ts";
 
-/** Genesis and epochs: Paxos with one of its rules left out. */
+/** Mutants of genesis and bootstrap epochs, each of which omits one rule of Paxos. */
 export const formationMutants: readonly Mutant[] = [
   {
-    name: "a quorum that is no majority",
+    name: "a quorum that is not a majority",
     machines: 3,
     focus: "genesis",
     variation: { rules: { quorum: (electorate) => Math.floor(electorate / 2) } },
@@ -12,7 +12,7 @@ export const formationMutants: readonly Mutant[] = [
     seed: 2,
   },
   {
-    name: "a promise that is on disk only after the answer has left",
+    name: "a promise that is persisted after the response is sent",
     machines: 3,
     focus: "genesis",
     variation: { persistLateMs: 200 },
@@ -30,7 +30,7 @@ export const formationMutants: readonly Mutant[] = [
     seed: 30,
   },
   {
-    name: "a ballot that is accepted without a look at what was promised",
+    name: "an acceptor that ignores its promise",
     machines: 3,
     focus: "genesis",
     variation: { rules: { mayAccept: () => true } },
@@ -38,7 +38,7 @@ export const formationMutants: readonly Mutant[] = [
     seed: 48,
   },
   {
-    name: "a proposer that does not keep what was accepted",
+    name: "a proposer that ignores the accepted value",
     machines: 3,
     focus: "genesis",
     variation: { rules: { valueToKeep: () => undefined } },
@@ -62,7 +62,7 @@ export const formationMutants: readonly Mutant[] = [
     seed: 25,
   },
   {
-    name: "a stale initialiser that does not wipe what it began",
+    name: "a superseded initializer that does not wipe its state",
     machines: 3,
     focus: "epochs",
     variation: { wipesStale: false },
@@ -70,7 +70,7 @@ export const formationMutants: readonly Mutant[] = [
     seed: 25,
   },
   {
-    name: "a boot counter that is not kept",
+    name: "a boot counter that is not persisted",
     machines: 3,
     focus: "all",
     variation: { readDisk: (disk) => disk && encodeNodeState({ ...decodeNodeState(disk), bootCounter: 0 }) },

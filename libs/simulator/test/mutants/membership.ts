@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Who is alive: SWIM with one of its parts left out. */
+/** Mutants of failure detection, each of which omits one part of SWIM. */
 export const membershipMutants: readonly Mutant[] = [
   {
     name: "an incarnation that is not raised to refute",
@@ -11,7 +11,7 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: "an incarnation that goes back",
+    name: "an incarnation that decreases",
     machines: 3,
     focus: "all",
     variation: { membershipRules: { nextIncarnation: (incarnation) => Math.max(0, incarnation - 1) } },
@@ -19,7 +19,7 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: "an accusation that is not passed on",
+    name: "a suspicion that is not forwarded",
     machines: 12,
     focus: "all",
     variation: { membershipRules: { isPassedOn: () => false } },
@@ -27,7 +27,7 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 21,
   },
   {
-    name: "a member that is dead at once",
+    name: "a member that is declared failed without a suspicion period",
     machines: 8,
     focus: "all",
     variation: { membershipConfig: { suspicionMs: 0 } },
@@ -35,8 +35,8 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 3,
   },
   {
-    // Either alone is enough: who is told nothing asks within seconds.
-    name: "news that is neither passed on nor asked for",
+    // Both must be disabled, because a member that receives no updates requests them within seconds.
+    name: "gossip updates that are neither forwarded nor requested",
     machines: 24,
     focus: "all",
     variation: { membershipConfig: { retransmitFactor: 0 }, membershipRules: { mayCatchUp: () => false } },
@@ -44,7 +44,7 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 3,
   },
   {
-    name: "remembered and given addresses that are given up",
+    name: "stored and configured addresses that are not retried",
     machines: 5,
     focus: "all",
     variation: { membershipRules: { mayGiveUp: () => true } },
@@ -52,7 +52,7 @@ export const membershipMutants: readonly Mutant[] = [
     seed: 75,
   },
   {
-    name: "a replay window that is open",
+    name: "no replay protection",
     machines: 3,
     focus: "all",
     variation: { membershipRules: { mayAct: () => true } },

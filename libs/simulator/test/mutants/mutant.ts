@@ -1,15 +1,15 @@
 import type { Focus, Variation } from "../../src/index.ts";
 
-/** The cores with one thing broken. A simulator that does not notice it looks in the wrong places. */
+/** The cores with one injected bug. If the simulator misses it, its checks have a gap. */
 export interface Mutant {
   readonly name: string;
   readonly machines: number;
   readonly focus: Focus;
   readonly variation: Variation;
-  /** What must be said of it, by one of the first 200 seeds. */
+  /** The violation that one of the first 200 seeds must report. */
   readonly violation: RegExp;
-  /** The seed that showed it when it was last hunted: tried first, so that looking again takes seconds. */
+  /** The seed that detected it in the last search. It is tried first, so that a rerun takes seconds. */
   readonly seed?: number;
-  /** Breaks what no option reaches; gives back what puts it right. */
+  /** Injects a bug that no option can express, and returns a function that undoes it. */
   readonly install?: () => () => void;
 }

@@ -5,18 +5,18 @@ import { formationMutants } from "./formation.ts";
 import { membershipMutants } from "./membership.ts";
 import type { Mutant } from "./mutant.ts";
 
-const MOST_SEEDS = 200;
+const MAX_SEEDS = 200;
 const MINUTES = 60_000;
 
 const mutants = [...formationMutants, ...membershipMutants, ...admissionMutants];
-/** Of each: the seed that showed it, and what was said. */
+/** Each detected mutant's name, seed and violation. */
 const caught: [string, number, string][] = [];
 
-describe("a broken core is noticed:", () => {
+describe("detects a broken core:", () => {
   for (const mutant of mutants) {
     it(mutant.name, () => {
-      const found = hunt(mutant);
-      if (!found) expect.fail(`no history of ${MOST_SEEDS} shows it`);
+      const found = findFailingSeed(mutant);
+      if (!found) expect.fail(`no history of ${MAX_SEEDS} shows it`);
       caught.push([mutant.name, found.seed, found.reason]);
     }).timeout(10 * MINUTES);
   }
@@ -28,13 +28,13 @@ describe("a broken core is noticed:", () => {
   });
 });
 
-/** The first seed that shows it. */
-function hunt(mutant: Mutant): { readonly seed: number; readonly reason: string } | undefined {
+/** Returns the first seed that detects the mutant. */
+function findFailingSeed(mutant: Mutant): { readonly seed: number; readonly reason: string } | undefined {
   const { machines, focus, variation, violation } = mutant;
   const restore = mutant.install?.();
   try {
     for (const seed of seedsFor(mutant)) {
-      const reason = whatGoesWrong({ ...variation, seed, machines, focus });
+      const reason = failureOf({ ...variation, seed, machines, focus });
       if (reason !== undefined && violation.test(reason)) return { seed, reason };
     }
     return undefined;
@@ -44,12 +44,12 @@ function hunt(mutant: Mutant): { readonly seed: number; readonly reason: string 
 }
 
 function seedsFor({ seed }: Mutant): readonly number[] {
-  const all = Array.from({ length: MOST_SEEDS }, (_, at) => at + 1);
+  const all = Array.from({ length: MAX_SEEDS }, (_, at) => at + 1);
   return seed === undefined ? all : [seed, ...all.filter((other) => other !== seed)];
 }
 
-/** What a history ends with, without its seed; undefined when all is well. */
-function whatGoesWrong(options: SimulationOptions): string | undefined {
+/** Returns a run's failure message without its seed, or undefined if the run passed. */
+function failureOf(options: SimulationOptions): string | undefined {
   try {
     simulate(options);
     return undefined;
@@ -59,7 +59,7 @@ function whatGoesWrong(options: SimulationOptions): string | undefined {
   }
 }
 
-/** IDs of nodes and clusters by their first digits. */
+/** Abbreviates node and cluster IDs. */
 function shortened(message: string): string {
   return message.replace(/^.*? ms: /, "").replace(/(ed25519:)?([0-9a-f]{6})[0-9a-f]{20,}/g, "$2");
 }

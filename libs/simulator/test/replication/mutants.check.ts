@@ -3,31 +3,31 @@ import { runFencingHistory, runReplicationHistory } from "../../src/index.ts";
 import { fencingMutants, MUTANTS_DURATION_S } from "../fencing/mutants.ts";
 import { replicationMutants } from "./mutants.ts";
 
-const MOST_SEEDS = 200;
+const MAX_SEEDS = 200;
 const MINUTES = 60_000;
 const caught: [string, number, string][] = [];
 
-const hunts = [
+const cases = [
   ...replicationMutants.map((mutant) => ({ ...mutant, durationS: 40, run: runReplicationHistory })),
   ...fencingMutants.map((mutant) => ({ ...mutant, durationS: MUTANTS_DURATION_S, run: runFencingHistory })),
 ];
 
-describe("broken replication is noticed:", () => {
-  for (const { name, variation, violation, seed: known, durationS, run } of hunts) {
+describe("detects broken replication:", () => {
+  for (const { name, variation, violation, seed: known, durationS, run } of cases) {
     it(name, () => {
-      const seeds = [known, ...Array.from({ length: MOST_SEEDS }, (_, at) => at + 1)];
+      const seeds = [known, ...Array.from({ length: MAX_SEEDS }, (_, at) => at + 1)];
       for (const seed of seeds) {
         const report = run({ seed, variation, durationS });
         if (report.violation === undefined || !violation.test(report.violation)) continue;
         caught.push([name, seed, report.violation]);
         return;
       }
-      expect.fail(`no history of ${MOST_SEEDS} shows it`);
+      expect.fail(`no history of ${MAX_SEEDS} shows it`);
     }).timeout(20 * MINUTES);
   }
 
   after(() => {
-    const width = Math.max(...hunts.map(({ name }) => name.length));
+    const width = Math.max(...cases.map(({ name }) => name.length));
     for (const [name, seed, reason] of caught)
       console.log(`    ${name.padEnd(width)}  seed ${String(seed).padStart(3)}  ${reason}`);
   });

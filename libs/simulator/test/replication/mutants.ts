@@ -4,16 +4,16 @@ import type { ReplicationVariation } from "../../src/index.ts";
 export interface ReplicationMutant {
   readonly name: string;
   readonly variation: ReplicationVariation;
-  /** What must be said of it, by one of the first 200 seeds. */
+  /** The violation that one of the first 200 seeds must report. */
   readonly violation: RegExp;
-  /** The seed that showed it when it was last hunted. */
+  /** The seed that detected it in the last search. */
   readonly seed: number;
 }
 
 const LOST = /is lost|is acknowledged beside|begins anew|nobody is said/;
 const TORN = /which nobody sealed so|is a mixture|is lost|two snapshots|nobody sealed it/;
 
-/** Replication with one thing broken. */
+/** Variants of replication with one injected bug each. */
 export const replicationMutants: readonly ReplicationMutant[] = [
   {
     name: "half of the replicas is a majority",
@@ -22,7 +22,7 @@ export const replicationMutants: readonly ReplicationMutant[] = [
     seed: 1,
   },
   {
-    name: "whoever comes with an earlier epoch is followed",
+    name: "a leader with an older epoch is accepted",
     variation: { rules: { isRefused: () => false } },
     violation: /goes back|is lost|beside/,
     seed: 7,
@@ -34,7 +34,7 @@ export const replicationMutants: readonly ReplicationMutant[] = [
     seed: 1,
   },
   {
-    name: "the newest is whoever counted furthest, whatever the epoch",
+    name: "snapshots are ordered by sequence before epoch",
     variation: {
       rules: { compare: (left, right) => left.sequence - right.sequence || left.epoch - right.epoch },
     },
@@ -42,37 +42,37 @@ export const replicationMutants: readonly ReplicationMutant[] = [
     seed: 26,
   },
   {
-    name: "a candidate goes on from what it has itself",
+    name: "a candidate does not fetch the newest snapshot",
     variation: { rules: { fetchesNewest: false } },
     violation: LOST,
     seed: 3,
   },
   {
-    name: "a replica that lost what it acknowledged counts as any other",
+    name: "a replica that lost acknowledged data still counts toward the quorum",
     variation: { rules: { counts: () => true } },
     violation: LOST,
     seed: 33,
   },
   {
-    name: "a block is believed to be what it is called",
+    name: "a block's content is not verified against its hash",
     variation: { rules: { isSound: () => true } },
     violation: TORN,
     seed: 2,
   },
   {
-    name: "a difference is taken for one to the oldest that is kept",
+    name: "a delta is applied to the oldest snapshot instead of its base",
     variation: { rules: { baseOf: ([oldest]) => oldest, isRebuilt: () => true } },
     violation: TORN,
     seed: 1,
   },
   {
-    name: "nothing is flushed before it is named",
+    name: "files are renamed without being synced",
     variation: { steps: (steps) => steps.filter(({ kind }) => kind !== "sync") },
     violation: /is damaged/,
     seed: 1,
   },
   {
-    name: "the replica set changes in one go",
+    name: "the replica set changes in one step",
     variation: {
       rules: {
         nextReplicas: (change) => {

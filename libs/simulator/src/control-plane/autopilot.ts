@@ -6,28 +6,28 @@ import type { ModelMachine, ModelRules } from "./model.ts";
 import type { World } from "./world.ts";
 
 const POLICY = { ...DEFAULT_AUTOPILOT_POLICY, graceMs: 60_000, joinPatienceMs: 120_000 };
-/** What a server has not looked at for so long it does not take for unchanged, in milliseconds. */
+/** A server discards observations that are older than this. */
 const STALE_AFTER_MS = 15_000;
 
-/** One of so many removals is planned by a daemon that is frozen right then, for up to so many seconds. */
+/** In one of this many removals, the daemon freezes after planning, for up to `LONGEST_FREEZE_S`. */
 const FREEZES = 3;
 const LONGEST_FREEZE_S = 1_800;
 
-/** A removal that was planned, and is carried out when its daemon is awake again. */
+/** A planned removal that is executed when its frozen daemon resumes. */
 interface LateRemoval {
   readonly nodeId: NodeId;
   readonly memberId: number | undefined;
   readonly at: Instant;
 }
 
-/** The servers' autopilot: all of them watch, the holder of the Lease acts. */
-export class Pilot {
+/** Runs autopilot on the servers. All of them observe, but only the Lease holder acts. */
+export class SimulatedAutopilot {
   readonly #world: World;
   readonly #rules: ModelRules;
   readonly #journal: Journal;
   readonly #watches: ReadonlyMap<ModelMachine, AutopilotWatch>;
   readonly #frozen = new Map<ModelMachine, LateRemoval>();
-  /** Of its own, so that a history without removals is the same as without it. */
+  /** A separate generator, so that freezes do not affect runs that have no removals. */
   readonly #rng: Rng;
   #leader: ModelMachine | undefined;
 
@@ -39,12 +39,12 @@ export class Pilot {
     this.#watches = new Map(world.machines.map((one) => [one, new AutopilotWatch(STALE_AFTER_MS)]));
   }
 
-  /** One round of one server. */
+  /** Runs one iteration on one server. */
   round(one: ModelMachine): void {
     const { etcd, now } = this.#world;
     const late = this.#frozen.get(one);
     if (late) return this.#thaw(one, late);
-    // Without a majority the API answers nothing: neither the roles nor the Lease.
+    // Without a quorum, the API serves neither the roles nor the Lease.
     if (!etcd.voters.includes(one.nodeId) || !this.#world.isServed(one)) return;
     if (etcd.epoch > one.epoch) Object.assign(one, { epoch: etcd.epoch, servers: etcd.servers });
     const observed = this.#watches.get(one)?.look(this.#snapshot(one), now);
@@ -61,14 +61,17 @@ export class Pilot {
     this.#journal.decided(action.kind, reason);
   }
 
-  /** Its machine and its member of etcd went on meanwhile, and others may have led. */
+  /**
+   * Resumes a frozen daemon. Its node and etcd member kept running, and another server may have led
+   * meanwhile.
+   */
   #thaw(one: ModelMachine, { nodeId, memberId, at }: LateRemoval): void {
     const { etcd, now } = this.#world;
     if (now < at || !this.#world.isServed(one)) return;
     this.#frozen.delete(one);
-    const isBack = this.#world.answers(one, nodeId);
-    const isMeant = etcd.idOf(nodeId) === memberId && !isBack;
-    if (!etcd.has(nodeId) || (this.#rules.lateRemovalIsFenced && !isMeant)) return;
+    const isBack = this.#world.responds(one, nodeId);
+    const isStillValid = etcd.idOf(nodeId) === memberId && !isBack;
+    if (!etcd.has(nodeId) || (this.#rules.lateRemovalIsFenced && !isStillValid)) return;
     this.#journal.change("bury late", () => etcd.remove(nodeId));
     if (isBack) this.#journal.violations.push(`buried one that had come back: ${this.#journal.show()}`);
   }
@@ -92,7 +95,7 @@ export class Pilot {
       voters: world.etcd.members.map(({ nodeId, isLearner }) => ({
         nodeId,
         isLearner,
-        isHealthy: world.answers(one, nodeId),
+        isHealthy: world.responds(one, nodeId),
       })),
     };
   }
@@ -100,7 +103,7 @@ export class Pilot {
   #holdsLease(one: ModelMachine): boolean {
     const { etcd } = this.#world;
     const leader = this.#leader;
-    // It is renewed by a server that runs and whose API answers; who became a worker renews it no more.
+    // Only a running server with a working API renews the Lease. A demoted node stops renewing it.
     const isHeld =
       leader !== undefined &&
       !this.#frozen.has(leader) &&

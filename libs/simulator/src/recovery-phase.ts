@@ -1,11 +1,11 @@
 import { randomInteger, shuffled, type Instant, type Rng } from "@cluster-os/std";
 import {
   deathKnownWithinMs,
-  WELL_WITHIN_MS,
-  whatIsMissing,
-  whoContradicts,
-  whoDisagrees,
-  whoIsStillIn,
+  HEALTHY_WITHIN_MS,
+  findIncomplete,
+  findViewMismatch,
+  findDisagreement,
+  findRevokedMember,
 } from "./ending.ts";
 import { AGREED_WITHIN_MS } from "./agreement-time.ts";
 import type { FaultInjector } from "./fault-injector.ts";
@@ -21,7 +21,7 @@ import type { SimulatedKubernetes } from "./simulated-kubernetes.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Views } from "./views.ts";
 
-export interface FinaleHost {
+export interface RecoveryHost {
   readonly timeline: Timeline;
   readonly rng: Rng;
   readonly fleet: Fleet;
@@ -40,36 +40,43 @@ export interface FinaleHost {
 }
 
 const CHECK_EVERY_MS = 1_000;
-/** What comes when all is well, each at most once and in this order, with its probability. */
-const SEQUELS = { grow: 0.4, kill: 0.25, hiccup: 0.25, revoke: 0.25, watch: 0.2 } as const;
-type Sequel = keyof typeof SEQUELS | "blackout";
+/**
+ * The scenarios that may follow once the cluster is healthy, with their probabilities. Each runs at most
+ * once, in this order.
+ */
+const SCENARIOS = { grow: 0.4, kill: 0.25, hiccup: 0.25, revoke: 0.25, watch: 0.2 } as const;
+type Scenario = keyof typeof SCENARIOS | "blackout";
 const WATCH_MS = 60_000;
-/** A process that does not run for so long is not gone: nobody may hold it failed. */
+/** A process that pauses for this long must not be declared failed. */
 const HICCUP_MS = 2_000;
 
-/** Waits until all is well after the last fault, adds what only a healthy cluster goes through, and ends the history. */
-export class Finale {
-  readonly #host: FinaleHost;
-  readonly #sequels: Sequel[];
-  /** Nothing is expected to be well before. */
+/**
+ * Waits for the cluster to recover from the last fault, runs the scenarios that need a healthy cluster, and
+ * ends the run.
+ */
+export class RecoveryPhase {
+  readonly #host: RecoveryHost;
+  readonly #scenarios: Scenario[];
+  /** The cluster need not be healthy before this time. */
   #quietAt: Instant = 0;
   #watchUntil: Instant = 0;
   #revokeAt: Instant;
-  /** When members last agreed who is alive. */
+  /** When the members last agreed on which nodes are alive. */
   #agreedAt: Instant = 0;
-  /** How long that took after the last fault, and how long until all was well; undefined until it was so. */
+  /** The times from the last fault to agreement and to a healthy cluster. Undefined until then. */
   #convergedMs: number | undefined;
   #wellMs: number | undefined;
-  /** The longest of these times in this history. */
+  /** The maximum of each of these times in this run. */
   readonly #longest = { convergedMs: 0, wellMs: 0 };
   outcome: Outcome | undefined;
 
-  constructor(host: FinaleHost) {
+  constructor(host: RecoveryHost) {
     this.#host = host;
     this.#revokeAt = host.setting.revokeAt;
-    const names = Object.keys(SEQUELS) as (keyof typeof SEQUELS)[];
-    this.#sequels = host.focus === "all" ? names.filter((name) => host.rng.fraction() < SEQUELS[name]) : [];
-    if (host.setting.hasBlackout) this.#sequels.push("blackout");
+    const names = Object.keys(SCENARIOS) as (keyof typeof SCENARIOS)[];
+    this.#scenarios =
+      host.focus === "all" ? names.filter((name) => host.rng.fraction() < SCENARIOS[name]) : [];
+    if (host.setting.hasBlackout) this.#scenarios.push("blackout");
   }
 
   begin(): void {
@@ -79,33 +86,36 @@ export class Finale {
   disturbUntil(end: Instant): void {
     if (end <= this.#quietAt) return;
     this.#quietAt = end;
-    this.#keepLongest();
+    this.#updateLongest();
   }
 
   #check(): void {
     const { timeline, app, revocations } = this.#host;
     const { now } = timeline;
-    // Before anybody is revoked, as in bootstrap: no record gives a revoked machine its index any more.
-    app.keepIndexes();
+    // Runs before any revocation, as in bootstrap, because no record holds the index of a revoked node.
+    app.reconcileIndexes();
     if (now >= this.#revokeAt && revocations.decide()) this.#revokeAt = Infinity;
     revocations.repeat();
     timeline.after(CHECK_EVERY_MS, () => this.#check());
-    app.talk();
+    app.sendMessage();
     if (now < this.#quietAt) return;
-    const late = whoIsStillIn(this.#scene, (nodeId) => revocations.isOut(nodeId)) ?? revocations.whoReadsOn();
+    const late =
+      findRevokedMember(this.#scene, (nodeId) => revocations.isOut(nodeId)) ??
+      revocations.findRevokedReader();
     if (late !== undefined) throw new InvariantViolation(late);
     this.#requireAgreement(now);
-    const missing = whatIsMissing(this.#scene);
+    const missing = findIncomplete(this.#scene);
     if (missing === undefined) this.#wellMs ??= now - this.#quietAt;
-    const needsPerson = missing !== undefined && this.#isPersonNeeded(now);
+    const needsPerson = missing !== undefined && this.#needsAdministrator(now);
     if (missing !== undefined && !needsPerson) {
-      if (now > this.#quietAt + WELL_WITHIN_MS) throw new Error(`not well after the last fault: ${missing}`);
+      if (now > this.#quietAt + HEALTHY_WITHIN_MS)
+        throw new Error(`not well after the last fault: ${missing}`);
       return;
     }
     if (now < this.#watchUntil) return;
-    const sequel = needsPerson ? undefined : this.#sequels.shift();
-    if (sequel) return this.#play(sequel, now);
-    this.#requireSound();
+    const scenario = needsPerson ? undefined : this.#scenarios.shift();
+    if (scenario) return this.#play(scenario, now);
+    this.#checkFinalInvariants();
     this.#outcomeAt(now, needsPerson);
   }
 
@@ -115,7 +125,7 @@ export class Finale {
   }
 
   #requireAgreement(now: Instant): void {
-    const disagreement = whoDisagrees(this.#scene);
+    const disagreement = findDisagreement(this.#scene);
     if (disagreement === undefined) {
       this.#agreedAt = now;
       this.#convergedMs ??= now - this.#quietAt;
@@ -123,8 +133,8 @@ export class Finale {
       throw new Error(`members disagree long after the last fault: ${disagreement}`);
   }
 
-  /** Something goes wrong anew, or the history ends. */
-  #keepLongest(): void {
+  /** Updates the maximum recovery times. Called when a new fault starts or the run ends. */
+  #updateLongest(): void {
     const { convergedMs, wellMs } = this.#longest;
     this.#longest.convergedMs = Math.max(convergedMs, this.#convergedMs ?? 0);
     this.#longest.wellMs = Math.max(wellMs, this.#wellMs ?? 0);
@@ -132,9 +142,9 @@ export class Finale {
     this.#wellMs = undefined;
   }
 
-  #play(sequel: Sequel, now: Instant): void {
+  #play(scenario: Scenario, now: Instant): void {
     const { note } = this.#host;
-    switch (sequel) {
+    switch (scenario) {
       case "grow":
         return this.#grow(now);
       case "revoke":
@@ -150,11 +160,14 @@ export class Finale {
         this.#watchUntil = now + WATCH_MS;
         return;
       default:
-        sequel satisfies never;
+        scenario satisfies never;
     }
   }
 
-  /** Two machines at one time, of which two servers may admit one each; but never so many that they could found a cluster. */
+  /**
+   * Adds up to two nodes at once, so that different servers may admit them concurrently. There are never
+   * enough new nodes to bootstrap a cluster of their own.
+   */
   #grow(now: Instant): void {
     const { note, boot, fleet } = this.#host;
     const count = fleet.all.length > 4 ? 2 : 1;
@@ -166,7 +179,9 @@ export class Finale {
     if (this.#host.revocations.decide()) this.#watchUntil = now + 2 * REVOKED_WITHIN_MS;
   }
 
-  /** A machine crashes while nothing else is wrong, and comes back later: all others know within a bound. */
+  /**
+   * Crashes one node of a healthy cluster and restarts it later. All others must detect the crash in time.
+   */
   #kill(now: Instant): void {
     const { fleet, timeline, faults, views } = this.#host;
     const victim = this.#pick(
@@ -175,20 +190,20 @@ export class Finale {
     if (!victim) return;
     const withinMs = deathKnownWithinMs(fleet.all.length);
     views.watchDeath(victim.nodeId);
-    faults.strike({ kind: "crash", at: now, ms: withinMs + 2_000, machine: victim.number, isMidStep: false });
+    faults.inject({ kind: "crash", at: now, ms: withinMs + 2_000, machine: victim.number, isMidStep: false });
     timeline.after(withinMs, () => views.requireDeathKnown(victim, this.#peersOf(victim)));
   }
 
   /**
-   * All lose their power at once. When it is back, a switch between two parts of them is not, for a while; the other ones may carry
-   * no multicast any more, so that machines have nothing but their memory of each other.
+   * Cuts the power of all nodes at once. When it returns, the network stays partitioned for a while and may
+   * have lost multicast, so that nodes must rely on the peer addresses that they have stored.
    */
   #blackout(now: Instant): void {
     const { fleet, faults, network, rng, note } = this.#host;
     if (rng.fraction() < 0.5) network.hasMulticast = false;
     note(`a power cut; multicast is ${network.hasMulticast ? "carried" : "filtered"}`);
     for (const machine of fleet.numbers)
-      faults.strike({
+      faults.inject({
         kind: "crash",
         at: now,
         ms: 1_000 + 4_000 * rng.fraction(),
@@ -196,10 +211,10 @@ export class Finale {
         isMidStep: false,
       });
     const side = shuffled(rng, fleet.numbers).slice(0, 1 + randomInteger(rng, fleet.all.length));
-    faults.strike({ kind: "partition", at: now, ms: 60_000 * rng.fraction(), side, isOneWay: false });
+    faults.inject({ kind: "partition", at: now, ms: 60_000 * rng.fraction(), side, isOneWay: false });
   }
 
-  /** The other members of its cluster that are up; nobody for a machine that is revoked. */
+  /** Returns the other running members of the node's cluster, or none if the node is revoked. */
   #peersOf({ nodeId: self, homeId }: SimulatedMachine): readonly SimulatedMachine[] {
     const { revocations } = this.#host;
     if (revocations.has(self)) return [];
@@ -222,19 +237,22 @@ export class Finale {
     return machines[randomInteger(this.#host.rng, machines.length)];
   }
 
-  /** The limit that formation states: the initialiser is lost for good, and those who joined it may not vote. */
-  #isPersonNeeded(now: Instant): boolean {
+  /**
+   * Detects formation's documented limit: the initializer has failed permanently, and the servers that joined
+   * it may not vote.
+   */
+  #needsAdministrator(now: Instant): boolean {
     const { fleet, clusters } = this.#host;
     if (!fleet.all.some(({ isLost }) => isLost) || clusters.all.some(({ established }) => established))
       return false;
     const isStuck = fleet.all.some(({ isLost, protocol }) =>
       isLost ? false : protocol?.status.diagnostics.some(({ kind }) => kind === "initialiser-lost"),
     );
-    return isStuck && now > this.#quietAt + WELL_WITHIN_MS / 2;
+    return isStuck && now > this.#quietAt + HEALTHY_WITHIN_MS / 2;
   }
 
-  /** What must hold at the end of any history. */
-  #requireSound(): void {
+  /** Checks the invariants that must hold at the end of every run. */
+  #checkFinalInvariants(): void {
     const { fleet, clusters, kubernetes, revocations } = this.#host;
     for (const { protocol, clusterId } of fleet.all) {
       if (clusterId === undefined) continue;
@@ -255,12 +273,12 @@ export class Finale {
         .find(({ number, isUp }) => isUp && kubernetes.isStale(number, established.epoch));
       if (stale) throw new InvariantViolation(`${stale.number} keeps what it began under a former epoch`);
     }
-    const contradiction = this.#host.focus === "all" ? whoContradicts(this.#scene) : undefined;
+    const contradiction = this.#host.focus === "all" ? findViewMismatch(this.#scene) : undefined;
     if (contradiction !== undefined) throw new InvariantViolation(contradiction);
   }
 
   #outcomeAt(now: Instant, needsPerson: boolean): void {
-    this.#keepLongest();
+    this.#updateLongest();
     const { clusters, runner } = this.#host;
     const epochs = Math.max(0, ...clusters.all.map(({ established }) => established?.epoch ?? 0)) + 1;
     this.outcome = {
