@@ -1,20 +1,20 @@
 import type { NodeCapabilities } from "@cluster-os/api";
 import { readDisks } from "./disks.ts";
-import { isCard, readAllGpus } from "./gpus.ts";
+import { isDiscrete, readAllGpus } from "./gpus.ts";
 import { readLinks } from "./links.ts";
 import { readMemoryBytes } from "./memory.ts";
-import { countProcessors, readCpuTopology } from "./processors.ts";
+import { countProcessors, readCpuTopology } from "./cpus.ts";
 
 const MIB = 2 ** 20;
 
-/** What the machine below `root` has; "/" is this one. */
+/** Reads the hardware of the host whose file system is at `root`, normally "/". */
 export async function readCapabilities(root: string): Promise<NodeCapabilities> {
   const gpuDevices = await readAllGpus(root);
   return {
     cpu: await countProcessors(root),
     cpuTopology: await readCpuTopology(root),
     memory: `${Math.floor((await readMemoryBytes(root)) / MIB)}Mi`,
-    gpus: gpuDevices.filter(isCard).length,
+    gpus: gpuDevices.filter(isDiscrete).length,
     gpuDevices: [...gpuDevices],
     disks: [...(await readDisks(root))],
     links: [...(await readLinks(root))],

@@ -6,11 +6,12 @@ const BUDGET_MS = 750;
 const BLOCK = new Uint8Array(4_096).fill(0x55);
 
 /**
- * Times synced appends to a temporary file in `folder`, in milliseconds. It stops at the first one that takes at most
- * `enoughMs`, and starts none after 750 ms. The list is empty if the folder cannot be written.
+ * Times synced appends to a temporary file in `directory`, in milliseconds. It stops at the first one that
+ * takes at most `enoughMs`, and starts none after 750 ms. The list is empty if the directory cannot be
+ * written.
  */
-export async function timeFlushes(folder: string, enoughMs: number): Promise<readonly number[]> {
-  const path = join(folder, ".flush-test");
+export async function timeFlushes(directory: string, enoughMs: number): Promise<readonly number[]> {
+  const path = join(directory, ".flush-test");
   const times: number[] = [];
   const deadline = performance.now() + BUDGET_MS;
   try {

@@ -1,7 +1,7 @@
 import { access, readlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { NodeCapabilities } from "@cluster-os/api";
-import { listNames, readText } from "./folder.ts";
+import { listNames, readText } from "./kernel-files.ts";
 import { readModel } from "./pci-names.ts";
 
 type GpuDevice = NonNullable<NodeCapabilities["gpuDevices"]>[number];
@@ -16,16 +16,16 @@ const VENDORS: Readonly<Record<string, GpuDevice["vendor"]>> = {
 /** The PCI classes of VGA, 3D and other display controllers. */
 const DISPLAY_CLASS = /^0x03(00|02|80)/;
 
-/** Graphics cards, with or without a driver. */
+/** Lists discrete GPUs, with or without a driver. */
 export async function readGpus(root: string): Promise<readonly GpuDevice[]> {
-  return (await readAllGpus(root)).filter(isCard);
+  return (await readAllGpus(root)).filter(isDiscrete);
 }
 
-export function isCard({ integrated }: GpuDevice): boolean {
+export function isDiscrete({ integrated }: GpuDevice): boolean {
   return integrated !== true;
 }
 
-/** Graphics cards and integrated graphics. */
+/** Lists discrete and integrated GPUs. */
 export async function readAllGpus(root: string): Promise<readonly GpuDevice[]> {
   const addresses = await listNames(join(root, PCI));
   const devices = await Promise.all(addresses.map((address) => readGpu(root, address)));
@@ -53,7 +53,7 @@ async function readGpu(root: string, address: string): Promise<GpuDevice | undef
   };
 }
 
-/** The device by which programs compute, as the driver itself names it; there is none with a driver that only draws. */
+/** Finds the GPU's compute device file, as named by its driver. A display-only driver has none. */
 async function findFile(
   root: string,
   address: string,
@@ -69,12 +69,12 @@ async function findFile(
     const render = names.find((name) => name.startsWith("renderD"));
     file = render && `dev/dri/${render}`;
   }
-  // NVIDIA's is made by a program, and not by the kernel: it may come later, or never.
-  if (file === undefined || !(await isThere(join(root, file)))) return undefined;
+  // NVIDIA's device file is created from userspace, not by the kernel, so it may appear late or never.
+  if (file === undefined || !(await exists(join(root, file)))) return undefined;
   return `/${file}`;
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,
     () => false,

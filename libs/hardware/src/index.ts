@@ -1,8 +1,8 @@
-/** What a machine has, from the files of its kernel. */
+/** Reads a host's hardware from /proc and /sys. */
 export { readCapabilities } from "./capabilities.ts";
 export { timeFlushes } from "./flush.ts";
 export { readGpus } from "./gpus.ts";
 export { readMemoryBytes } from "./memory.ts";
-export { countProcessors } from "./processors.ts";
+export { countProcessors } from "./cpus.ts";
 export { readVersions, type MachineVersions } from "./versions.ts";
 export { readLinks } from "./links.ts";

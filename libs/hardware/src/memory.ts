@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { readText } from "./folder.ts";
+import { readText } from "./kernel-files.ts";
 
-/** The memory the kernel has, in bytes. */
+/** Returns the memory available to the kernel. */
 export async function readMemoryBytes(root: string): Promise<number> {
   const [, kibibytes] =
     /^MemTotal:\s+([0-9]+) kB$/m.exec((await readText(join(root, "proc/meminfo"))) ?? "") ?? [];

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { readText } from "./folder.ts";
+import { readText } from "./kernel-files.ts";
 
 export interface MachineVersions {
   /** Kernel release, for example 6.12.57+deb13-amd64. */
@@ -8,7 +8,7 @@ export interface MachineVersions {
   readonly os: string;
 }
 
-/** Kernel release, and the operating system's own name for itself (os-release(5)). */
+/** Reads the kernel release and the operating system's name from os-release(5). */
 export async function readVersions(root: string): Promise<MachineVersions> {
   const kernel = (await readText(join(root, "proc/sys/kernel/osrelease"))) ?? "unknown";
   const release =

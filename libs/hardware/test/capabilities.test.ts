@@ -7,7 +7,7 @@ import { countProcessors, readCapabilities, readVersions } from "../src/index.ts
 
 const MIB = 2 ** 20;
 
-/** Kernel files of a machine, by path; "-> x" is a symbolic link. */
+/** A host's kernel files, by path. "-> x" is a symbolic link. */
 type Tree = Readonly<Record<string, string>>;
 
 const pci = (address: string, vendor: string, device: string, pciClass: string): Tree => ({
@@ -39,11 +39,11 @@ const SERVER: Tree = {
   ...pci("0000:65:00.1", "0x10de", "0x22ba", "0x040300"),
   ...pci("0000:ca:00.0", "0x8086", "0x0bda", "0x038000"),
   "sys/bus/pci/devices/0000:65:00.0/driver": "-> ../../../../bus/pci/drivers/nvidia",
-  // Not in the order of the addresses: the driver numbers as it finds them.
+  // The driver numbers devices in discovery order, not in address order.
   "proc/driver/nvidia/gpus/0000:65:00.0/information": "Model: \t\t H100\nDevice Minor: \t 3\n",
   "dev/nvidia3": "",
   "sys/bus/pci/devices/0000:41:00.0/driver": "-> ../../../../bus/pci/drivers/amdgpu",
-  // The first one is the processor's own.
+  // card0 is the integrated GPU.
   "sys/bus/pci/devices/0000:41:00.0/drm/card1/dev": "226:1\n",
   "sys/bus/pci/devices/0000:41:00.0/drm/renderD129/dev": "226:129\n",
   "dev/dri/renderD129": "",
@@ -65,13 +65,13 @@ const SERVER: Tree = {
   "sys/class/net/bonding_masters": "\n",
 };
 
-describe("the machine", () => {
+describe("a host's hardware", () => {
   let root: string;
 
   beforeEach(async () => (root = await mkdtemp(join(tmpdir(), "machine-"))));
   afterEach(() => rm(root, { recursive: true }));
 
-  async function plant(tree: Tree): Promise<void> {
+  async function writeTree(tree: Tree): Promise<void> {
     for (const [path, content] of Object.entries(tree)) {
       await mkdir(dirname(join(root, path)), { recursive: true });
       if (content.startsWith("-> ")) await symlink(content.slice(3), join(root, path));
@@ -80,7 +80,7 @@ describe("the machine", () => {
   }
 
   it("is read from /proc and /sys", async () => {
-    await plant(SERVER);
+    await writeTree(SERVER);
     expect(await readCapabilities(root)).to.deep.equal({
       cpu: 16,
       cpuTopology: { sockets: 1, cores: 16 },
@@ -122,14 +122,14 @@ describe("the machine", () => {
 
   for (const missing of ["proc/driver/nvidia/gpus/0000:65:00.0/information", "dev/nvidia3"])
     it(`has a GPU without a device while there is no ${missing}`, async () => {
-      await plant(SERVER);
+      await writeTree(SERVER);
       await rm(join(root, missing));
       const { gpuDevices = [] } = await readCapabilities(root);
       const found = gpuDevices.find(({ vendor }) => vendor === "NVIDIA");
       expect(found).to.include({ driver: "nvidia" }).and.not.have.property("file");
     });
 
-  it("may have none of these files, and is still a machine", async () => {
+  it("falls back to defaults if all of these files are missing", async () => {
     const nothing = { cpu: 1, memory: "0Mi", gpus: 0, gpuDevices: [], disks: [], links: [] };
     expect(await readCapabilities(root)).to.deep.equal({ ...nothing, cpuTopology: { sockets: 1, cores: 1 } });
     expect(await readVersions(root)).to.deep.equal({ kernel: "unknown", os: "Linux" });
@@ -137,16 +137,16 @@ describe("the machine", () => {
 
   it("counts sockets and cores, without the CPUs that are offline", async () => {
     for (const cpu of [0, 1, 2, 3, 4, 5, 6, 7])
-      await plant({
+      await writeTree({
         [`sys/devices/system/cpu/cpu${cpu}/topology/physical_package_id`]: `${cpu % 2}\n`,
         [`sys/devices/system/cpu/cpu${cpu}/topology/thread_siblings_list`]: `${cpu % 4},${(cpu % 4) + 4}\n`,
       });
-    await plant({ "sys/devices/system/cpu/cpu8/online": "0\n" });
+    await writeTree({ "sys/devices/system/cpu/cpu8/online": "0\n" });
     expect((await readCapabilities(root)).cpuTopology).to.deep.equal({ sockets: 2, cores: 4 });
   });
 
-  it("names GPUs, and tells a Ryzen's graphics from cards", async () => {
-    await plant({
+  it("names GPUs, and distinguishes a Ryzen's integrated graphics from discrete cards", async () => {
+    await writeTree({
       "usr/share/misc/pci.ids":
         "# IDs\n1002  AMD\n\t164e  Raphael\n\t2204  Other\n10de  NVIDIA\n\t2204  GA102 [GeForce RTX 3090]\n",
       ...pci("0000:01:00.0", "0x10de", "0x2204", "0x030000"),
@@ -159,7 +159,7 @@ describe("the machine", () => {
     expect(gpuDevices.map(({ integrated }) => integrated)).to.deep.equal([undefined, undefined, true]);
   });
 
-  const processors: readonly [string, number][] = [
+  const cpuLists: readonly [string, number][] = [
     ["0", 1],
     ["0-3", 4],
     ["0-3,8-11", 8],
@@ -167,14 +167,14 @@ describe("the machine", () => {
     ["", 1],
     ["garbage", 1],
   ];
-  for (const [online, count] of processors) {
-    it(`processors "${online}" are ${count}`, async () => {
-      await plant({ "sys/devices/system/cpu/online": `${online}\n` });
+  for (const [online, count] of cpuLists) {
+    it(`counts ${count} for the CPU list "${online}"`, async () => {
+      await writeTree({ "sys/devices/system/cpu/online": `${online}\n` });
       expect(await countProcessors(root)).to.equal(count);
     });
   }
 
-  it("this one has processors and memory, and fits the schema", async () => {
+  it("includes CPUs and memory on the real host, and matches the schema", async () => {
     const capabilities = NodeCapabilities.parse(await readCapabilities("/"));
     expect(capabilities.cpu).to.be.greaterThan(0);
     expect(Number.parseInt(capabilities.memory, 10) * MIB).to.be.greaterThan(64 * MIB);

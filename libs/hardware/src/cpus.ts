@@ -1,20 +1,23 @@
 import { join } from "node:path";
 import type { NodeCapabilities } from "@cluster-os/api";
-import { listNames, readText } from "./folder.ts";
+import { listNames, readText } from "./kernel-files.ts";
 
-/** Logical processors that are online, from a list such as "0-3,8". At least one: somebody runs this. */
+/** Counts the online logical CPUs from a list such as "0-3,8". Returns at least 1. */
 export async function countProcessors(root: string): Promise<number> {
   const online = (await readText(join(root, "sys/devices/system/cpu/online"))) ?? "";
   const count = online.split(",").reduce((sum, range) => sum + countRange(range), 0);
   return Math.max(1, count);
 }
 
-/** The packages and cores that have a CPU online. If the kernel does not say, each CPU counts as a core. */
+/**
+ * Counts the sockets and cores that have a CPU online. If the kernel reports no topology, each CPU counts as
+ * a core.
+ */
 export async function readCpuTopology(root: string): Promise<NonNullable<NodeCapabilities["cpuTopology"]>> {
-  const folder = join(root, "sys/devices/system/cpu");
-  const cpus = (await listNames(folder)).filter((name) => /^cpu\d+$/.test(name));
+  const directory = join(root, "sys/devices/system/cpu");
+  const cpus = (await listNames(directory)).filter((name) => /^cpu\d+$/.test(name));
   const countDistinct = async (file: string): Promise<number> => {
-    const values = await Promise.all(cpus.map((cpu) => readText(join(folder, cpu, "topology", file))));
+    const values = await Promise.all(cpus.map((cpu) => readText(join(directory, cpu, "topology", file))));
     return new Set(values.filter((value) => value !== undefined)).size;
   };
   return {
