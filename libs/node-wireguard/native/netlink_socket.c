@@ -1,14 +1,14 @@
 /*
- * A netlink socket for JavaScript: open, send, receive, close. Nothing here knows what a message means; messages are made
- * and read in TypeScript, where a mistake is an error and not a wild pointer.
+ * A netlink socket for JavaScript: open, send, receive, close. Messages are encoded and parsed in
+ * TypeScript, where a bug causes an exception instead of memory corruption.
  *
  *     const socket = new NetlinkSocket(protocol);        // throws
  *     await socket.send(bytes);                          // Uint8Array, one datagram to the kernel
  *     const bytes = await socket.receive(timeoutMs);     // Uint8Array, one datagram from the kernel
  *     socket.close();                                    // no error if it is closed already
  *
- * The kernel carries a request out within send(2), so that and waiting are done on libuv's threads. Errors have the
- * properties `errno` (a positive number, ETIMEDOUT where nothing came) and `syscall`.
+ * The kernel executes a request inside send(2), so both sending and receiving run on libuv's threads. Errors
+ * have the properties `errno` (a positive number, ETIMEDOUT on a timeout) and `syscall`.
  */
 #include <errno.h>
 #include <linux/netlink.h>
@@ -24,26 +24,26 @@
 
 /* The kernel's dumps come in datagrams of at most 32 KiB (af_netlink.c, netlink_dump). */
 #define RECEIVE_BYTES (64 * 1024)
-/* Nobody waits for longer: threads of libuv are few. */
+/* Bounded, because libuv has only a few threads. */
 #define TIMEOUT_MS_MAX (60 * 1000)
 
-/* Only JavaScript's thread looks at these. */
+/* Accessed only on the JavaScript thread. */
 typedef struct {
 	int fd;
-	/* Calls on libuv's threads. */
+	/* The number of calls in progress on libuv's threads. */
 	unsigned int running;
 	bool is_closed;
-	/* The object is gone. */
+	/* The JavaScript object has been finalized. */
 	bool is_orphan;
 } netlink_socket;
 
 typedef struct {
 	napi_async_work work;
 	napi_deferred deferred;
-	/* Keeps the object, and with it the socket, from being collected meanwhile. */
+	/* Keeps the object, and with it the socket, from being collected during the call. */
 	napi_ref object;
 	netlink_socket *socket;
-	/* The socket's, for as long as this runs. */
+	/* The socket's descriptor, which stays open during the call. */
 	int fd;
 	bool is_send;
 	int timeout_ms;
@@ -55,7 +55,7 @@ typedef struct {
 
 static const napi_type_tag SOCKET_TAG = { 0x8a1c6f0d5b3e4c27, 0x91d7e2f4a6085b3c };
 
-/* ---- What happens on libuv's threads: plain C, no N-API ---- */
+/* ---- libuv's threads: plain C, no N-API ---- */
 
 static int64_t now_ms(void)
 {
@@ -77,7 +77,7 @@ static void execute_send(operation *op)
 	op->error = sent < 0 ? errno : (size_t)sent == op->length ? 0 : EMSGSIZE;
 }
 
-/* Waits until there is something to read. Gives an errno, ETIMEDOUT when the time is over. */
+/* Waits until the socket is readable. Returns 0 or an errno, which is ETIMEDOUT at the deadline. */
 static int wait_readable(int fd, int64_t deadline)
 {
 	for (;;) {
@@ -109,7 +109,7 @@ static void execute_receive(operation *op)
 		if (op->error)
 			return;
 		op->syscall = "recvfrom";
-		/* MSG_TRUNC: the datagram's real length, so that one that does not fit is noticed. */
+		/* MSG_TRUNC returns the datagram's real length, which reveals truncation. */
 		length = recvfrom(op->fd, op->bytes, RECEIVE_BYTES, MSG_TRUNC, (struct sockaddr *)&from,
 				  &from_length);
 		if (length < 0) {
@@ -118,7 +118,7 @@ static void execute_receive(operation *op)
 			op->error = errno;
 			return;
 		}
-		/* Other programs can send to this socket too; only the kernel is port 0. */
+		/* Other processes can send to this socket too; only the kernel is port 0. */
 		if (from_length != sizeof(from) || from.nl_pid != 0)
 			continue;
 		op->error = length > RECEIVE_BYTES ? EMSGSIZE : 0;
@@ -140,7 +140,7 @@ static void execute(napi_env env, void *data)
 
 /* ---- JavaScript's thread ---- */
 
-/* Gives back what nothing needs any more: the file of a closed socket on which nothing runs, the memory of an orphan. */
+/* Closes the descriptor of a closed, idle socket, and frees the socket if its object has been finalized. */
 static void release(netlink_socket *socket)
 {
 	if (!socket->is_closed || socket->running > 0)
@@ -158,13 +158,13 @@ static void finalize_socket(napi_env env, void *data, void *hint)
 
 	(void)env;
 	(void)hint;
-	/* Calls hold the object, so nothing runs on it - but at the end of the process. */
+	/* Calls reference the object, so none is in progress here, except at process exit. */
 	socket->is_closed = true;
 	socket->is_orphan = true;
 	release(socket);
 }
 
-/* Messages may hold private keys: no bytes stay behind. */
+/* Wipes the buffer, because messages may contain private keys. */
 static void free_operation(napi_env env, operation *op)
 {
 	if (op->bytes) {
@@ -201,7 +201,7 @@ static napi_value throw_errno(napi_env env, int error, const char *syscall)
 	return NULL;
 }
 
-/* A Uint8Array, and no Buffer: a slice of that would share its memory. */
+/* Returns a Uint8Array, because slices of a Buffer would share its memory. */
 static napi_value make_bytes(napi_env env, const uint8_t *bytes, size_t length)
 {
 	napi_value buffer, result = NULL;
@@ -238,7 +238,7 @@ static void complete(napi_env env, napi_status status, void *data)
 	free_operation(env, op);
 }
 
-/* The socket behind `this`, and one argument. NULL after an exception was thrown. */
+/* Returns the socket behind `this` and reads one argument. Returns NULL after throwing. */
 static netlink_socket *unwrap(napi_env env, napi_callback_info info, napi_value *this, napi_value *argument)
 {
 	size_t count = 1;
@@ -254,7 +254,7 @@ static netlink_socket *unwrap(napi_env env, napi_callback_info info, napi_value 
 	return socket;
 }
 
-/* Hands the operation to libuv's threads and gives its promise. Frees it where that is not possible. */
+/* Queues the operation on libuv's threads and returns its promise. Frees the operation on failure. */
 static napi_value start(napi_env env, napi_value this, operation *op, const char *name)
 {
 	napi_value promise, resource_name;
@@ -305,7 +305,7 @@ static napi_value socket_send(napi_env env, napi_callback_info info)
 		free_operation(env, op);
 		return throw_errno(env, ENOMEM, "sendto");
 	}
-	/* A copy: JavaScript may write into its array meanwhile. */
+	/* Copied, because JavaScript may modify the array during the call. */
 	memcpy(op->bytes, bytes, length);
 	return start(env, this, op, "sendto");
 }
@@ -347,13 +347,13 @@ static napi_value socket_close(napi_env env, napi_callback_info info)
 
 	if (!socket)
 		return NULL;
-	/* The file stays open while a call waits on it, so that its number cannot become another file's. */
+	/* The descriptor stays open while a call waits on it, so that its number cannot be reused. */
 	socket->is_closed = true;
 	release(socket);
 	return NULL;
 }
 
-/* Gives the file descriptor of a new socket, or -1 with errno. */
+/* Returns the file descriptor of a new socket, or -1 with errno. */
 static int open_socket(int protocol)
 {
 	const struct sockaddr_nl any = { .nl_family = AF_NETLINK };
@@ -363,7 +363,7 @@ static int open_socket(int protocol)
 
 	if (fd < 0)
 		return -1;
-	/* Words besides the error number, and errors without the request that they refuse. */
+	/* Request error texts, and omit the rejected request's payload from errors. */
 	if (setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one)) == 0 &&
 	    setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one)) == 0 &&
 	    bind(fd, (const struct sockaddr *)&any, sizeof(any)) == 0)

@@ -1,9 +1,9 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { viewOf } from "./netlink/attributes.ts";
 
-/** IP addresses as text and as their 4 or 16 bytes. */
+/** Converts IP addresses between text and their 4 or 16 bytes. */
 
-/** Undefined for anything that is no address. */
+/** Returns undefined if the text is not an IP address. */
 export function parseAddress(text: string): Uint8Array | undefined {
   if (isIPv4(text)) return Uint8Array.from(text.split(".").map(Number));
   if (!isIPv6(text) || text.includes("%")) return undefined;
@@ -11,7 +11,7 @@ export function parseAddress(text: string): Uint8Array | undefined {
   return Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff]));
 }
 
-/** IPv6 as in RFC 5952. */
+/** Formats IPv6 addresses as in RFC 5952. */
 export function formatAddress(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   const view = viewOf(bytes);
@@ -19,7 +19,7 @@ export function formatAddress(bytes: Uint8Array): string {
   return canonicalV6(groups.join(":"));
 }
 
-/** The URL standard's host parser knows every way to write an IPv6 address, and one to print it. */
+/** The URL host parser accepts every IPv6 notation and prints the canonical one. */
 function canonicalV6(text: string): string {
   return new URL(`http://[${text}]/`).hostname.slice(1, -1);
 }

@@ -4,23 +4,23 @@ import { attribute, nested, text, u16, u32, u8 } from "./netlink/attributes.ts";
 import { encodeSocketAddress, readEndpoint } from "./socket-address.ts";
 import { AF, WG_KEY_LEN, WGALLOWEDIP_A, WGDEVICE_A, WGPEER_A, WGPEER_F } from "./uapi.ts";
 
-/** A change that cannot be said to the kernel. */
-export class UnsayableError extends Error {
-  override readonly name = "UnsayableError";
+/** A change that cannot be encoded for the kernel. */
+export class InvalidChangeError extends Error {
+  override readonly name = "InvalidChangeError";
 }
 
 export interface ConfigureOptions {
-  /** Index of an interface by its name: of those that {@link zonesOf} names, as far as they are there. */
+  /** Returns the index of an interface that {@link zonesOf} lists, or undefined if it does not exist. */
   readonly indexOf: (zone: string) => number | undefined;
-  /** How long the attributes of one message may be, in bytes. Lengths of nested attributes have 16 bits. */
+  /** The maximum size of one message's attributes, in bytes. Nested attributes have 16-bit lengths. */
   readonly limit?: number;
 }
 
 const LIMIT = 32 * 1024;
-/** A peer without allowed addresses, and what stands around it: keys, flags, IPv6 endpoint, keepalive, headers. */
+/** The size of a peer without its allowed IPs: keys, flags, IPv6 endpoint, keepalive and headers. */
 const PEER_BYTES = 128;
 
-/** Names of the interfaces that link-local endpoints are of. */
+/** Returns the interface names that the change's link-local endpoints refer to. */
 export function zonesOf(change: DeviceChange): ReadonlySet<string> {
   return new Set(
     change.peers.flatMap((peer) => {
@@ -31,10 +31,12 @@ export function zonesOf(change: DeviceChange): ReadonlySet<string> {
 }
 
 /**
- * The change as attributes of WG_CMD_SET_DEVICE, one entry per message, to be sent in this order. What does not fit into
- * one message goes on in the next; a peer's allowed addresses too, the first part of which replaces those it had.
+ * Encodes a change as WG_CMD_SET_DEVICE attributes, one entry per message, to be sent in order. Whatever does
+ * not fit into one message continues in the next. That includes a peer's allowed IPs, whose first part
+ * replaces the existing ones.
  *
- * An endpoint on an interface that is not there is left out: nothing could be sent to it, and the peer may call.
+ * An endpoint on a missing interface is omitted. It would be unreachable, and the peer can still initiate the
+ * handshake.
  */
 export function encodeChange(
   name: string,
@@ -57,7 +59,7 @@ export function encodeChange(
   return [[device, ...settings, ...(first ? [first] : [])], ...others.map((group) => [device, group])];
 }
 
-/** A peer as one entry, or as several if its allowed addresses take more than `room` bytes. */
+/** Encodes a peer as one entry, or as several if its allowed IPs exceed `room` bytes. */
 function encodePeer(
   change: PeerChange,
   room: number,
@@ -79,15 +81,15 @@ function encodePeer(
   const list = (entries: readonly Uint8Array[]): Uint8Array => nested(WGPEER_A.ALLOWEDIPS, ...entries);
   return [
     entry(flags(WGPEER_F.REPLACE_ALLOWEDIPS), ...settings, list(first)),
-    // Only of a peer that is there: if somebody removes it in between, it does not come back with half of its addresses.
+    // UPDATE_ONLY keeps a concurrently removed peer from being recreated with only some of its addresses.
     ...others.map((entries) => entry(flags(WGPEER_F.UPDATE_ONLY), list(entries))),
   ];
 }
 
-function encodeEndpoint(given: string, indexOf: ConfigureOptions["indexOf"]): readonly Uint8Array[] {
-  const endpoint = readEndpoint(given);
+function encodeEndpoint(input: string, indexOf: ConfigureOptions["indexOf"]): readonly Uint8Array[] {
+  const endpoint = readEndpoint(input);
   if (!endpoint)
-    throw new UnsayableError(`${JSON.stringify(given)} is not an endpoint such as 10.0.0.7:51820`);
+    throw new InvalidChangeError(`${JSON.stringify(input)} is not an endpoint such as 10.0.0.7:51820`);
   const { address, port, zone } = endpoint;
   const scopeId = zone === undefined ? 0 : indexOf(zone);
   if (scopeId === undefined) return [];
@@ -98,7 +100,7 @@ function encodeAllowedIp(cidr: string): Uint8Array {
   const [, network = "", prefix = ""] = /^([^/]+)\/(\d{1,3})$/.exec(cidr) ?? [];
   const address = parseAddress(network);
   if (!address || Number(prefix) > 8 * address.length)
-    throw new UnsayableError(`${JSON.stringify(cidr)} is not a network such as 10.86.0.2/32`);
+    throw new InvalidChangeError(`${JSON.stringify(cidr)} is not a network such as 10.86.0.2/32`);
   return nested(
     0,
     u16(WGALLOWEDIP_A.FAMILY, address.length === 4 ? AF.INET : AF.INET6),
@@ -107,7 +109,7 @@ function encodeAllowedIp(cidr: string): Uint8Array {
   );
 }
 
-/** Entries in their order, in groups that are not longer than `room` bytes, each of at least one entry. */
+/** Splits entries into ordered groups of at most `room` bytes. Each group has at least one entry. */
 function packed(entries: readonly Uint8Array[], room: number): readonly (readonly Uint8Array[])[] {
   const groups: Uint8Array[][] = [];
   let left = 0;
@@ -125,12 +127,12 @@ function packed(entries: readonly Uint8Array[], room: number): readonly (readonl
 
 function requireKey(key: Uint8Array, what: string): Uint8Array {
   if (key.length !== WG_KEY_LEN)
-    throw new UnsayableError(`${what} has ${key.length} bytes, not ${WG_KEY_LEN}`);
+    throw new InvalidChangeError(`${what} has ${key.length} bytes, not ${WG_KEY_LEN}`);
   return key;
 }
 
 function requireU16(value: number, what: string): number {
   if (!Number.isInteger(value) || value < 0 || value > 0xffff)
-    throw new UnsayableError(`${what} of ${value} is not between 0 and 65535`);
+    throw new InvalidChangeError(`${what} of ${value} is not between 0 and 65535`);
   return value;
 }

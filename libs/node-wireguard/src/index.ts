@@ -1,6 +1,7 @@
 /**
- * The kernel's WireGuard, over netlink: list, get, configure, remove. What the kernel's bytes mean is decided here in
- * TypeScript; the native part is a socket and nothing else. No policy: what an interface should be is the mesh's to say.
+ * Lists, reads, configures and removes kernel WireGuard interfaces over netlink. All encoding and parsing is
+ * in TypeScript, and the native addon provides only the socket. The desired configuration comes from the
+ * mesh.
  */
 export { kernelHasWireGuard, KernelWireGuard, type KernelWireGuardOptions } from "./kernel-wireguard.ts";
 export { openNetlink } from "./native.ts";

@@ -8,15 +8,18 @@ import { genericAttributes, genericPayload, resolveFamily } from "./netlink/gene
 import { findLink, listLinks, removeLink, type Link, type LinkName } from "./netlink/links.ts";
 import { NETLINK, type OpenNetlink } from "./netlink/socket.ts";
 import { deviceState, parseDevice, type KernelDevice } from "./parse.ts";
-import { explained } from "./refusals.ts";
+import { withExplainedErrors } from "./explain-errors.ts";
 import { WG_CMD, WG_GENL_NAME, WG_GENL_VERSION, WGDEVICE_A } from "./uapi.ts";
 
 export interface KernelWireGuardOptions {
-  /** Default: this machine's kernel, in the network namespace of this process. */
+  /** Defaults to the host's kernel, in this process's network namespace. */
   readonly open?: OpenNetlink;
 }
 
-/** Whether this kernel has WireGuard. Asking loads its module where there is one. Needs no privileges. */
+/**
+ * Whether the kernel supports WireGuard. The query loads the module if it is installed, and needs no
+ * privileges.
+ */
 export async function kernelHasWireGuard({
   open = openNetlink,
 }: KernelWireGuardOptions = {}): Promise<boolean> {
@@ -24,7 +27,7 @@ export async function kernelHasWireGuard({
   return (await resolveFamily(connection, WG_GENL_NAME)) !== undefined;
 }
 
-/** WireGuard in the kernel. Others make the interface; here it is set, asked and removed. */
+/** Configures, reads and removes kernel WireGuard interfaces. It does not create them. */
 export class KernelWireGuard implements WireGuardDevice {
   readonly #open: OpenNetlink;
 
@@ -42,7 +45,7 @@ export class KernelWireGuard implements WireGuardDevice {
   }
 
   get(name: string): Promise<DeviceState> {
-    return explained(name, async () => {
+    return withExplainedErrors(name, async () => {
       const device = await this.#read(name);
       const scopes = new Set(device.peers.flatMap(({ socketAddress }) => socketAddress?.scopeId || []));
       const links = await this.#find([...scopes].map((index) => ({ index })));
@@ -52,19 +55,19 @@ export class KernelWireGuard implements WireGuardDevice {
   }
 
   configure(name: string, change: DeviceChange): Promise<void> {
-    return explained(name, async () => {
+    return withExplainedErrors(name, async () => {
       const links = await this.#find([...zonesOf(change)].map((zone) => ({ name: zone })));
       const indexes = new Map(links.map((link) => [link.name, link.index]));
       const messages = encodeChange(name, change, { indexOf: (zone) => indexes.get(zone) });
       await this.#withWireGuard(async (connection, family) => {
         for (const attributes of messages)
-          await connection.ask(family, genericPayload(WG_CMD.SET_DEVICE, WG_GENL_VERSION, ...attributes));
+          await connection.request(family, genericPayload(WG_CMD.SET_DEVICE, WG_GENL_VERSION, ...attributes));
       });
     });
   }
 
   remove(name: string): Promise<void> {
-    return explained(name, async () => {
+    return withExplainedErrors(name, async () => {
       using connection = new NetlinkConnection(this.#open, NETLINK.ROUTE);
       const link = await findLink(connection, { name });
       if (!link) return;
@@ -77,12 +80,12 @@ export class KernelWireGuard implements WireGuardDevice {
     const request = genericPayload(WG_CMD.GET_DEVICE, WG_GENL_VERSION, text(WGDEVICE_A.IFNAME, name));
     const parts = await this.#withWireGuard((connection, family) => connection.dump(family, request));
     const device = parseDevice(parts.map(genericAttributes));
-    // They hold the private key.
+    // The responses contain the private key.
     for (const part of parts) part.fill(0);
     return device;
   }
 
-  /** Those of the interfaces that are there. */
+  /** Looks up interfaces, and omits those that do not exist. */
   async #find(wanted: readonly LinkName[]): Promise<readonly Link[]> {
     if (wanted.length === 0) return [];
     using connection = new NetlinkConnection(this.#open, NETLINK.ROUTE);
@@ -94,7 +97,7 @@ export class KernelWireGuard implements WireGuardDevice {
     return found;
   }
 
-  async #withWireGuard<T>(act: (connection: NetlinkConnection, family: number) => Promise<T>): Promise<T> {
+  async #withWireGuard<T>(action: (connection: NetlinkConnection, family: number) => Promise<T>): Promise<T> {
     using connection = new NetlinkConnection(this.#open, NETLINK.GENERIC);
     const family = await resolveFamily(connection, WG_GENL_NAME);
     if (family === undefined)
@@ -102,7 +105,7 @@ export class KernelWireGuard implements WireGuardDevice {
         "this kernel has no WireGuard: install and load its module (modprobe wireguard), or use userspace WireGuard " +
           "(systemctl start cluster-os-wireguard)",
       );
-    return await act(connection, family);
+    return await action(connection, family);
   }
 }
 

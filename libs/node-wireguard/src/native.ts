@@ -2,33 +2,33 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { NetlinkSocket, OpenNetlink } from "./netlink/socket.ts";
 
-/** What native/netlink_socket.c exports. */
+/** The exports of native/netlink_socket.c. */
 interface Addon {
   readonly NetlinkSocket: new (protocol: number) => NetlinkSocket;
 }
 
 const NAME = "netlink.node";
-/** Beside this library's sources as built, and beside a bundled program or its chunks as packaged. */
-const PLACES = [`../dist/${NAME}`, `native/${NAME}`, `../native/${NAME}`];
+/** The addon's paths relative to this library's sources, to a packaged bundle, and to a bundle's chunks. */
+const ADDON_PATHS = [`../dist/${NAME}`, `native/${NAME}`, `../native/${NAME}`];
 
 let addon: Addon | undefined;
 
-/** A socket to this machine's kernel, in the network namespace of this process. The native part is loaded when it is used. */
+/** Opens a netlink socket in this process's network namespace. The addon is loaded on first use. */
 export const openNetlink: OpenNetlink = (protocol) => {
   addon ??= load();
   return new addon.NetlinkSocket(protocol);
 };
 
 function load(): Addon {
-  const places = PLACES.map((place) => join(import.meta.dirname, place));
-  const path = places.find(existsSync);
+  const candidates = ADDON_PATHS.map((candidate) => join(import.meta.dirname, candidate));
+  const path = candidates.find(existsSync);
   if (path === undefined) {
     throw new Error(
-      `the native addon of node-wireguard was not found in ${places.join(", ")}; build it with npx nx run ` +
+      `the native addon of node-wireguard was not found in ${candidates.join(", ")}; build it with npx nx run ` +
         "@cluster-os/node-wireguard:build-native",
     );
   }
-  // What require() does with such a file; a bundle of modules has no require of its own.
+  // Equivalent to require(), which an ES module bundle does not have.
   const module = { exports: {} };
   process.dlopen(module, path);
   return module.exports as Addon;

@@ -14,7 +14,7 @@ import { NetlinkFormatError } from "./netlink/errors.ts";
 import { formatEndpoint, readSocketAddress, type SocketAddress } from "./socket-address.ts";
 import { AF, WG_KEY_LEN, WGALLOWEDIP_A, WGDEVICE_A, WGPEER_A } from "./uapi.ts";
 
-/** A device as the kernel tells it: interfaces of link-local endpoints are numbers. */
+/** A device as the kernel reports it. Link-local endpoints refer to interfaces by index. */
 export interface KernelDevice {
   readonly name: string;
   readonly publicKey: Uint8Array | undefined;
@@ -27,9 +27,9 @@ export interface KernelPeer extends Omit<PeerState, "endpoint"> {
 }
 
 /**
- * The device that the parts of a dump (WG_CMD_GET_DEVICE) tell of. Where a part is full the next goes on: with the next
- * peer, or with the same peer's public key and the rest of its allowed addresses. Attributes that are not known are passed
- * over; wrong ones are a {@link NetlinkFormatError}, whose message never holds a key.
+ * Parses the parts of a WG_CMD_GET_DEVICE dump. A new part continues either with the next peer, or with the
+ * same peer's public key and its remaining allowed IPs. Unknown attributes are skipped. Malformed ones cause
+ * a {@link NetlinkFormatError}, whose message never contains a key.
  */
 export function parseDevice(parts: readonly Uint8Array[]): KernelDevice {
   let name = "";
@@ -46,7 +46,7 @@ export function parseDevice(parts: readonly Uint8Array[]): KernelDevice {
   return { name, publicKey, listenPort, peers };
 }
 
-/** The device in the words of the mesh. `zoneOf` gives an interface's name by its index. */
+/** Converts a device to the mesh's types. `zoneOf` maps an interface index to its name. */
 export function deviceState(
   device: KernelDevice,
   zoneOf: (index: number) => string | undefined,
@@ -113,13 +113,13 @@ function parseAllowedIp(attributes: readonly Attribute[]): string {
   return `${formatAddress(address)}/${prefix}`;
 }
 
-/** A key of its own: the kernel's answer is wiped afterwards. */
+/** Copies the key, because the kernel's response is wiped afterwards. */
 function readKey(payload: Uint8Array): Uint8Array {
   sized(payload, WG_KEY_LEN);
   return new Uint8Array(payload);
 }
 
-/** struct __kernel_timespec, as Unix milliseconds; 0 is never. */
+/** Converts a struct __kernel_timespec to Unix milliseconds. 0 means never. */
 function readTime(payload: Uint8Array): number {
   const view = sized(payload, 16);
   return Number(view.getBigInt64(0, true)) * 1000 + Math.floor(Number(view.getBigInt64(8, true)) / 1e6);

@@ -4,27 +4,27 @@ import { viewOf } from "./netlink/attributes.ts";
 import { NetlinkFormatError } from "./netlink/errors.ts";
 import { AF } from "./uapi.ts";
 
-/** Where a peer is: struct sockaddr_in or sockaddr_in6 (linux/in.h, linux/in6.h). */
+/** A peer's address: struct sockaddr_in or sockaddr_in6 (linux/in.h, linux/in6.h). */
 export interface SocketAddress {
   /** 4 or 16 bytes. */
   readonly address: Uint8Array;
   readonly port: number;
-  /** Index of the interface that a link-local address is of; 0 for other addresses. */
+  /** The interface index of a link-local address, or 0 for other addresses. */
   readonly scopeId: number;
 }
 
-/** An endpoint as people write it, in parts: `[fe80::7%eth0]:51820`. */
+/** The parts of a textual endpoint such as `[fe80::7%eth0]:51820`. */
 export interface Endpoint {
   readonly address: Uint8Array;
   readonly port: number;
-  /** Name of the interface that a link-local address is of. */
+  /** The interface name of a link-local address. */
   readonly zone?: string;
 }
 
 const IN_BYTES = 16;
 const IN6_BYTES = 28;
 
-/** Undefined for anything that cannot be sent to. */
+/** Returns undefined if the text is not a usable endpoint. */
 export function readEndpoint(text: string): Endpoint | undefined {
   const canonical = parseEndpoint(text);
   const match = /^(?:\[([^\]%]+)(?:%([^\]]+))?\]|([^[\]]+)):(\d+)$/.exec(canonical ?? "");
@@ -33,7 +33,7 @@ export function readEndpoint(text: string): Endpoint | undefined {
   return { address, port: Number(match[4]), ...(match[2] !== undefined && { zone: match[2] }) };
 }
 
-/** `zoneOf` gives an interface's name; without a name the zone is its index, as in RFC 4007 section 11. */
+/** `zoneOf` returns an interface's name. Without a name, the zone is the index, as in RFC 4007 section 11. */
 export function formatEndpoint(
   { address, port, scopeId }: SocketAddress,
   zoneOf: (index: number) => string | undefined,
@@ -48,7 +48,7 @@ export function encodeSocketAddress({ address, port, scopeId }: SocketAddress): 
   const bytes = new Uint8Array(isV4 ? IN_BYTES : IN6_BYTES);
   const view = viewOf(bytes);
   view.setUint16(0, isV4 ? AF.INET : AF.INET6, true);
-  // Ports and addresses travel in network byte order.
+  // Ports and addresses are in network byte order.
   view.setUint16(2, port);
   bytes.set(address, isV4 ? 4 : 8);
   if (!isV4) view.setUint32(24, scopeId, true);

@@ -1,4 +1,4 @@
-/** The numbers of linux/wireguard.h. */
+/** Constants from linux/wireguard.h. */
 
 export const WG_GENL_NAME = "wireguard";
 export const WG_GENL_VERSION = 1;
@@ -37,5 +37,5 @@ export const WGALLOWEDIP_A = { FAMILY: 1, IPADDR: 2, CIDR_MASK: 3 } as const;
 /** Address families (linux/socket.h). */
 export const AF = { INET: 2, INET6: 10 } as const;
 
-/** The longest name of an interface, in bytes (IFNAMSIZ less the zero byte). */
+/** The maximum length of an interface name (IFNAMSIZ without the NUL terminator). */
 export const NAME_BYTES_MAX = 15;

@@ -15,8 +15,8 @@ const LINKS = [
 ];
 const key = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 
-const messageOf = (act: Promise<unknown>): Promise<string> =>
-  act.then(
+const messageOf = (action: Promise<unknown>): Promise<string> =>
+  action.then(
     () => "no error",
     (error: unknown) => {
       expect(error).to.be.instanceOf(WireGuardError);
@@ -24,23 +24,23 @@ const messageOf = (act: Promise<unknown>): Promise<string> =>
     },
   );
 
-describe("the kernel's refusals", () => {
+describe("kernel errors", () => {
   const peers: DeviceChange["peers"] = [];
 
-  it("no WireGuard: list is empty, and the others name the way out", async () => {
+  it("without WireGuard, list is empty and get and configure explain the fix", async () => {
     const links = LINKS.filter(({ kind }) => kind === undefined);
     const kernel = new FakeKernel({ links, hasWireGuard: false });
     const device = new KernelWireGuard(kernel);
     expect(await kernelHasWireGuard(kernel)).to.equal(false);
     expect(await device.list()).to.deep.equal([]);
-    for (const act of [device.get("cos0"), device.configure("cos0", { peers })])
-      expect(await messageOf(act))
+    for (const action of [device.get("cos0"), device.configure("cos0", { peers })])
+      expect(await messageOf(action))
         .to.include("modprobe wireguard")
         .and.include("cluster-os-wireguard");
     await device.remove("cos0");
   });
 
-  const cases: readonly { readonly errno: number; readonly words?: string; readonly expected: string }[] = [
+  const cases: readonly { readonly errno: number; readonly detail?: string; readonly expected: string }[] = [
     {
       errno: 1,
       expected: "WireGuard interface cos0: not permitted; run as root, or with CAP_NET_ADMIN: EPERM",
@@ -49,15 +49,15 @@ describe("the kernel's refusals", () => {
     { errno: 97, expected: "IPv6 switched off?" },
     {
       errno: 22,
-      words: "invalid prefix",
+      detail: "invalid prefix",
       expected: "cos0: the kernel refused: EINVAL: invalid argument (invalid prefix)",
     },
     { errno: 9999, expected: "the kernel refused: error 9999" },
   ];
-  for (const { errno, words, expected } of cases) {
-    it(`error ${errno}${words === undefined ? "" : " with words"}`, async () => {
+  for (const { errno, detail, expected } of cases) {
+    it(`error ${errno}${detail === undefined ? "" : " with the kernel's text"}`, async () => {
       const kernel = new FakeKernel({ links: LINKS });
-      kernel.refusal = { errno, ...(words !== undefined && { words }) };
+      kernel.rejection = { errno, ...(detail !== undefined && { detail }) };
       const device = new KernelWireGuard(kernel);
       expect(await messageOf(device.configure("cos0", { peers }))).to.include(expected);
       expect(await messageOf(device.get("cos0"))).to.include(expected);
@@ -82,7 +82,7 @@ describe("the kernel's refusals", () => {
     });
   }
 
-  it("never removes what is none of WireGuard's", async () => {
+  it("never removes an interface of another type", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     const device = new KernelWireGuard(kernel);
     expect(await messageOf(device.remove("eth0"))).to.include("is not a kernel WireGuard interface");
@@ -96,7 +96,7 @@ describe("the kernel's refusals", () => {
     expect((await device.get("cos0")).peers[0]?.endpoint).to.equal("[fe80::1%eth0]:1");
   });
 
-  const unsayable: readonly {
+  const invalidChanges: readonly {
     readonly name: string;
     readonly change: DeviceChange;
     readonly expected: string;
@@ -114,8 +114,8 @@ describe("the kernel's refusals", () => {
       expected: `"${network}" is not a network`,
     })),
   ];
-  for (const { name, change, expected } of unsayable) {
-    it(`is asked nothing that cannot be said: ${name}`, async () => {
+  for (const { name, change, expected } of invalidChanges) {
+    it(`sends no request for an invalid change: ${name}`, async () => {
       const kernel = new FakeKernel({ links: LINKS });
       expect(await messageOf(new KernelWireGuard(kernel).configure("cos0", change))).to.include(expected);
       expect(kernel.setCount).to.equal(0);
@@ -123,8 +123,8 @@ describe("the kernel's refusals", () => {
   }
 });
 
-describe("endpoints on links", () => {
-  it("one on an interface that is not there is left out, the rest of the change is carried out", async () => {
+describe("link-local endpoints", () => {
+  it("omits an endpoint on a missing interface, and applies the rest of the change", async () => {
     const device = new KernelWireGuard(new FakeKernel({ links: LINKS }));
     const allowedIps = ["10.86.0.2/32"];
     await device.configure("cos0", {
@@ -135,7 +135,7 @@ describe("endpoints on links", () => {
     expect(peer).not.to.have.property("endpoint");
   });
 
-  it("one whose interface went meanwhile is told with its number", async () => {
+  it("reports the interface index if the interface has been removed", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     const device = new KernelWireGuard(kernel);
     const change = { kind: "set-peer" as const, publicKey: key(2), endpoint: "[fe80::7%eth0]:51820" };
@@ -146,14 +146,14 @@ describe("endpoints on links", () => {
 });
 
 describe("dumps", () => {
-  it("are asked for again when the device changed, or another dump is under way", async () => {
+  it("are retried if the device changed or another dump is in progress", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     [kernel.interruptedDumps, kernel.busyDumps] = [3, 4];
     expect((await new KernelWireGuard(kernel).get("cos0")).name).to.equal("cos0");
     expect([kernel.interruptedDumps, kernel.busyDumps]).to.deep.equal([0, 0]);
   });
 
-  it("end as an error when there is no end of changes", async () => {
+  it("fail if the device keeps changing", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     kernel.interruptedDumps = Infinity;
     expect(await messageOf(new KernelWireGuard(kernel).get("cos0"))).to.include(
@@ -162,7 +162,7 @@ describe("dumps", () => {
   });
 });
 
-describe("what a socket brings", () => {
+describe("a netlink connection", () => {
   const stray = encodeMessage({
     type: NLMSG.ERROR,
     flags: 0,
@@ -170,7 +170,7 @@ describe("what a socket brings", () => {
     payload: new Uint8Array(4).fill(255),
   });
 
-  it("answers to others are passed over", async () => {
+  it("skips responses to other requests", async () => {
     const kernel = new FakeKernel({ links: LINKS });
     kernel.strays = [stray, concatBytes(stray, stray)];
     expect((await new KernelWireGuard(kernel).get("cos0")).name).to.equal("cos0");
@@ -181,28 +181,28 @@ describe("what a socket brings", () => {
     receive,
     close: () => undefined,
   });
-  const ask = (receive: NetlinkSocket["receive"]): Promise<unknown> =>
+  const request = (receive: NetlinkSocket["receive"]): Promise<unknown> =>
     new NetlinkConnection(() => socket(receive), 0)
-      .ask(16, new Uint8Array(4))
+      .request(16, new Uint8Array(4))
       .catch((error: unknown) => error);
 
-  it("answers to others without end are an error", async () => {
-    expect(await ask(() => Promise.resolve(stray))).to.be.instanceOf(NetlinkFormatError);
+  it("fails on an endless stream of unrelated responses", async () => {
+    expect(await request(() => Promise.resolve(stray))).to.be.instanceOf(NetlinkFormatError);
   });
 
-  it("nothing at all is an error, and so is half a message", async () => {
-    expect(await ask(() => Promise.resolve(new Uint8Array()))).to.be.instanceOf(NetlinkFormatError);
-    expect(await ask(() => Promise.resolve(stray.subarray(0, 18)))).to.be.instanceOf(NetlinkFormatError);
+  it("fails on an empty or truncated datagram", async () => {
+    expect(await request(() => Promise.resolve(new Uint8Array()))).to.be.instanceOf(NetlinkFormatError);
+    expect(await request(() => Promise.resolve(stray.subarray(0, 18)))).to.be.instanceOf(NetlinkFormatError);
   });
 
-  it("silence is an error that says so", async () => {
+  it("explains a timeout", async () => {
     const silent = () => Promise.reject(Object.assign(new Error("timed out"), { errno: 110 }));
-    const error = await ask(silent);
+    const error = await request(silent);
     expect(error).to.be.instanceOf(NetlinkError);
     expect(String(error)).to.include("the kernel did not answer within 5 s");
   });
 
-  it("requests are wiped: they may hold a private key", async () => {
+  it("wipes requests, which may contain a private key", async () => {
     let sent: Uint8Array | undefined;
     const spy: NetlinkSocket = {
       ...socket(() => Promise.reject(Object.assign(new Error("timed out"), { errno: 110 }))),
@@ -211,7 +211,7 @@ describe("what a socket brings", () => {
         sent = datagram;
       },
     };
-    await new NetlinkConnection(() => spy, 0).ask(16, new Uint8Array(4).fill(77)).catch(() => undefined);
+    await new NetlinkConnection(() => spy, 0).request(16, new Uint8Array(4).fill(77)).catch(() => undefined);
     expect(sent?.every((byte) => byte === 0)).to.equal(true);
   });
 });
@@ -221,7 +221,7 @@ describe("a socket that cannot be opened", () => {
     throw Object.assign(new Error("too many open files"), { errno: 24 });
   };
 
-  it("is an error of the interface", async () => {
+  it("is reported as a WireGuardError", async () => {
     const device = new KernelWireGuard({ open });
     expect(await messageOf(device.get("cos0"))).to.include(
       "WireGuard interface cos0: the kernel refused: EMFILE",

@@ -9,7 +9,7 @@ const links = [
 ];
 
 for (const partBytes of [3_700, 500]) {
-  describeWireGuardDevice(`a kernel's model, dumps in parts of ${partBytes} bytes`, () => {
+  describeWireGuardDevice(`a fake kernel, with dumps in parts of ${partBytes} bytes`, () => {
     const kernel = new FakeKernel({ links, partBytes });
     return Promise.resolve({ device: new KernelWireGuard(kernel), name: "cos0" });
   });

@@ -1,9 +1,9 @@
 /**
- * Damages what the kernel answers over netlink in many ways and reads it:
+ * Fuzzes the parsers with corrupted netlink responses:
  *
  *     npx nx run @cluster-os/node-wireguard:fuzz -- 1000000 [SEED]
  *
- * Whatever comes, it is a device, messages, or a {@link NetlinkFormatError}. The suite runs a small sample.
+ * Every input must either parse or cause a {@link NetlinkFormatError}. The test suite runs a small sample.
  */
 import { concatBytes, randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
 import { NetlinkFormatError } from "../src/netlink/errors.ts";
@@ -13,16 +13,16 @@ import { dumpDevice, modelDevice, modelPeer } from "./fake/wireguard-model.ts";
 
 export interface FuzzCount {
   readonly read: number;
-  readonly refused: number;
+  readonly rejected: number;
 }
 
-/** Throws at the first answer that is neither read nor refused by name, with its bytes. */
+/** Throws at the first input that causes any other error, and includes its bytes. */
 export function fuzzNetlink(count: number, seed: number): FuzzCount {
   const rng = seededRng(seed);
-  const counts = { read: 0, refused: 0 };
+  const counts = { read: 0, rejected: 0 };
   for (let run = 0; run < count; run += 1) {
-    const bytes = damage(concatBytes(...partsOf(rng)), rng);
-    const message = damage(
+    const bytes = corrupt(concatBytes(...partsOf(rng)), rng);
+    const message = corrupt(
       encodeMessage({
         type: randomInteger(rng, 4),
         flags: randomInteger(rng, 0x400),
@@ -38,7 +38,7 @@ export function fuzzNetlink(count: number, seed: number): FuzzCount {
     } catch (error) {
       if (!(error instanceof NetlinkFormatError))
         throw new Error(`run ${run} of seed ${seed}: ${toHex(bytes)} ${toHex(message)}`, { cause: error });
-      counts.refused += 1;
+      counts.rejected += 1;
     }
   }
   return counts;
@@ -58,9 +58,9 @@ function partsOf(rng: Rng): readonly Uint8Array[] {
   return dumpDevice(device, 4_000);
 }
 
-/** Most damage is small, and much of it is to lengths: they are what leads a reader astray. */
-function damage(given: Uint8Array, rng: Rng): Uint8Array {
-  let bytes = new Uint8Array(given);
+/** Applies a few small corruptions, often to length fields, because those mislead a parser most. */
+function corrupt(input: Uint8Array, rng: Rng): Uint8Array {
+  let bytes = new Uint8Array(input);
   for (let times = randomInteger(rng, 3); times > 0 && bytes.length > 4; times -= 1) {
     const at = randomInteger(rng, bytes.length);
     switch (randomInteger(rng, 4)) {

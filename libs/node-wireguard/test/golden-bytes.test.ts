@@ -9,7 +9,7 @@ import { text } from "../src/netlink/attributes.ts";
 import { deviceState, parseDevice } from "../src/parse.ts";
 import { WG_CMD, WGDEVICE_A } from "../src/uapi.ts";
 
-/** Bytes written as they lie: offset, hexadecimal digits, what they are. */
+/** A byte layout: the offset, hexadecimal bytes and meaning of each field. */
 type Golden = readonly (readonly [offset: number, hex: string, meaning: string])[];
 
 function bytesOf(golden: Golden): Uint8Array {
@@ -23,7 +23,7 @@ function bytesOf(golden: Golden): Uint8Array {
 
 const key = (byte: string): string => byte.repeat(32);
 
-/** 24 bytes of header and name that every message about a device begins with. */
+/** The interface name attribute, which starts every message about a device. */
 const COS0: Golden = [
   [0, "0900", "9 bytes of attribute"],
   [2, "0200", "WGDEVICE_A_IFNAME"],
@@ -70,7 +70,7 @@ describe("golden bytes: requests", () => {
     expect(toHex(encodeMessage(request))).to.equal(toHex(bytesOf(golden)));
   });
 
-  it("RTM_GETLINK by name, by index, and of all", () => {
+  it("RTM_GETLINK by name, by index, and as a dump", () => {
     const byName: Golden = [
       [0, "00000000", "family, padding, type"],
       [4, "00000000", "index: not known"],
@@ -105,7 +105,7 @@ describe("golden bytes: requests", () => {
       ],
     },
     {
-      name: "a peer that goes",
+      name: "a removed peer",
       change: { peers: [{ kind: "remove-peer", publicKey: fromHex(key("02")) }] },
       golden: [
         ...COS0,
@@ -207,8 +207,8 @@ describe("golden bytes: requests", () => {
   }
 });
 
-describe("golden bytes: answers", () => {
-  it("a device in two parts, the peer of the first going on in the second", () => {
+describe("golden bytes: responses", () => {
+  it("a device in two parts, with a peer that spans both", () => {
     const first: Golden = [
       [0, "0600", "6 bytes of attribute"],
       [2, "0600", "WGDEVICE_A_LISTEN_PORT"],
@@ -283,11 +283,11 @@ describe("golden bytes: answers", () => {
       [53, "000000", "padding"],
     ];
     const bytes = bytesOf(golden);
-    // Longer kinds end with a zero byte, shorter ones in older kernels without.
+    // The kind may or may not be NUL-terminated.
     expect(readLink(bytes)).to.deep.equal({ index: 4, name: "cos0", kind: "wireguard" });
   });
 
-  const refusal: Golden = [
+  const rejection: Golden = [
     [0, "3c000000", "60 bytes"],
     [4, "0200", "NLMSG_ERROR"],
     [6, "0003", "NLM_F_CAPPED, NLM_F_ACK_TLVS"],
@@ -301,13 +301,13 @@ describe("golden bytes: answers", () => {
     [58, "0000", "padding"],
   ];
 
-  it("a refusal with the kernel's own words", () => {
-    const [message] = readMessages(bytesOf(refusal));
+  it("an error with the kernel's text", () => {
+    const [message] = readMessages(bytesOf(rejection));
     const error = message && readOutcome(message);
     expect(error).to.include({ errno: 22, message: "EINVAL: invalid argument (invalid prefix len)" });
   });
 
-  it("done", () => {
+  it("an acknowledgement and the end of a dump", () => {
     const [acknowledged] = readMessages(
       fromHex("24000000" + "0200" + "0001" + "01000000" + "97000000" + "00000000" + "00".repeat(16)),
     );

@@ -6,24 +6,24 @@ import { execa } from "execa";
 import { kernelHasWireGuard } from "../src/index.ts";
 import { bundleContract } from "./guest/bundle.ts";
 
-async function whyNotHere(): Promise<string | undefined> {
+async function skipReason(): Promise<string | undefined> {
   if (process.geteuid?.() !== 0) return "it makes a network namespace: run it as root";
   return (await kernelHasWireGuard()) ? undefined : "this machine's kernel has no WireGuard";
 }
 
-const obstacle = await whyNotHere();
+const obstacle = await skipReason();
 
-describe("the contract suite as one program, for machines without this repository", function () {
+describe("the contract suite as a standalone bundle", function () {
   this.timeout(180_000);
-  let folder: string;
+  let directory: string;
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "node-wireguard-"));
-    await bundleContract(folder);
+    directory = await mkdtemp(join(tmpdir(), "node-wireguard-"));
+    await bundleContract(directory);
   });
-  after(() => rm(folder, { recursive: true }));
+  after(() => rm(directory, { recursive: true }));
 
   const run = () =>
-    execa(process.execPath, [join(folder, "contract.js")], { reject: false, cwd: "/", timeout: 170_000 });
+    execa(process.execPath, [join(directory, "contract.js")], { reject: false, cwd: "/", timeout: 170_000 });
 
   if (obstacle === undefined) {
     it("passes on this kernel's WireGuard", async () => {
@@ -33,7 +33,7 @@ describe("the contract suite as one program, for machines without this repositor
     });
   } else {
     it(`the kernel's WireGuard is not tested here: ${obstacle}`);
-    it("ends as failed where it cannot test", async () => {
+    it("fails if it cannot run its tests", async () => {
       const { exitCode, stdout } = await run();
       expect(exitCode).to.equal(1);
       expect(stdout).not.to.include("passing");

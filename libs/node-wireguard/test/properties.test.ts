@@ -31,7 +31,7 @@ const network = fc.oneof(
   fc.record({ family: fc.constant(2), address: v4, prefix: fc.nat(32) }),
   fc.record({ family: fc.constant(10), address: v6, prefix: fc.nat(128) }),
 );
-/** Addresses that are spelled one way only: no IPv4 in IPv6, no link-local ones. */
+/** Addresses with only one notation, so no IPv4-mapped or link-local ones. */
 const socketAddress = fc.oneof(
   fc.record({ address: v4, port: fc.integer({ min: 1, max: 65_535 }), scopeId: fc.constant(0) }),
   fc.record({
@@ -71,7 +71,7 @@ const modelOf = fc
     peers: new Map(peers.map((peer) => [toHex(peer.publicKey), peer])),
   }));
 
-/** The model in the words of the mesh, by another way than through bytes. */
+/** Converts the model to the mesh's types directly, without encoding it. */
 function stateOf({ name, publicKey, listenPort, peers }: ModelDevice): DeviceState {
   return {
     name,
@@ -96,8 +96,8 @@ function stateOf({ name, publicKey, listenPort, peers }: ModelDevice): DeviceSta
   };
 }
 
-describe("properties of the bytes", () => {
-  it("whatever the kernel's model tells, in parts of any size, is read as it is", () => {
+describe("encoding properties", () => {
+  it("any dump of the kernel model is parsed correctly, in parts of any size", () => {
     fc.assert(
       fc.property(modelOf, fc.integer({ min: 300, max: 4_000 }), (model, limit) => {
         const parts = dumpDevice(model, limit);
@@ -106,7 +106,7 @@ describe("properties of the bytes", () => {
     );
   });
 
-  it("a change says the same in one message and in many", () => {
+  it("a change has the same effect in one message and in many", () => {
     fc.assert(
       fc.property(change, fc.integer({ min: 400, max: 1_500 }), (wanted, limit) => {
         const whole = modelDevice(3, "cos0");
@@ -125,7 +125,7 @@ describe("properties of the bytes", () => {
     );
   });
 
-  it("a peer that is removed between two messages does not come back with the second", () => {
+  it("a peer that is removed between two messages is not recreated by the second", () => {
     const allowedIps = Array.from({ length: 20 }, (_, at) => `10.0.0.${at}/32`);
     const publicKey = new Uint8Array(WG_KEY_LEN).fill(1);
     const peers = [{ kind: "set-peer" as const, publicKey, allowedIps }];
@@ -139,7 +139,7 @@ describe("properties of the bytes", () => {
     expect(device.peers.size).to.equal(0);
   });
 
-  it("addresses come back from their bytes", () => {
+  it("addresses round-trip", () => {
     fc.assert(
       fc.property(
         fc.oneof(v4, v6),
@@ -149,66 +149,66 @@ describe("properties of the bytes", () => {
     fc.assert(fc.property(fc.oneof(fc.string(), fc.ipV6(), fc.ipV4()), (text) => void parseAddress(text)));
   });
 
-  it("endpoints and socket addresses come back", () => {
+  it("endpoints and socket addresses round-trip", () => {
     fc.assert(
-      fc.property(socketAddress, (given) => {
-        expect(readSocketAddress(encodeSocketAddress(given))).to.deep.equal(given);
-        const zone = given.scopeId === 0 ? "" : `%${zoneOf(given.scopeId) ?? given.scopeId}`;
-        const host = formatAddress(given.address);
-        const text = given.address.length === 4 ? host : `[${host}${zone}]`;
-        const read = readEndpoint(`${text}:${given.port}`);
-        expect(read).to.deep.include({ address: given.address, port: given.port });
+      fc.property(socketAddress, (input) => {
+        expect(readSocketAddress(encodeSocketAddress(input))).to.deep.equal(input);
+        const zone = input.scopeId === 0 ? "" : `%${zoneOf(input.scopeId) ?? input.scopeId}`;
+        const host = formatAddress(input.address);
+        const text = input.address.length === 4 ? host : `[${host}${zone}]`;
+        const read = readEndpoint(`${text}:${input.port}`);
+        expect(read).to.deep.include({ address: input.address, port: input.port });
       }),
     );
   });
 
-  it("attributes and messages come back", () => {
+  it("attributes and messages round-trip", () => {
     const entries = fc.array(fc.record({ type: fc.nat(0x3fff), payload: fc.uint8Array({ maxLength: 50 }) }));
     fc.assert(
-      fc.property(entries, (given) => {
-        const bytes = concatBytes(...given.map(({ type, payload }) => attribute(type, payload)));
-        expect(readAttributes(bytes).map(plain)).to.deep.equal(given.map(plain));
+      fc.property(entries, (input) => {
+        const bytes = concatBytes(...input.map(({ type, payload }) => attribute(type, payload)));
+        expect(readAttributes(bytes).map(plain)).to.deep.equal(input.map(plain));
       }),
     );
     const header = { type: fc.nat(0xffff), flags: fc.nat(0xffff), sequence: fc.nat(0xffffffff) };
     const messages = fc.array(fc.record({ ...header, payload: fc.uint8Array({ maxLength: 50 }) }));
     fc.assert(
-      fc.property(messages, (given) => {
-        const read = readMessages(concatBytes(...given.map(encodeMessage)));
-        expect(read.map(plain)).to.deep.equal(given.map(plain));
+      fc.property(messages, (input) => {
+        const read = readMessages(concatBytes(...input.map(encodeMessage)));
+        expect(read.map(plain)).to.deep.equal(input.map(plain));
       }),
     );
   });
 });
 
 describe("garbage", () => {
-  /** Bytes, and real ones that were damaged: what passes the first checks gets further. */
-  const damaged = fc
+  /** Random bytes, and corrupted real dumps, which pass the first checks and reach deeper code. */
+  const corrupted = fc
     .tuple(modelOf, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 6 }), fc.nat())
     .map(([model, changes, cut]) => {
       const bytes = concatBytes(...dumpDevice(model, 4_000));
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
       return cut % 3 === 0 ? bytes.subarray(0, cut % bytes.length) : bytes;
     });
-  const garbage = fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged);
+  const garbage = fc.oneof(fc.uint8Array({ maxLength: 200 }), corrupted);
 
-  const harmless = (act: () => unknown): void => {
+  const harmless = (action: () => unknown): void => {
     try {
-      act();
+      action();
     } catch (error) {
       expect(error).to.be.instanceOf(NetlinkFormatError);
       expect((error as Error).message.length).to.be.lessThan(120);
     }
   };
 
-  it("is a device, or an error by name", () => {
+  it("parses as a device or causes a NetlinkFormatError", () => {
     fc.assert(
       fc.property(garbage, (bytes) => harmless(() => deviceState(parseDevice([bytes]), zoneOf))),
       { numRuns: 1000 },
     );
   });
 
-  it("is messages and outcomes, or an error by name", () => {
+  it("parses as messages or causes a NetlinkFormatError", () => {
     fc.assert(
       fc.property(garbage, (bytes) =>
         harmless(() => readMessages(bytes).map((message) => readOutcome(message))),
@@ -217,17 +217,17 @@ describe("garbage", () => {
     );
   });
 
-  it("from a socket ends every call with an error, and leaves no socket open", async () => {
+  it("from a socket causes only WireGuardErrors, and leaves no socket open", async () => {
     const links = [{ index: 3, name: "cos0", kind: "wireguard" }];
     const property = fc.asyncProperty(garbage, fc.nat(4), async (bytes, after) => {
       const kernel = new FakeKernel({ links });
-      let answers = 0;
+      let responses = 0;
       const device = new KernelWireGuard({
         open: (protocol) => {
           const socket = kernel.open(protocol);
           const receive = (timeoutMs: number): Promise<Uint8Array> => {
-            answers += 1;
-            return answers > after ? Promise.resolve(new Uint8Array(bytes)) : socket.receive(timeoutMs);
+            responses += 1;
+            return responses > after ? Promise.resolve(new Uint8Array(bytes)) : socket.receive(timeoutMs);
           };
           return { ...socket, receive };
         },
@@ -238,7 +238,7 @@ describe("garbage", () => {
         () => device.configure("cos0", { peers: [] }),
       ];
       for (const call of calls) {
-        answers = 0;
+        responses = 0;
         const result = await call().then(
           () => undefined,
           (error: unknown) => error,
@@ -250,7 +250,7 @@ describe("garbage", () => {
     await fc.assert(property, { numRuns: 300 });
   });
 
-  it("of error numbers has a text", () => {
+  it("as an error number still gets a message", () => {
     fc.assert(
       fc.property(fc.integer(), (errno) => void expect(new NetlinkError(errno).message).to.match(/\w/)),
     );
@@ -293,16 +293,16 @@ describe("zones", () => {
   it("are those of the endpoints", () => {
     fc.assert(
       fc.property(change, (wanted) => {
-        const isThere = wanted.peers.some(
+        const exists = wanted.peers.some(
           (peer) => peer.kind === "set-peer" && peer.endpoint?.includes("%eth0"),
         );
-        expect([...zonesOf(wanted)]).to.deep.equal(isThere ? ["eth0"] : []);
+        expect([...zonesOf(wanted)]).to.deep.equal(exists ? ["eth0"] : []);
       }),
     );
   });
 });
 
-/** Without the prototype of what held it. */
+/** Converts the payload to hex, so that comparisons ignore its prototype. */
 function plain<T extends { readonly payload: Uint8Array }>(entry: T): object {
   return { ...entry, payload: toHex(entry.payload) };
 }

@@ -1,4 +1,4 @@
-/** Imported before everything by test/sanitized.ts: the native part that is loaded is the one with sanitizers. */
+/** Preloaded by test/sanitized.ts, so that the sanitized build of the addon is loaded. */
 const load = process.dlopen.bind(process);
 
 process.dlopen = (module: object, path: string) =>

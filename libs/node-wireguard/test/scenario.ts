@@ -4,20 +4,20 @@ import type { DeviceState, WireGuardDevice } from "@cluster-os/mesh";
 export const PRIVATE_KEY = key(0x40);
 export const PEERS = [key(0x41), key(0x42)] as const;
 
-/** What was asked, and what came of it: a value, or the message of an error. */
+/** An operation and its result, which is a value or an error message. */
 export interface Step {
   readonly what: string;
   readonly result: unknown;
 }
 
 /**
- * One of everything, on an interface cos0 without settings: recorded on a real kernel (guest/record.ts), replayed against the
- * recording (transcript.test.ts).
+ * Exercises every operation on an unconfigured interface cos0. guest/record.ts records it on a real kernel,
+ * and transcript.test.ts replays the recording.
  */
 export async function playScenario(device: WireGuardDevice): Promise<readonly Step[]> {
   const steps: Step[] = [];
-  const step = async (what: string, act: () => Promise<unknown>): Promise<void> => {
-    const result = await act().catch((error: unknown) => (error as Error).message);
+  const step = async (what: string, action: () => Promise<unknown>): Promise<void> => {
+    const result = await action().catch((error: unknown) => (error as Error).message);
     steps.push({ what, result });
   };
   const [first, second] = PEERS;
@@ -59,7 +59,7 @@ export async function playScenario(device: WireGuardDevice): Promise<readonly St
   return steps;
 }
 
-/** Keys as text, so that a recording can be read. */
+/** Converts keys to base64, so that the recording is readable. */
 function readable({ publicKey, peers, ...device }: DeviceState): unknown {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
   return {

@@ -7,14 +7,14 @@ import { resolveFamily } from "../src/netlink/generic.ts";
 import { findLink, listLinks } from "../src/netlink/links.ts";
 import { NETLINK } from "../src/netlink/socket.ts";
 
-/** The native part, on this machine's own kernel. Nothing is changed. */
-describe("a socket to this machine's kernel", () => {
-  it("resolves generic netlink's own family, which has the same number everywhere", async () => {
+/** Tests the addon against the host's kernel, without changing anything. */
+describe("a netlink socket", () => {
+  it("resolves the nlctrl family, whose ID is fixed", async () => {
     using connection = new NetlinkConnection(openNetlink, NETLINK.GENERIC);
     expect(await resolveFamily(connection, "nlctrl")).to.equal(16);
   });
 
-  it("says that there is no family of a name that is none", async () => {
+  it("returns undefined for an unknown family", async () => {
     using connection = new NetlinkConnection(openNetlink, NETLINK.GENERIC);
     expect(await resolveFamily(connection, "cos-no-family")).to.equal(undefined);
   });
@@ -28,7 +28,7 @@ describe("a socket to this machine's kernel", () => {
     expect(await findLink(connection, { name: "cos-none" })).to.equal(undefined);
   });
 
-  it("waits no longer than it is told to", async () => {
+  it("times out", async () => {
     const socket = openNetlink(NETLINK.GENERIC);
     const failure = await socket.receive(20).catch((error: unknown) => error);
     socket.close();
@@ -46,7 +46,7 @@ describe("a socket to this machine's kernel", () => {
     expect(await waiting).to.have.property("errno", 110);
   });
 
-  it("refuses what is no message, no timeout, no socket", async () => {
+  it("rejects an invalid message, timeout, receiver or protocol", async () => {
     const socket = openNetlink(NETLINK.GENERIC);
     expect(() => socket.send("text" as unknown as Uint8Array)).to.throw(TypeError, "Uint8Array");
     expect(() => socket.send(new Uint8Array()))
@@ -62,7 +62,7 @@ describe("a socket to this machine's kernel", () => {
     socket.close();
   });
 
-  it("gives its files back", () => {
+  it("releases its file descriptors", () => {
     const countDescriptors = () => readdirSync("/proc/self/fd").length;
     const before = countDescriptors();
     // The sockets stay referenced, so that the garbage collector cannot close them instead.
@@ -73,7 +73,7 @@ describe("a socket to this machine's kernel", () => {
     expect(countDescriptors()).to.be.at.most(before);
   });
 
-  it("names an interface that is none of WireGuard's, or says that the kernel has no WireGuard", async () => {
+  it("reports that an interface is not WireGuard, or that the kernel has no WireGuard", async () => {
     const device = new KernelWireGuard();
     const failure = await device.get("lo").catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(WireGuardError);

@@ -8,15 +8,15 @@ import { playScenario } from "./scenario.ts";
 const FILE = join(import.meta.dirname, "golden/linux-6.12.transcript");
 
 /**
- * Every datagram of a scenario as a real kernel saw and answered it: what is sent has to be these very bytes, and what is made
- * of the answers has to be what was recorded.
+ * Replays the datagrams of a scenario recorded on a real kernel. Requests must match byte for byte, and the
+ * parsed responses must match the recorded results.
  */
 describe("a recording of Linux 6.12", () => {
   const lines = readFileSync(FILE, "utf8").trim().split("\n");
   const datagrams = lines.filter((line) => /^[<>] /.test(line));
   const results = lines.filter((line) => line.startsWith("= "));
 
-  it("is replayed to the byte", async () => {
+  it("is replayed byte for byte", async () => {
     const waiting = [...datagrams];
     const open: OpenNetlink = (protocol) => ({
       send: async (datagram) => {
@@ -35,7 +35,7 @@ describe("a recording of Linux 6.12", () => {
     expect(waiting).to.deep.equal([]);
   });
 
-  it("has one of everything", () => {
+  it("is complete", () => {
     expect(datagrams).to.have.length(64);
     expect(results).to.have.length(13);
   });

@@ -2,11 +2,11 @@ import { concatBytes, utf8 } from "@cluster-os/std";
 import { NetlinkFormatError } from "./errors.ts";
 
 /**
- * Netlink attributes: length, type, payload, padding to four bytes (linux/netlink.h, struct nlattr). Numbers are in the
- * machine's byte order, which is little-endian on every machine that this is built for.
+ * A netlink attribute: length, type, payload and padding to four bytes (linux/netlink.h, struct nlattr).
+ * Numbers are in host byte order, which is little-endian on all supported platforms.
  */
 export interface Attribute {
-  /** Without the flags "nested" and "network byte order". */
+  /** Without the NLA_F_NESTED and NLA_F_NET_BYTEORDER flags. */
   readonly type: number;
   readonly payload: Uint8Array;
 }
@@ -41,7 +41,7 @@ export function u32(type: number, value: number): Uint8Array {
   return attribute(type, payload);
 }
 
-/** A text with its end marked by a zero byte. */
+/** Encodes a NUL-terminated string. */
 export function text(type: number, value: string): Uint8Array {
   return attribute(type, utf8(`${value}\0`));
 }
@@ -50,7 +50,10 @@ export function nested(type: number, ...entries: readonly Uint8Array[]): Uint8Ar
   return attribute(type | NESTED, concatBytes(...entries));
 }
 
-/** Attributes in their order; payloads are parts of `bytes`. Throws a {@link NetlinkFormatError} where a length is wrong. */
+/**
+ * Parses attributes in order. The payloads are views of `bytes`. Throws a {@link NetlinkFormatError} on an
+ * invalid length.
+ */
 export function readAttributes(bytes: Uint8Array): readonly Attribute[] {
   const view = viewOf(bytes);
   const attributes: Attribute[] = [];
@@ -79,18 +82,18 @@ export function readU32(payload: Uint8Array): number {
   return sized(payload, 4).getUint32(0, true);
 }
 
-/** 64 bits as a number: exact up to 2^53, which is nine petabytes. */
+/** Reads a 64-bit counter. It is exact up to 2^53, which is nine petabytes. */
 export function readU64(payload: Uint8Array): number {
   return Number(sized(payload, 8).getBigUint64(0, true));
 }
 
-/** The text up to its zero byte, or to the end where there is none. */
+/** Reads a string up to its NUL terminator, or to the end if it has none. */
 export function readText(payload: Uint8Array): string {
   const end = payload.indexOf(0);
   return Buffer.from(end < 0 ? payload : payload.subarray(0, end)).toString("utf8");
 }
 
-/** A view of a payload that has to be of this size, in bytes. */
+/** Returns a view of the payload. Throws unless it has exactly `size` bytes. */
 export function sized(payload: Uint8Array, size: number): DataView {
   if (payload.length !== size)
     throw new NetlinkFormatError(`an attribute of ${payload.length} bytes where ${size} are due`);

@@ -2,22 +2,22 @@ import { ERRNO, NetlinkError, NetlinkFormatError } from "./errors.ts";
 import { encodeMessage, NLM_F, NLMSG, readMessages, readOutcome, type NetlinkMessage } from "./message.ts";
 import type { NetlinkSocket, OpenNetlink } from "./socket.ts";
 
-/** The kernel answers at once; this is for one that never does. */
+/** The kernel normally responds at once. This only guards against a hang. */
 const TIMEOUT_MS = 5_000;
-/** So often a dump is asked for again that was interrupted, or refused because another is under way. */
+/** How often a dump is attempted if it is interrupted, or rejected because another one is in progress. */
 const ATTEMPTS = 10;
-/** So many messages to others are passed over in one exchange; a socket that brings more is broken. */
-const STRAYS = 100;
+/** The limit on unrelated messages in one exchange. A socket that delivers more is broken. */
+const MAX_STRAYS = 100;
 
 interface Exchange {
-  readonly answers: readonly Uint8Array[];
-  /** What was told changed meanwhile, so it is no picture of one moment. */
+  readonly responses: readonly Uint8Array[];
+  /** The data changed during the dump, so the result is inconsistent. */
   readonly isInterrupted: boolean;
 }
 
 /**
- * Requests to the kernel and their answers, one at a time. It is opened for an act and closed after it, so that answers
- * to a request that was given up cannot be taken for another's.
+ * Sends requests to the kernel, one at a time. Open a connection for each operation and close it afterwards,
+ * so that a response to an abandoned request cannot be mistaken for a later one.
  */
 export class NetlinkConnection implements Disposable {
   readonly #socket: NetlinkSocket;
@@ -35,16 +35,16 @@ export class NetlinkConnection implements Disposable {
     this.#socket.close();
   }
 
-  /** One request; the payloads of the answers before the kernel's "done". */
-  async ask(type: number, payload: Uint8Array): Promise<readonly Uint8Array[]> {
-    return (await this.#exchange(type, NLM_F.ACK, payload)).answers;
+  /** Sends one request, and returns the payloads of the responses that precede the acknowledgement. */
+  async request(type: number, payload: Uint8Array): Promise<readonly Uint8Array[]> {
+    return (await this.#exchange(type, NLM_F.ACK, payload)).responses;
   }
 
-  /** Everything there is of a kind: the payloads of all parts, from one moment. */
+  /** Requests a dump, and returns the payloads of all parts of a consistent snapshot. */
   async dump(type: number, payload: Uint8Array): Promise<readonly Uint8Array[]> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-      const { answers, isInterrupted } = await this.#exchange(type, NLM_F.DUMP, payload).catch(busy);
-      if (!isInterrupted) return answers;
+      const { responses, isInterrupted } = await this.#exchange(type, NLM_F.DUMP, payload).catch(busy);
+      if (!isInterrupted) return responses;
     }
     throw new NetlinkError(ERRNO.EBUSY, `it changed while it was read, ${ATTEMPTS} times`);
   }
@@ -53,11 +53,11 @@ export class NetlinkConnection implements Disposable {
     this.#sequence += 1;
     const request = encodeMessage({ type, flags: NLM_F.REQUEST | flags, sequence: this.#sequence, payload });
     await this.#socket.send(request).catch(socketFailed);
-    // It may hold a private key.
+    // The request may contain a private key.
     request.fill(0);
-    const answers: Uint8Array[] = [];
+    const responses: Uint8Array[] = [];
     let isInterrupted = false;
-    for (let strays = 0; strays < STRAYS;) {
+    for (let strays = 0; strays < MAX_STRAYS;) {
       const datagram = await this.#socket.receive(TIMEOUT_MS).catch(socketFailed);
       if (datagram.length === 0) throw new NetlinkFormatError("an empty answer");
       for (const message of readMessages(datagram)) {
@@ -66,32 +66,32 @@ export class NetlinkConnection implements Disposable {
           continue;
         }
         isInterrupted ||= (message.flags & NLM_F.DUMP_INTR) !== 0;
-        if (isLast(message)) return { answers, isInterrupted };
-        if (message.type !== NLMSG.NOOP) answers.push(message.payload);
+        if (isLast(message)) return { responses, isInterrupted };
+        if (message.type !== NLMSG.NOOP) responses.push(message.payload);
       }
     }
     throw new NetlinkFormatError("answers to other requests without end");
   }
 }
 
-/** Whether a message ends the exchange. Throws the kernel's refusal. */
+/** Whether a message ends the exchange. Throws if it reports an error. */
 function isLast(message: NetlinkMessage): boolean {
   if (message.type !== NLMSG.ERROR && message.type !== NLMSG.DONE) return false;
-  const refusal = readOutcome(message);
-  if (refusal) throw refusal;
+  const rejection = readOutcome(message);
+  if (rejection) throw rejection;
   return true;
 }
 
 function busy(error: unknown): Exchange {
   if (error instanceof NetlinkError && (error.errno === ERRNO.EBUSY || error.errno === ERRNO.EINTR))
-    return { answers: [], isInterrupted: true };
+    return { responses: [], isInterrupted: true };
   throw error;
 }
 
 function socketFailed(error: unknown): never {
   const errno = error instanceof Error && "errno" in error ? error.errno : undefined;
   if (typeof errno !== "number") throw error;
-  const words =
+  const detail =
     errno === ERRNO.ETIMEDOUT ? `the kernel did not answer within ${TIMEOUT_MS / 1000} s` : undefined;
-  throw new NetlinkError(errno, words, { cause: error });
+  throw new NetlinkError(errno, detail, { cause: error });
 }

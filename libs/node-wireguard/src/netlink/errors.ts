@@ -1,24 +1,24 @@
 import { getSystemErrorMap } from "node:util";
 
-/** The kernel refused a request, or the socket failed. */
+/** The kernel rejected a request, or the socket failed. */
 export class NetlinkError extends Error {
   override readonly name = "NetlinkError";
   /** A positive error number of errno(3). */
   readonly errno: number;
 
-  /** `words` are the kernel's own, where it has some. */
-  constructor(errno: number, words?: string, options?: ErrorOptions) {
-    super(`${nameOf(errno)}${words === undefined || words === "" ? "" : ` (${words})`}`, options);
+  /** `detail` is the kernel's own error text, if any. */
+  constructor(errno: number, detail?: string, options?: ErrorOptions) {
+    super(`${nameOf(errno)}${detail === undefined || detail === "" ? "" : ` (${detail})`}`, options);
     this.errno = errno;
   }
 }
 
-/** What came is no netlink message, or not one of those that were due. */
+/** The received data is malformed or unexpected. */
 export class NetlinkFormatError extends Error {
   override readonly name = "NetlinkFormatError";
 }
 
-/** Error numbers of Linux (asm-generic/errno.h) that decide something here. */
+/** The Linux error numbers (asm-generic/errno.h) that this library handles. */
 export const ERRNO = {
   EPERM: 1,
   ENOENT: 2,
@@ -35,6 +35,6 @@ export const ERRNO = {
 } as const;
 
 function nameOf(errno: number): string {
-  const [name, words] = getSystemErrorMap().get(-errno) ?? [];
-  return name === undefined ? `error ${errno}` : `${name}: ${words}`;
+  const [name, detail] = getSystemErrorMap().get(-errno) ?? [];
+  return name === undefined ? `error ${errno}` : `${name}: ${detail}`;
 }

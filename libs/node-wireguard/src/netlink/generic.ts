@@ -3,7 +3,7 @@ import { readAttributes, readU16, text } from "./attributes.ts";
 import type { NetlinkConnection } from "./connection.ts";
 import { ERRNO, NetlinkError, NetlinkFormatError } from "./errors.ts";
 
-/** Generic netlink (linux/genetlink.h): families have names, and numbers that the kernel gives them when they come. */
+/** Generic netlink (linux/genetlink.h). The kernel assigns each named family an ID when it is registered. */
 
 const GENL_ID_CTRL = 16;
 const CTRL_CMD_GETFAMILY = 3;
@@ -11,7 +11,7 @@ const CTRL_ATTR_FAMILY_ID = 1;
 const CTRL_ATTR_FAMILY_NAME = 2;
 const GENL_HEADER_BYTES = 4;
 
-/** A payload with its header: command, version of the family's protocol, two reserved bytes. */
+/** Prepends the generic netlink header: command, protocol version and two reserved bytes. */
 export function genericPayload(
   command: number,
   version: number,
@@ -20,7 +20,7 @@ export function genericPayload(
   return concatBytes(Uint8Array.of(command, version, 0, 0), ...attributes);
 }
 
-/** The attributes after that header. */
+/** Returns the attributes that follow the generic netlink header. */
 export function genericAttributes(payload: Uint8Array): Uint8Array {
   if (payload.length < GENL_HEADER_BYTES)
     throw new NetlinkFormatError("a generic message without its header");
@@ -28,8 +28,8 @@ export function genericAttributes(payload: Uint8Array): Uint8Array {
 }
 
 /**
- * The number of a family; undefined if the kernel has none of that name. Asking makes the kernel load the module that has
- * it, if there is one.
+ * Returns a family's ID, or undefined if the kernel has no such family. The query makes the kernel load the
+ * family's module if it is installed.
  */
 export async function resolveFamily(
   connection: NetlinkConnection,
@@ -37,8 +37,8 @@ export async function resolveFamily(
 ): Promise<number | undefined> {
   const request = genericPayload(CTRL_CMD_GETFAMILY, 1, text(CTRL_ATTR_FAMILY_NAME, name));
   try {
-    const [answer] = await connection.ask(GENL_ID_CTRL, request);
-    const attributes = readAttributes(genericAttributes(answer ?? new Uint8Array()));
+    const [response] = await connection.request(GENL_ID_CTRL, request);
+    const attributes = readAttributes(genericAttributes(response ?? new Uint8Array()));
     const id = attributes.find(({ type }) => type === CTRL_ATTR_FAMILY_ID);
     if (!id) throw new NetlinkFormatError(`the kernel gave no number for ${name}`);
     return readU16(id.payload);

@@ -3,15 +3,15 @@ import { readAttributes, readText, text, viewOf } from "./attributes.ts";
 import type { NetlinkConnection } from "./connection.ts";
 import { ERRNO, NetlinkError, NetlinkFormatError } from "./errors.ts";
 
-/** Network interfaces over rtnetlink (linux/rtnetlink.h, linux/if_link.h): as much as WireGuard needs. */
+/** The parts of an rtnetlink interface (linux/rtnetlink.h, linux/if_link.h) that WireGuard needs. */
 export interface Link {
   readonly index: number;
   readonly name: string;
-  /** What it is, for example "wireguard"; absent for hardware. */
+  /** The link type, for example "wireguard". Absent for hardware. */
   readonly kind?: string;
 }
 
-/** How an interface is named in a request. */
+/** Identifies an interface in a request. */
 export type LinkName = { readonly name: string } | { readonly index: number };
 
 const RTM = { DELLINK: 17, GETLINK: 18 } as const;
@@ -21,11 +21,11 @@ const IFLA_INFO_KIND = 1;
 const IFINFO_BYTES = 16;
 const INDEX_AT = 4;
 
-/** An interface; undefined if there is none. */
+/** Returns undefined if the interface does not exist. */
 export async function findLink(connection: NetlinkConnection, link: LinkName): Promise<Link | undefined> {
   try {
-    const [answer] = await connection.ask(RTM.GETLINK, linkPayload(link));
-    return answer && readLink(answer);
+    const [response] = await connection.request(RTM.GETLINK, linkPayload(link));
+    return response && readLink(response);
   } catch (error) {
     if (isNoSuchDevice(error)) return undefined;
     throw error;
@@ -36,10 +36,10 @@ export async function listLinks(connection: NetlinkConnection): Promise<readonly
   return (await connection.dump(RTM.GETLINK, linkPayload({ index: 0 }))).map(readLink);
 }
 
-/** Removes an interface; one that is gone meanwhile is no error. */
+/** Removes an interface. Succeeds if it is already gone. */
 export async function removeLink(connection: NetlinkConnection, link: LinkName): Promise<void> {
   try {
-    await connection.ask(RTM.DELLINK, linkPayload(link));
+    await connection.request(RTM.DELLINK, linkPayload(link));
   } catch (error) {
     if (!isNoSuchDevice(error)) throw error;
   }

@@ -5,25 +5,25 @@ import { NetlinkError, NetlinkFormatError } from "./errors.ts";
 export interface NetlinkMessage {
   readonly type: number;
   readonly flags: number;
-  /** The request's number: its answers carry it too. */
+  /** The request's sequence number, which its responses repeat. */
   readonly sequence: number;
   readonly payload: Uint8Array;
 }
 
-/** Message types of every netlink family. */
+/** Message types common to all netlink families. */
 export const NLMSG = { NOOP: 1, ERROR: 2, DONE: 3 } as const;
 
-/** Flags of messages. */
+/** Message flags. */
 export const NLM_F = {
   REQUEST: 0x1,
   MULTI: 0x2,
   ACK: 0x4,
-  /** What is told changed while it was told. */
+  /** The data changed during the dump. */
   DUMP_INTR: 0x10,
   DUMP: 0x300,
-  /** The refused request is cut off after its header. */
+  /** The echoed request is truncated after its header. */
   CAPPED: 0x100,
-  /** Attributes follow an error number. */
+  /** Attributes follow the error number. */
   ACK_TLVS: 0x200,
 } as const;
 
@@ -42,7 +42,7 @@ export function encodeMessage({ type, flags, sequence, payload }: NetlinkMessage
   return bytes;
 }
 
-/** The messages of a datagram. Throws a {@link NetlinkFormatError} where a length is wrong. */
+/** Parses the messages of a datagram. Throws a {@link NetlinkFormatError} on an invalid length. */
 export function readMessages(datagram: Uint8Array): readonly NetlinkMessage[] {
   const view = viewOf(datagram);
   const messages: NetlinkMessage[] = [];
@@ -62,19 +62,21 @@ export function readMessages(datagram: Uint8Array): readonly NetlinkMessage[] {
   return messages;
 }
 
-/** What an ERROR or DONE message says: undefined for "it is done". */
+/** Returns the error that an ERROR or DONE message reports, or undefined on success. */
 export function readOutcome({ type, flags, payload }: NetlinkMessage): NetlinkError | undefined {
   if (payload.length < 4) throw new NetlinkFormatError("an answer without an error number");
   const errno = -viewOf(payload).getInt32(0, true);
   if (errno === 0) return undefined;
   if ((flags & NLM_F.ACK_TLVS) === 0) return new NetlinkError(errno);
-  const words = readAttributes(payload.subarray(wordsAt(type, flags, payload)));
-  const message = words.find((attribute) => attribute.type === NLMSGERR_ATTR_MSG);
+  const detail = readAttributes(payload.subarray(attributesOffset(type, flags, payload)));
+  const message = detail.find((attribute) => attribute.type === NLMSGERR_ATTR_MSG);
   return new NetlinkError(errno, message && readText(message.payload));
 }
 
-/** Where the attributes begin: after the error number, and in an ERROR after the request that it refuses. */
-function wordsAt(type: number, flags: number, payload: Uint8Array): number {
+/**
+ * Returns the offset of the attributes. They follow the error number and, in an ERROR, the echoed request.
+ */
+function attributesOffset(type: number, flags: number, payload: Uint8Array): number {
   if (type === NLMSG.DONE) return 4;
   if (payload.length < 4 + HEADER_BYTES) throw new NetlinkFormatError("an error without its request");
   const requestBytes = (flags & NLM_F.CAPPED) !== 0 ? HEADER_BYTES : viewOf(payload).getUint32(4, true);

@@ -1,13 +1,16 @@
 /** Netlink protocols (linux/netlink.h). */
 export const NETLINK = { ROUTE: 0, GENERIC: 16 } as const;
 
-/** A socket to the kernel, and to the kernel alone. Failures are errors with a positive `errno`. */
+/** A socket that communicates only with the kernel. Errors have a positive `errno`. */
 export interface NetlinkSocket {
-  /** One datagram. What it asks for is done, or refused, once the promise is settled; the answers wait to be received. */
+  /**
+   * Sends one datagram. When the promise settles, the kernel has processed the request and queued its
+   * responses.
+   */
   send(datagram: Uint8Array): Promise<void>;
-  /** The next datagram. It is the caller's. */
+  /** Receives the next datagram. The caller owns the buffer. */
   receive(timeoutMs: number): Promise<Uint8Array>;
-  /** Calls under way fail, or end with their timeout. */
+  /** Pending calls fail or time out. */
   close(): void;
 }
 

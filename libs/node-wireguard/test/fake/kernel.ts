@@ -9,30 +9,30 @@ import { dumpDevice, modelDevice, setDevice, type ModelDevice } from "./wireguar
 
 export interface FakeKernelOptions {
   readonly links: readonly Link[];
-  /** Default true. */
+  /** Defaults to true. */
   readonly hasWireGuard?: boolean;
-  /** How many bytes of attributes a dump puts into one datagram. Default 3,700: about a page, as Linux does. */
+  /** The attribute bytes in each datagram of a dump. Defaults to 3,700, about a page, as in Linux. */
   readonly partBytes?: number;
 }
 
 const FAMILIES = { nlctrl: 16, [WG_GENL_NAME]: 31 } as const;
 const RTM = { NEWLINK: 16, DELLINK: 17, GETLINK: 18 } as const;
 
-/** A kernel as its netlink sockets show it: generic netlink with WireGuard, and the links of rtnetlink. */
+/** Fakes the kernel's netlink interface: generic netlink with WireGuard, and rtnetlink's links. */
 export class FakeKernel {
   readonly devices = new Map<string, ModelDevice>();
   readonly #links: Map<number, Link>;
   readonly #hasWireGuard: boolean;
   readonly #partBytes: number;
-  /** How many of the next dumps change while they are read. */
+  /** How many of the next dumps are flagged as interrupted. */
   interruptedDumps = 0;
-  /** How many of the next dumps are refused because another is under way. */
+  /** How many of the next dumps fail with EBUSY. */
   busyDumps = 0;
-  /** What WireGuard is refused from now on, with the kernel's words. */
-  refusal: { readonly errno: number; readonly words?: string } | undefined;
-  /** Datagrams before each answer that are none of its own. */
+  /** If set, all WireGuard requests fail with this error number and text. */
+  rejection: { readonly errno: number; readonly detail?: string } | undefined;
+  /** Unrelated datagrams to deliver before each response. */
   strays: readonly Uint8Array[] = [];
-  /** Requests that change a device. */
+  /** Counts the requests that change a device. */
   setCount = 0;
   openCount = 0;
 
@@ -50,7 +50,7 @@ export class FakeKernel {
     let isOpen = true;
     return {
       send: async (datagram) => {
-        for (const request of readMessages(datagram)) waiting.push(...this.#answer(protocol, request));
+        for (const request of readMessages(datagram)) waiting.push(...this.#respond(protocol, request));
       },
       receive: async () => {
         const next = isOpen ? waiting.shift() : undefined;
@@ -68,14 +68,14 @@ export class FakeKernel {
     for (const link of this.#links.values()) if (link.name === name) this.#links.delete(link.index);
   }
 
-  #answer(protocol: number, request: NetlinkMessage): readonly Uint8Array[] {
+  #respond(protocol: number, request: NetlinkMessage): readonly Uint8Array[] {
     const { sequence, flags } = request;
     const isDump = (flags & NLM_F.DUMP) === NLM_F.DUMP;
     try {
       const parts =
         protocol === NETLINK.GENERIC ? this.#generic(request, isDump) : this.#route(request, isDump);
       const more = isDump ? this.#dumpFlags() : 0;
-      const answers = parts.map(({ type, payload }) =>
+      const responses = parts.map(({ type, payload }) =>
         encodeMessage({ type, flags: more, sequence, payload }),
       );
       const done = encodeMessage({
@@ -84,10 +84,10 @@ export class FakeKernel {
         sequence,
         payload: new Uint8Array(isDump ? 4 : 20),
       });
-      return [...this.strays, ...answers, done];
+      return [...this.strays, ...responses, done];
     } catch (error) {
       if (!(error instanceof NetlinkError)) throw error;
-      return [...this.strays, refuse(sequence, error.errno, this.refusal?.words)];
+      return [...this.strays, encodeError(sequence, error.errno, this.rejection?.detail)];
     }
   }
 
@@ -97,11 +97,11 @@ export class FakeKernel {
     return NLM_F.MULTI | NLM_F.DUMP_INTR;
   }
 
-  #generic({ type, payload }: NetlinkMessage, isDump: boolean): readonly Answer[] {
+  #generic({ type, payload }: NetlinkMessage, isDump: boolean): readonly FakeResponse[] {
     const attributes = payload.subarray(4);
     if (type === FAMILIES.nlctrl) return [{ type, payload: this.#family(attributes) }];
     if (type !== FAMILIES[WG_GENL_NAME] || !this.#hasWireGuard) throw new NetlinkError(ERRNO.ENOENT);
-    if (this.refusal) throw new NetlinkError(this.refusal.errno);
+    if (this.rejection) throw new NetlinkError(this.rejection.errno);
     const device = this.#device(attributes);
     if (payload[0] === WG_CMD.SET_DEVICE) {
       this.setCount += 1;
@@ -122,8 +122,8 @@ export class FakeKernel {
   #family(attributes: Uint8Array): Uint8Array {
     const wanted = readAttributes(attributes).find(({ type }) => type === 2);
     const name = wanted && readText(wanted.payload);
-    const isThere = name === "nlctrl" || (name === WG_GENL_NAME && this.#hasWireGuard);
-    if (!isThere) throw new NetlinkError(ERRNO.ENOENT);
+    const exists = name === "nlctrl" || (name === WG_GENL_NAME && this.#hasWireGuard);
+    if (!exists) throw new NetlinkError(ERRNO.ENOENT);
     return concatBytes(Uint8Array.of(1, 2, 0, 0), text(2, name), u16(1, FAMILIES[name]), u32(3, 1));
   }
 
@@ -136,7 +136,7 @@ export class FakeKernel {
     throw new NetlinkError(isLink ? ERRNO.EOPNOTSUPP : ERRNO.ENODEV);
   }
 
-  #route({ type, payload }: NetlinkMessage, isDump: boolean): readonly Answer[] {
+  #route({ type, payload }: NetlinkMessage, isDump: boolean): readonly FakeResponse[] {
     if (type === RTM.GETLINK && isDump)
       return [...this.#links.values()].map((link) => ({ type: RTM.NEWLINK, payload: linkMessage(link) }));
     const link = this.#link(payload);
@@ -156,7 +156,7 @@ export class FakeKernel {
   }
 }
 
-interface Answer {
+interface FakeResponse {
   readonly type: number;
   readonly payload: Uint8Array;
 }
@@ -164,20 +164,20 @@ interface Answer {
 function linkMessage({ index, name, kind }: Link): Uint8Array {
   const header = new Uint8Array(16);
   viewOf(header).setUint32(4, index, true);
-  // Beside what is asked for there is much else: here the MTU.
+  // A real response has many other attributes. The MTU stands in for them.
   const info = kind === undefined ? [] : [nested(18, text(1, kind))];
   return concatBytes(header, text(3, name), u32(4, 1420), ...info);
 }
 
-/** A refusal as a socket with NETLINK_EXT_ACK and NETLINK_CAP_ACK gets it. */
-function refuse(sequence: number, errno: number, words: string | undefined): Uint8Array {
+/** Encodes an error as a socket with NETLINK_EXT_ACK and NETLINK_CAP_ACK receives it. */
+function encodeError(sequence: number, errno: number, detail: string | undefined): Uint8Array {
   const payload = new Uint8Array(20);
   viewOf(payload).setInt32(0, -errno, true);
-  const flags = NLM_F.CAPPED | (words === undefined ? 0 : NLM_F.ACK_TLVS);
+  const flags = NLM_F.CAPPED | (detail === undefined ? 0 : NLM_F.ACK_TLVS);
   return encodeMessage({
     type: NLMSG.ERROR,
     flags,
     sequence,
-    payload: concatBytes(payload, ...(words === undefined ? [] : [text(1, words)])),
+    payload: concatBytes(payload, ...(detail === undefined ? [] : [text(1, detail)])),
   });
 }

@@ -16,14 +16,14 @@ import {
 import { ERRNO, NetlinkError } from "../../src/netlink/errors.ts";
 import { AF, WG_KEY_LEN, WGALLOWEDIP_A, WGDEVICE_A, WGPEER_A, WGPEER_F } from "../../src/uapi.ts";
 
-/** What drivers/net/wireguard/netlink.c does with one interface, as far as it can be seen from outside. */
+/** Models the observable behaviour of drivers/net/wireguard/netlink.c for one interface. */
 export interface ModelDevice {
   readonly index: number;
   readonly name: string;
   privateKey?: Uint8Array;
   publicKey?: Uint8Array;
   listenPort: number;
-  /** By public key, in the order in which they came. */
+  /** Indexed by public key, in insertion order. */
   readonly peers: Map<string, ModelPeer>;
 }
 
@@ -52,7 +52,7 @@ export function modelPeer(publicKey: Uint8Array): ModelPeer {
   return { publicKey, keepaliveS: 0, handshake, rxBytes: 0n, txBytes: 0n, allowedIps: [] };
 }
 
-/** wg_set_device. */
+/** Models wg_set_device. */
 export function setDevice(device: ModelDevice, attributes: Uint8Array): void {
   const entries = readAttributes(attributes);
   const find = (type: number): Uint8Array | undefined =>
@@ -97,7 +97,7 @@ function setPeer(device: ModelDevice, attributes: Uint8Array): void {
   if (keepalive) peer.keepaliveS = readU16(keepalive);
 }
 
-/** An address belongs to the peer that got it last. */
+/** An allowed IP belongs to the peer that it was last assigned to. */
 function addAllowedIp(device: ModelDevice, peer: ModelPeer, attributes: Uint8Array): void {
   const entries = readAttributes(attributes);
   const find = (type: number): Uint8Array => {
@@ -127,8 +127,9 @@ function requireKey(key: Uint8Array): Uint8Array {
 }
 
 /**
- * wg_get_device_dump: the device's own attributes in the first part, then peers; each part is filled up to `limit` bytes,
- * and a peer whose allowed addresses do not fit goes on in the next with nothing but its key before them.
+ * Models wg_get_device_dump. The first part starts with the device's attributes, and the peers follow. Each
+ * part is filled up to `limit` bytes. If a peer's allowed IPs do not fit, the next part repeats only its key
+ * and continues with them.
  */
 export function dumpDevice(device: ModelDevice, limit: number): readonly Uint8Array[] {
   const parts: Uint8Array[][] = [];
@@ -173,7 +174,7 @@ function deviceAttributes({ index, name, privateKey, publicKey, listenPort }: Mo
   ];
 }
 
-/** The key first: it is what a part that goes on with this peer repeats. */
+/** The key comes first, because a continuation part repeats only the first attribute. */
 function peerAttributes(peer: ModelPeer): Uint8Array[] {
   const time = new Uint8Array(16);
   viewOf(time).setBigInt64(0, peer.handshake.seconds, true);

@@ -1,9 +1,9 @@
 /**
- * Puts the contract suite into a folder that needs nothing of this repository:
+ * Bundles the contract suite into a self-contained directory:
  *
  *     node --conditions=@cluster-os/source libs/node-wireguard/test/guest/bundle.ts FOLDER
  *
- * On a machine whose kernel has WireGuard, as root: `node FOLDER/contract.js`.
+ * Then run `node FOLDER/contract.js` as root on a host whose kernel has WireGuard.
  */
 import { copyFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { build } from "esbuild";
 
 const ADDON = join(import.meta.dirname, "../../dist/netlink.node");
 
-/** Puts the programs into the folder `out`; they look for the native half beside them, as native/netlink.node. */
+/** Writes the bundles to `out`. They expect the addon beside them, at native/netlink.node. */
 export async function bundleContract(out: string): Promise<void> {
   await build({
     entryPoints: ["contract.ts", "record.ts"].map((name) => join(import.meta.dirname, name)),
@@ -29,12 +29,12 @@ export async function bundleContract(out: string): Promise<void> {
 }
 
 if (import.meta.main) {
-  const [folder] = process.argv.slice(2);
-  if (folder === undefined) {
+  const [directory] = process.argv.slice(2);
+  if (directory === undefined) {
     console.error("usage: node bundle.ts FOLDER");
     process.exit(2);
   }
-  await bundleContract(folder);
-  await mkdir(join(folder, "native"), { recursive: true });
-  await copyFile(ADDON, join(folder, "native/netlink.node"));
+  await bundleContract(directory);
+  await mkdir(join(directory, "native"), { recursive: true });
+  await copyFile(ADDON, join(directory, "native/netlink.node"));
 }

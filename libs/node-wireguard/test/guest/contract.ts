@@ -1,6 +1,6 @@
 /**
- * The contract suite on the kernel's WireGuard, as one program: bundled by bundle.ts, it runs wherever there is Node, root and
- * iproute2, in a network namespace of its own.
+ * Runs the contract suite against kernel WireGuard, in its own network namespace. Once bundled by bundle.ts,
+ * it needs only Node, root and iproute2.
  *
  *     node contract.js
  */
@@ -11,7 +11,7 @@ import { KernelWireGuard } from "../../src/index.ts";
 import { inNamespace, ip } from "./namespace.ts";
 
 await inNamespace(async () => {
-  // An emulated machine is slow: to remove a thousand peers takes its kernel 15 s.
+  // An emulated kernel takes 15 s to remove a thousand peers.
   const mocha = new Mocha({ reporter: "spec", color: false, timeout: 120_000 });
   mocha.suite.emit("pre-require", globalThis, "", mocha);
   describeWireGuardDevice("the kernel's WireGuard", async () => {

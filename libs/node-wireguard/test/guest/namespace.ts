@@ -4,10 +4,11 @@ import { kernelHasWireGuard } from "../../src/index.ts";
 const INSIDE = "--inside";
 
 /**
- * Runs `act` in a network namespace of its own, which goes with this process: it is started anew in one. There are lo, and a
- * cable from eth0 to eth1, which the suite's endpoints are on. Without WireGuard in the kernel, that is said and it fails.
+ * Re-executes this process in a new network namespace and runs `action` there. The namespace has lo and a
+ * veth pair, eth0 and eth1, for the suite's endpoints, and disappears with the process. Fails with a message
+ * if the kernel has no WireGuard.
  */
-export async function inNamespace(act: () => Promise<void>): Promise<void> {
+export async function inNamespace(action: () => Promise<void>): Promise<void> {
   if (!process.argv.includes(INSIDE)) {
     const [script = "", ...options] = process.argv.slice(1);
     const program = [process.execPath, ...process.execArgv, script, ...options, INSIDE];
@@ -19,7 +20,7 @@ export async function inNamespace(act: () => Promise<void>): Promise<void> {
     process.exitCode = 1;
   } else {
     ip("link", "add", "eth0", "type", "veth", "peer", "name", "eth1");
-    await act();
+    await action();
   }
 }
 

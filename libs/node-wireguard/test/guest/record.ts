@@ -1,9 +1,9 @@
 /**
- * Plays ../scenario.ts on the kernel's WireGuard and prints every datagram of it, for ../golden:
+ * Runs ../scenario.ts against kernel WireGuard, and prints every datagram for ../golden:
  *
  *     node record.js
  *
- * `>` went to the kernel, `<` came from it, `=` is what the step gave.
+ * `>` marks a request, `<` a response, and `=` a step's result.
  */
 import { release } from "node:os";
 import { IpLink } from "@cluster-os/mesh/drivers";

@@ -1,10 +1,10 @@
 import { WireGuardError } from "@cluster-os/mesh";
-import { UnsayableError } from "./configure.ts";
+import { InvalidChangeError } from "./configure.ts";
 import { ERRNO, NetlinkError, NetlinkFormatError } from "./netlink/errors.ts";
 import { NAME_BYTES_MAX } from "./uapi.ts";
 
-/** What the kernel's refusals mean for an interface, and the way out of them. */
-const REFUSALS: Readonly<Record<number, (name: string) => string>> = {
+/** Explains each kernel error and how to fix it. */
+const EXPLANATIONS: Readonly<Record<number, (name: string) => string>> = {
   [ERRNO.EPERM]: (name) => `WireGuard interface ${name}: not permitted; run as root, or with CAP_NET_ADMIN`,
   [ERRNO.EACCES]: (name) => `WireGuard interface ${name}: not permitted; run as root, or with CAP_NET_ADMIN`,
   [ERRNO.ENODEV]: (name) =>
@@ -17,11 +17,14 @@ const REFUSALS: Readonly<Record<number, (name: string) => string>> = {
     `WireGuard interface ${name}: this kernel has no sockets of a family that is needed (IPv6 switched off?)`,
 };
 
-/** Does it; what the kernel refuses is a {@link WireGuardError} that names the interface and the way out. */
-export async function explained<T>(name: string, act: () => Promise<T>): Promise<T> {
+/**
+ * Runs an operation, and converts kernel errors to a {@link WireGuardError} that names the interface and the
+ * fix.
+ */
+export async function withExplainedErrors<T>(name: string, action: () => Promise<T>): Promise<T> {
   try {
     requireName(name);
-    return await act();
+    return await action();
   } catch (error) {
     throw explain(name, error);
   }
@@ -30,10 +33,10 @@ export async function explained<T>(name: string, act: () => Promise<T>): Promise
 function explain(name: string, error: unknown): unknown {
   const about = `WireGuard interface ${name}`;
   if (error instanceof NetlinkError) {
-    const words = REFUSALS[error.errno]?.(name) ?? `${about}: the kernel refused`;
-    return new WireGuardError(`${words}: ${error.message}`, { cause: error });
+    const detail = EXPLANATIONS[error.errno]?.(name) ?? `${about}: the kernel refused`;
+    return new WireGuardError(`${detail}: ${error.message}`, { cause: error });
   }
-  if (error instanceof UnsayableError || error instanceof NetlinkFormatError)
+  if (error instanceof InvalidChangeError || error instanceof NetlinkFormatError)
     return new WireGuardError(`${about}: ${error.message}`, { cause: error });
   return error;
 }
