@@ -1,10 +1,10 @@
 import { z } from "zod";
 
-/** How a member is seen by the others. */
+/** A member's health as seen by the other members. */
 export const MemberHealth = z.enum(["healthy", "suspect", "failed", "left"]);
 export type MemberHealth = z.infer<typeof MemberHealth>;
 
-/** How a node is listed: `removed` is one that was revoked, and never comes back. */
+/** A node's status in the member list. `removed` means permanently revoked. */
 export const MemberListStatus = z.enum([...MemberHealth.options, "removed"]);
 export type MemberListStatus = z.infer<typeof MemberListStatus>;
 
@@ -26,11 +26,11 @@ export const MemberListEntry = z.object({
 });
 export type MemberListEntry = z.infer<typeof MemberListEntry>;
 
-/** `cluster-os members -o json`: every admitted member, lowest index first, then who was revoked, in that order. */
+/** `cluster-os members -o json`: all admitted members in index order, followed by the revoked nodes. */
 export const MemberList = z.array(MemberListEntry);
 export type MemberList = z.infer<typeof MemberList>;
 
-/** Memory as the member list writes it: whole gigabytes (2^30 bytes), or a tenth of one below 1. */
+/** Formats memory for the member list: whole gigabytes (2^30 bytes), or tenths below 1. */
 export function ramText(bytes: number): string {
   const gigabytes = bytes / 2 ** 30;
   return gigabytes >= 1 ? `${Math.round(gigabytes)}GB` : `${Math.round(gigabytes * 10) / 10}GB`;
@@ -44,7 +44,7 @@ export const ControlPlaneMember = z.object({
 });
 export type ControlPlaneMember = z.infer<typeof ControlPlaneMember>;
 
-/** What autopilot sees and wants, as a ready server tells it. */
+/** Autopilot's state and plan, as reported by a ready server. */
 export const AutopilotStatus = z.object({
   epoch: z
     .int()
@@ -91,7 +91,7 @@ export const ClusterStatusNode = z.object({
 });
 export type ClusterStatusNode = z.infer<typeof ClusterStatusNode>;
 
-/** `cluster-os status -o json`: the cluster as the answering machine sees it. */
+/** `cluster-os status -o json`: the cluster as seen by the responding node. */
 export const ClusterStatus = z.object({
   clusterId: z
     .string()
@@ -102,7 +102,7 @@ export const ClusterStatus = z.object({
 });
 export type ClusterStatus = z.infer<typeof ClusterStatus>;
 
-/** One thing that `cluster-os doctor` found. */
+/** One finding of `cluster-os doctor`. */
 export const DoctorFinding = z.object({
   kind: z.string().describe("A machine-readable code. docs/reference/doctor.md explains each one."),
   severity: z
@@ -127,6 +127,6 @@ export const DoctorReportEntry = z.object({
   unread: z.array(z.string()).describe("What could not be checked."),
 });
 
-/** `cluster-os doctor -o json`: one entry per machine. */
+/** `cluster-os doctor -o json`: one entry per node. */
 export const DoctorReport = z.array(DoctorReportEntry);
 export type DoctorReport = z.infer<typeof DoctorReport>;

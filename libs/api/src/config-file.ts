@@ -25,7 +25,7 @@ const TIME_SOURCE = /^[0-9A-Za-z]([0-9A-Za-z.:-]{0,252}[0-9A-Za-z])?$/;
 const DURATION = /^[1-9][0-9]{0,4}(s|m|h)$/;
 const SEED = /^(\[[0-9A-Fa-f:.]+(%[\w.-]+)?\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):([1-9]\d{0,4})$/;
 
-/** A node's config file. Every field is optional.  */
+/** A node's config file. Every field is optional. */
 export const ClusterConfigFile = z.strictObject({
   joinKey: field(
     z.string().refine(isJoinKey),
@@ -194,7 +194,7 @@ function isJoinKey(text: string): boolean {
   return bytes.length === 32 && bytes.toString("base64") === text;
 }
 
-/** What the reference and the error messages say about a field, such as "expect" or "wifi.ssid". */
+/** Returns the description and valid values of a field, such as "expect" or "wifi.ssid". */
 export function fieldMeta(name: string): FieldMeta {
   return metaOf(
     name

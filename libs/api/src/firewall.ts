@@ -11,7 +11,7 @@ const FirewallRule = z.object({
   rule: z.string().describe("The rule's match and action, in shortened nftables syntax."),
 });
 
-/** `GET /v1/firewall`: what comes into this machine from the local network. */
+/** `GET /v1/firewall`: the traffic that this node accepts from the local network. */
 export const FirewallReport = z.object({
   mode: FirewallMode.describe(
     "The mode in the config file: `on`, `off`, or `observe` to count and drop nothing.",

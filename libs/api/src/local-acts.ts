@@ -1,8 +1,8 @@
 import { z } from "zod";
 
-// What is asked of the local API, and what it answers; ./local-api.ts says where and by whom.
+// The requests and responses of the local API. ./local-api.ts defines their routes and access levels.
 
-/** `POST /v1/agent-certificate`: node-agent asks for its client certificate. */
+/** `POST /v1/agent-certificate`: node-agent requests its client certificate. */
 export const AgentCertificateRequest = z.object({
   csrPem: z
     .string()
@@ -32,7 +32,7 @@ export const RecoverRequest = z.object({
 });
 export type RecoverRequest = z.infer<typeof RecoverRequest>;
 
-/** `POST /v1/recover`: how things stand, and what is done about it. */
+/** `POST /v1/recover`: etcd's state and the planned or completed recovery. */
 export const RecoverAnswer = z.object({
   state: z.string().describe("A one-sentence summary of etcd's state."),
   lost: z.array(z.string()).describe("Names of the voters that do not respond."),
@@ -64,7 +64,7 @@ export const UpgradeRequest = z.object({
 });
 export type UpgradeRequest = z.infer<typeof UpgradeRequest>;
 
-/** `GET` and `POST /v1/kubernetes-upgrade`: what runs, and what is to run. */
+/** `GET` and `POST /v1/kubernetes-upgrade`: the current and target versions. */
 export const UpgradeReport = z.object({
   wanted: z.string().optional().describe("The target version. Absent if no upgrade was requested."),
   machine: z.string().optional().describe("Name of the node that is being upgraded."),
@@ -92,7 +92,7 @@ export const LeaveRequest = z.object({
 });
 export type LeaveRequest = z.infer<typeof LeaveRequest>;
 
-/** `POST /v1/leave`: what left. */
+/** `POST /v1/leave`: the node that left. */
 export const LeaveAnswer = z.object({
   name: z.string().describe("Name of the node that left."),
   clusterId: z
@@ -101,7 +101,7 @@ export const LeaveAnswer = z.object({
 });
 export type LeaveAnswer = z.infer<typeof LeaveAnswer>;
 
-/** `POST /v1/revoke`: on a server, a person takes a node out for ever. */
+/** `POST /v1/revoke`: an administrator permanently removes a node. Servers only. */
 export const RevokeRequest = z.object({
   node: z
     .string()
@@ -121,7 +121,7 @@ export const RevokeAnswer = z.object({
 });
 export type RevokeAnswer = z.infer<typeof RevokeAnswer>;
 
-/** A machine that waits for a person. */
+/** A node that is waiting for approval. */
 export const PendingNodeEntry = z.object({
   name: z.string().describe("Its node name."),
   nodeId: z.string().describe("The node's public key, to which the approval applies."),
@@ -133,13 +133,16 @@ export type PendingNodeEntry = z.infer<typeof PendingNodeEntry>;
 /** `GET /v1/pending`. */
 export const PendingNodeList = z.array(PendingNodeEntry);
 
-/** `POST /v1/approve`: on a server, a person lets a machine in that waits, or is yet to come. */
+/**
+ * `POST /v1/approve`: an administrator approves a node, which need not have requested to join yet. Servers
+ * only.
+ */
 export const ApproveRequest = z.object({
   node: z.string().max(80).describe("The node name or the node's public key."),
 });
 export type ApproveRequest = z.infer<typeof ApproveRequest>;
 
-/** `GET /v1/join-keys`: the join keys this machine knows, newest first. */
+/** `GET /v1/join-keys`: the join keys that this node knows, newest first. */
 export const JoinKeyList = z.array(
   z.object({
     id: z.string().describe("16 hexadecimal digits that identify the key without revealing it."),
@@ -150,7 +153,7 @@ export const JoinKeyList = z.array(
 );
 export type JoinKeyList = z.infer<typeof JoinKeyList>;
 
-/** `GET /v1/audit`: the audit log, for `cluster-os audit`, which examines it itself. */
+/** `GET /v1/audit`: the raw audit log, which `cluster-os audit` verifies itself. */
 export const AuditAnswer = z.object({
   genesis: z.base64().describe("The signed genesis record."),
   entries: z

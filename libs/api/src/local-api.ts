@@ -23,26 +23,26 @@ import { NodeStatus } from "./node-status.ts";
 import { RingKeyReport } from "./ring-keys.ts";
 import { SupportReportAnswer, SupportReportRequest } from "./support.ts";
 
-/** The socket on which bootstrap answers questions; root and the group {@link LOCAL_API_GROUP} may open it. */
+/** The socket of bootstrap's read-only endpoints. Root and the group {@link LOCAL_API_GROUP} may open it. */
 export const LOCAL_API_SOCKET = "/run/cluster-os/bootstrap.sock";
 
-/** The same with what only root may ask for; nobody else may open it. */
+/** The socket that also serves the root-only endpoints. Only root may open it. */
 export const LOCAL_API_ROOT_SOCKET = "/run/cluster-os/root.sock";
 
-/** The system group that the package creates, for people who may look but not act. */
+/** The system group for users with read-only access. The package creates it. */
 export const LOCAL_API_GROUP = "cluster-os";
 
-/** The first part of every path. It changes when an answer of the same path would no longer fit its schema. */
+/** The prefix of every path. It changes when a response would no longer match its path's schema. */
 export const LOCAL_API_VERSION = "v1";
 
-/** The body of every answer that is not 200. 503 means "not yet, ask again"; 4xx is final. */
+/** The body of every response other than 200. 503 means "retry later", and 4xx is final. */
 export const LocalApiProblem = z.object({
   error: z.string().describe("What failed, why, and how to fix it."),
   endpoints: z.array(z.string()).optional().describe("The available paths, if the requested one is unknown."),
 });
 export type LocalApiProblem = z.infer<typeof LocalApiProblem>;
 
-/** Who may ask: `group` is root and the members of {@link LOCAL_API_GROUP}. */
+/** An endpoint's access level. `group` allows root and the members of {@link LOCAL_API_GROUP}. */
 export type LocalApiAccess = "group" | "root";
 
 export interface LocalApiEndpoint {
@@ -54,7 +54,7 @@ export interface LocalApiEndpoint {
   readonly answer: z.ZodType;
 }
 
-/** The local API as a table: server, client and reference page are made from it. */
+/** The routes of the local API. The server, the client and the reference page are derived from this table. */
 export const LOCAL_API = {
   status: {
     method: "GET",
@@ -210,13 +210,16 @@ export const LOCAL_API = {
 
 export type LocalApiName = keyof typeof LOCAL_API;
 
-/** A request that is not served: the HTTP status and the body of the answer. */
+/** The HTTP status and response body for a rejected request. */
 export interface LocalApiRefusal {
   readonly status: 403 | 404 | 405;
   readonly problem: LocalApiProblem;
 }
 
-/** The endpoint that a request on a socket of that access means, or why there is none and what there is instead. */
+/**
+ * Routes a request that arrived on a socket with the given access. A rejection gives the reason and lists the
+ * available endpoints.
+ */
 export function findEndpoint(
   method: string,
   path: string,
@@ -224,9 +227,9 @@ export function findEndpoint(
 ): LocalApiName | LocalApiRefusal {
   const entries = Object.entries(LOCAL_API) as [LocalApiName, LocalApiEndpoint][];
   const endpoints = entries
-    .filter(([, endpoint]) => mayAsk(endpoint, access))
+    .filter(([, endpoint]) => isAllowed(endpoint, access))
     .map(([, endpoint]) => `${endpoint.method} ${endpoint.path}`);
-  const refuse = (status: LocalApiRefusal["status"], error: string): LocalApiRefusal => ({
+  const reject = (status: LocalApiRefusal["status"], error: string): LocalApiRefusal => ({
     status,
     problem: { error, endpoints },
   });
@@ -234,17 +237,17 @@ export function findEndpoint(
   const found = here.find(([, endpoint]) => endpoint.method === method);
   if (found) {
     const [name, endpoint] = found;
-    if (mayAsk(endpoint, access)) return name;
-    return refuse(403, `${method} ${path} requires root and the socket ${LOCAL_API_ROOT_SOCKET}`);
+    if (isAllowed(endpoint, access)) return name;
+    return reject(403, `${method} ${path} requires root and the socket ${LOCAL_API_ROOT_SOCKET}`);
   }
   const [other] = here;
-  if (other) return refuse(405, `${path} requires ${other[1].method}, not ${method}`);
+  if (other) return reject(405, `${path} requires ${other[1].method}, not ${method}`);
   const version = /^\/(v[0-9]+)\//.exec(path)?.[1];
   if (version !== undefined && version !== LOCAL_API_VERSION)
-    return refuse(404, `this bootstrap supports ${LOCAL_API_VERSION} of the local API, not ${version}`);
-  return refuse(404, `this version of bootstrap has no ${method} ${path}`);
+    return reject(404, `this bootstrap supports ${LOCAL_API_VERSION} of the local API, not ${version}`);
+  return reject(404, `this version of bootstrap has no ${method} ${path}`);
 }
 
-function mayAsk(endpoint: LocalApiEndpoint, access: LocalApiAccess): boolean {
+function isAllowed(endpoint: LocalApiEndpoint, access: LocalApiAccess): boolean {
   return access === "root" || endpoint.access === "group";
 }

@@ -3,11 +3,11 @@ import { z } from "zod";
 /** On the mesh address. They differ from the usual ports, which an administrator's own Prometheus and exporter may have. */
 export const MONITORING_PORTS = { discovery: 8693, nodeExporter: 8691, prometheus: 8692 } as const;
 
-/** Where bootstrap keeps the {@link ClusterOverview} on every node. */
+/** Where bootstrap stores the {@link ClusterOverview} on every node. */
 export const OVERVIEW_PATH = "/run/cluster-os/overview.json";
 const OVERVIEW_LIFE_MS = 120_000;
 
-/** It comes from another node and goes to a terminal. */
+/** Sanitized, because the text comes from another node and is printed on a terminal. */
 const Line = z.string().transform((text) => text.replaceAll(/\p{Cc}/gu, " ").slice(0, 200));
 
 /** The cluster at a glance, for `status` and the status screen. A service that the cluster does not have is absent. */

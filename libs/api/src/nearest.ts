@@ -12,14 +12,17 @@ export function editDistance(left: string, right: string): number {
   return at(previous, right.length);
 }
 
-/** The candidate that `word` was probably meant to be, in upper or lower case; undefined when none is close. */
+/**
+ * Returns the candidate that `word` is probably a misspelling of, ignoring case, or undefined if none is
+ * close.
+ */
 export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const distances = candidates.map((candidate) => ({
     candidate,
     distance: editDistance(word.toLowerCase(), candidate.toLowerCase()),
   }));
   const best = distances.sort((left, right) => left.distance - right.distance)[0];
-  // A third of the letters wrong is a slip; more is another word.
+  // Up to a third of the letters may differ. More than that is a different word.
   return best && best.distance <= Math.max(1, Math.floor(best.candidate.length / 3))
     ? best.candidate
     : undefined;

@@ -1,11 +1,11 @@
 import { z } from "zod";
 import { ControlPlaneStatus } from "./cli-output.ts";
 
-/** Where a machine is on its way: the stages of its life under these very names. */
+/** The phases of a node's lifecycle. */
 export const Lifecycle = z.enum(["init", "join", "converge", "serve", "reconfigure"]);
 export type Lifecycle = z.infer<typeof Lifecycle>;
 
-/** How far Kubernetes is on a machine. */
+/** The state of Kubernetes on a node. */
 export const KubernetesState = z.enum(["waiting", "initialising", "joining", "starting", "ready"]);
 export type KubernetesState = z.infer<typeof KubernetesState>;
 
@@ -23,7 +23,7 @@ const MeshPeerStatus = z.object({
   txBytes: z.int().min(0).describe("Bytes sent to it."),
 });
 
-/** What carries a machine's WireGuard interface: its kernel, or the program that the package brings. */
+/** The WireGuard implementation: the kernel's, or the userspace one that the package ships. */
 export const MeshImplementation = z.enum(["kernel", "userspace"]);
 export type MeshImplementation = z.infer<typeof MeshImplementation>;
 
@@ -40,7 +40,7 @@ export const MeshStatus = z.object({
 });
 export type MeshStatus = z.infer<typeof MeshStatus>;
 
-/** Something a person should know of this machine. */
+/** A problem on this node that needs an administrator's attention. */
 export const Problem = z.object({
   kind: z.string().describe("A machine-readable code."),
   message: z.string().describe("What is wrong and how to fix it."),
@@ -69,7 +69,7 @@ export const Discovery = z.object({
 });
 export type Discovery = z.infer<typeof Discovery>;
 
-/** `GET /v1/status`: this machine, as its bootstrap sees it. */
+/** `GET /v1/status`: this node, as seen by its bootstrap. */
 export const NodeStatus = z.object({
   name: z.string().describe("The node name, derived from the node's key."),
   nodeId: z.string().describe("This node's public key, which is its identity."),

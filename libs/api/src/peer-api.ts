@@ -1,37 +1,43 @@
 import { z } from "zod";
 import { AgentCertificateRequest } from "./local-acts.ts";
 
-/** TCP port of the API that members offer each other, on their mesh addresses only. */
+/** TCP port of the API between members, on their mesh addresses only. */
 export const PEER_API_PORT = 8687;
 
-/** Body of topic `join-credentials`: what a node that was elected asks a ready server for. */
+/** Body of topic `join-credentials`: a node requests the credentials for its role from a ready server. */
 export const JoinCredentialsRequest = z.object({
   role: z.enum(["server", "worker"]),
-  /** The epoch under which the credentials are to be used; a server of another epoch refuses. */
+  /** The bootstrap epoch that the credentials are for. A server in another epoch rejects the request. */
   epoch: z.int().min(0),
-  /** The epoch of the roles that the act belongs to; for a server's credentials, both have to know the same one. */
+  /** The roles epoch of the operation. For a server's credentials, both sides must be in the same one. */
   rolesEpoch: z.int().min(0),
-  /** Whether the machine joins Kubernetes anew, or is in it already: as a worker that is promoted, or one whose kubelet is known no more. */
+  /**
+   * `join` for a node that is new to Kubernetes, `promote` for a worker that becomes a server, and `readmit`
+   * for a node whose kubelet is no longer recognized.
+   */
   act: z.enum(["join", "promote", "readmit"]),
 });
 export type JoinCredentialsRequest = z.infer<typeof JoinCredentialsRequest>;
 
-/** Body of topic `step-down`: a server that is to be one no more asks another one how. */
+/** Body of topic `step-down`: a demoted server asks another server how to leave the control plane. */
 export const StepDownRequest = z.object({
   rolesEpoch: z.int().min(0),
-  /** `demote` in good order, or `set-aside` what was begun of a promotion. */
+  /** `demote` for an orderly demotion, or `set-aside` to archive the state of an incomplete promotion. */
   wish: z.enum(["demote", "set-aside"]),
 });
 export type StepDownRequest = z.infer<typeof StepDownRequest>;
 
-/** Whether etcd lists it still: then it leaves in good order; else it sets its state aside. */
+/** Whether etcd still lists the node. If so, the node leaves cleanly. Otherwise it archives its state. */
 export const StepDownAnswer = z.object({ isMember: z.boolean() });
 export type StepDownAnswer = z.infer<typeof StepDownAnswer>;
 
-/** Body of topic `snapshot-part`: a server hands a piece of a sealed snapshot over. An empty one asks how much is there. */
+/**
+ * Body of topic `snapshot-part`: a server uploads a chunk of an encrypted snapshot. An empty chunk queries
+ * the progress.
+ */
 export const SnapshotPart = z.object({
   name: z.string().max(32),
-  /** All of it, in bytes. */
+  /** The total size in bytes. */
   size: z
     .int()
     .min(1)
@@ -42,28 +48,31 @@ export const SnapshotPart = z.object({
 });
 export type SnapshotPart = z.infer<typeof SnapshotPart>;
 
-/** How many bytes of it are there: the offset of the next piece. */
+/** The number of bytes received so far, which is the offset of the next chunk. */
 export const SnapshotPartAnswer = z.object({ next: z.int().min(0) });
 export type SnapshotPartAnswer = z.infer<typeof SnapshotPartAnswer>;
 
-/** Body of topic `snapshot-list`: a server asks which snapshots the other machine keeps. */
+/** Body of topic `snapshot-list`: a server requests the list of snapshots that a node stores. */
 export const SnapshotListRequest = z.object({});
 
-/** Their names, the newest first. */
+/** The snapshot names, newest first. */
 export const SnapshotList = z.object({ names: z.array(z.string().max(32)).max(64) });
 export type SnapshotList = z.infer<typeof SnapshotList>;
 
-/** A place in a file, in bytes. */
+/** A byte offset in a file. */
 const FileOffset = z
   .int()
   .min(0)
   .max(2 ** 31);
 
-/** Body of topic `snapshot-read`: a server asks for a piece of a sealed snapshot. */
+/** Body of topic `snapshot-read`: a server requests a chunk of an encrypted snapshot. */
 export const SnapshotRead = z.object({ name: z.string().max(32), offset: FileOffset });
 export type SnapshotRead = z.infer<typeof SnapshotRead>;
 
-/** The bytes from there on, as many as fit into an answer; none at the end. `size` is that of all of it. */
+/**
+ * As many bytes from the offset as fit into a response, or none at the end. `size` is the size of the whole
+ * file.
+ */
 export const FilePiece = z.object({
   size: z
     .int()
@@ -73,39 +82,42 @@ export const FilePiece = z.object({
 });
 export type FilePiece = z.infer<typeof FilePiece>;
 
-/** A Debian package, known by the SHA-256 of all its bytes: 64 hexadecimal digits. */
+/** Identifies a Debian package by its SHA-256, as 64 hexadecimal digits. */
 export const PackageDigest = z.string().regex(/^[0-9a-f]{64}$/);
 
-/** Body of topic `package-read`: a member asks for a piece of a package that it was told to fetch. */
+/** Body of topic `package-read`: a member requests a chunk of a package that it was instructed to fetch. */
 export const PackageRead = z.object({ sha256: PackageDigest, offset: FileOffset });
 export type PackageRead = z.infer<typeof PackageRead>;
 
-/** Body of topic `kubernetes-upgrade`: the server that leads has a machine bring a part of it to a version. Again is the same. */
+/** Body of topic `kubernetes-upgrade`: the leader instructs a node to upgrade one component. Idempotent. */
 export const UpgradeOrder = z.object({
-  /** `package` is what brings it: to be installed, which changes nothing that runs. */
+  /** `package` only installs the package, which does not affect running components. */
   part: z.enum(["package", "control-plane", "kubelet"]),
   /** For example "v1.35.4". */
   version: z.string().max(40),
   sha256: PackageDigest,
-  /** Which asking it belongs to: a machine that gave up tries again only for another one. */
+  /** Identifies the upgrade request. A node that has failed retries only for a new one. */
   ask: z.string().max(64),
-  /** Node names of the machines that have the package. */
+  /** The names of the nodes that have the package. */
   holders: z.array(z.string().max(64)).max(1024),
 });
 export type UpgradeOrder = z.infer<typeof UpgradeOrder>;
 
-/** How far that machine is: in words while it works, and why it gave up if it did. */
+/** A node's upgrade progress. `what` describes the current step or the cause of the failure. */
 export const UpgradeProgress = z.object({
   state: z.enum(["working", "failed", "done"]),
   what: z.string(),
 });
 export type UpgradeProgress = z.infer<typeof UpgradeProgress>;
 
-/** Body of the answer to topic `agent-certificate`. */
+/** Body of the response to topic `agent-certificate`. */
 export const IssuedAgentCertificate = z.object({ certificatePem: z.string(), caPem: z.string() });
 export type IssuedAgentCertificate = z.infer<typeof IssuedAgentCertificate>;
 
-/** What each topic of the peer API asks with; the answers of `join-credentials` are the distribution's own. */
+/**
+ * The request schema of each peer API topic. The responses to `join-credentials` are specific to the
+ * distribution.
+ */
 export const PEER_API_REQUESTS = {
   "join-credentials": JoinCredentialsRequest,
   "agent-certificate": AgentCertificateRequest,

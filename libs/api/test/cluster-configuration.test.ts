@@ -21,7 +21,7 @@ describe("ClusterConfiguration", () => {
   });
 
   for (const { name, spec, field, reason } of INVALID_CONFIGURATIONS) {
-    it(`refuses ${name}, and says where and why`, () => {
+    it(`rejects ${name}, with the field and the reason`, () => {
       const { error } = ClusterConfigurationSpecSchema.safeParse(spec);
       const issue = error?.issues.find(({ path }) => path.join(".") === field);
       expect(issue?.message, JSON.stringify(error?.issues)).to.contain(reason);
@@ -44,13 +44,13 @@ describe("spec.openPorts", () => {
   });
 });
 
-describe("a machine's file as the seed of the cluster's settings", () => {
-  it("an empty one gives the defaults", () => {
+describe("seeding the cluster's settings from a config file", () => {
+  it("gives the defaults for an empty file", () => {
     expect(settingsOfFile({})).to.deep.equal(CLUSTER_CONFIGURATION_DEFAULTS);
     expect(clusterConfigurationObject(settingsOfFile({})).metadata.name).to.equal("cluster");
   });
 
-  it("each of its seeding fields is in the spec, as it was written", () => {
+  it("copies each seeding field into the spec", () => {
     const file = parseConfigFile(
       "admission: approve\nmaxServers: 3\nfailedServerGrace: 99999h\ncertificateLife: 99999h\nsnapshotInterval: 1s\n",
     );
@@ -68,7 +68,7 @@ describe("a machine's file as the seed of the cluster's settings", () => {
     });
   });
 
-  it("the file's reference says of each that it is a seed, and of no other field", () => {
+  it("is documented for exactly the seeding fields", () => {
     const seeds = Object.keys(ClusterConfigFile.shape).filter((name) =>
       fieldMeta(name).description.includes("Seeds the ClusterConfiguration"),
     );

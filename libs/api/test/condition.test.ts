@@ -14,12 +14,12 @@ const ready: Condition = {
 const mesh: Condition = { ...ready, type: "MeshConnected" };
 
 describe("conditions", () => {
-  it("a new one begins now", () => {
+  it("a new condition gets the current time", () => {
     const { lastTransitionTime: _, ...observed } = ready;
     expect(setCondition([mesh], observed, NOW)).to.deep.equal([mesh, { ...ready, lastTransitionTime: NOW }]);
   });
 
-  it("another status begins now, in its place", () => {
+  it("a status change updates the time and keeps the order", () => {
     const changed = setCondition([ready, mesh], { ...ready, status: "False", reason: "Broken" }, NOW);
     expect(changed).to.deep.equal([
       { ...ready, status: "False", reason: "Broken", lastTransitionTime: NOW },
@@ -27,16 +27,16 @@ describe("conditions", () => {
     ]);
   });
 
-  it("another reason or generation does not begin anew", () => {
+  it("a change of reason or generation keeps the time", () => {
     const [changed] = setCondition([ready], { ...ready, reason: "Better", observedGeneration: 2 }, NOW);
     expect(changed).to.deep.equal({ ...ready, reason: "Better", observedGeneration: 2 });
   });
 
-  it("observing the same again changes nothing", () => {
+  it("setting the same condition again changes nothing", () => {
     expect(setCondition([ready, mesh], ready, NOW)).to.deep.equal([ready, mesh]);
   });
 
-  it("is found by its type", () => {
+  it("a condition is found by its type", () => {
     expect(findCondition([ready, mesh], "MeshConnected")).to.equal(mesh);
     expect(findCondition(undefined, "Ready")).to.equal(undefined);
   });

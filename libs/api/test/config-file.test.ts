@@ -39,7 +39,7 @@ describe("the config file", () => {
   });
 
   for (const text of ["", "\n", "# nothing\n", "---\n", "{}"]) {
-    it(`may say nothing: ${JSON.stringify(text)}`, () => expect(parseConfigFile(text)).to.deep.equal({}));
+    it(`may be empty: ${JSON.stringify(text)}`, () => expect(parseConfigFile(text)).to.deep.equal({}));
   }
 
   const cases: readonly {
@@ -48,7 +48,7 @@ describe("the config file", () => {
     readonly problems: readonly (string | RegExp)[];
   }[] = [
     {
-      name: "a slip in a name",
+      name: "a misspelled name",
       text: "expct: 3",
       problems: ["1: there is no field expct; did you mean expect?"],
     },
@@ -58,7 +58,7 @@ describe("the config file", () => {
       problems: ["2: there is no field join_key; did you mean joinKey?"],
     },
     {
-      name: "a name nobody knows",
+      name: "an unknown name",
       text: "nodes: 3",
       problems: [/^1: there is no field nodes; the fields are joinKey, expect,/],
     },
@@ -120,7 +120,7 @@ describe("the config file", () => {
     },
   ];
   for (const { name, text, problems } of cases) {
-    it(`refuses ${name}`, () => {
+    it(`rejects ${name}`, () => {
       const found = problemsOf(text);
       expect(found, found.join("\n")).to.have.length(problems.length);
       problems.forEach((problem, index) => {
@@ -155,14 +155,14 @@ describe("the config file", () => {
     [{ pods: undefined }, "addressPlan needs a string for pods; write three networks"],
     [{ nodes: "10.0.0.0/8" }, "addressPlan has an unknown field; write three networks"],
   ] as const) {
-    it(`refuses an address plan with ${Object.entries(change).join()}`, () => {
+    it(`rejects an address plan with ${Object.entries(change).join()}`, () => {
       const found = problemsOf(`addressPlan: ${JSON.stringify({ ...addressPlan, ...change })}`);
       expect(found).to.have.length(1);
       expect(found[0]).to.contain(`1: ${problem}`);
     });
   }
 
-  it("the error names the file and all that is wrong", () => {
+  it("names the file and lists all problems in its error", () => {
     expect(() => parseConfigFile("expct: 1\nlabel: _", "/somewhere/x.yaml"))
       .to.throw(ConfigFileError)
       .with.property("message")
@@ -194,7 +194,7 @@ describe("the config file", () => {
     );
   });
 
-  it("whatever the text, it is read or refused, and never anything else", () => {
+  it("either parses any text or throws a ConfigFileError", () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(..."expct joinKey:3-[]{}\"'\n\t#&*!|>%@`") }), (text) => {
         problemsOf(text);
@@ -203,7 +203,7 @@ describe("the config file", () => {
     );
   });
 
-  it("every field says what it is and what to write", () => {
+  it("has a description and valid values for every field", () => {
     for (const [name, schema] of Object.entries(ClusterConfigFile.shape)) {
       expect(schema.meta(), name).to.include.keys("description", "write");
     }

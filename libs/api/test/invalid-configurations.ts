@@ -2,10 +2,10 @@ import type { InvalidSpec } from "./slurm/invalid-specs.ts";
 
 const servers = (change: object) => ({ servers: change });
 
-/** Specs of a ClusterConfiguration that nobody is to get through. */
+/** ClusterConfiguration specs that must be rejected. */
 export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
   {
-    name: "an admission there is not",
+    name: "an unknown admission mode",
     spec: { admission: { mode: "Sometimes" } },
     field: "admission.mode",
     reason: '"Approve"',
@@ -17,19 +17,19 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
     reason: "write 1, 3 or 5",
   },
   {
-    name: "three servers of two machines",
+    name: "three servers for two nodes",
     spec: servers({ thresholds: { three: 2 } }),
     field: "servers.thresholds.three",
     reason: "3",
   },
   {
-    name: "five servers of as many machines as three",
+    name: "equal thresholds for three and five servers",
     spec: servers({ thresholds: { three: 9, five: 9 } }),
     field: "servers.thresholds",
     reason: "five must be greater than thresholds.three",
   },
   {
-    name: "a grace of nothing",
+    name: "a grace period of zero",
     spec: servers({ failedServerGrace: "0s" }),
     field: "servers.failedServerGrace",
     reason: "at least 1s",
@@ -47,7 +47,7 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
     reason: "at least 24h",
   },
   {
-    name: "snapshots without a pause",
+    name: "a snapshot interval of zero",
     spec: { snapshotInterval: "0m" },
     field: "snapshotInterval",
     reason: "at least 1s",

@@ -9,20 +9,20 @@ import { expect } from "chai";
 const CLUSTER = { nodes: [], controlPlane: { voters: [], learners: [] } };
 
 describe("LocalApiClient", () => {
-  let folder: string;
+  let directory: string;
   let socketPath: string;
   let server: Server | undefined;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "local-api-"));
-    socketPath = join(folder, "bootstrap.sock");
+    directory = await mkdtemp(join(tmpdir(), "local-api-"));
+    socketPath = join(directory, "bootstrap.sock");
   });
 
   afterEach(async () => {
     server?.closeAllConnections();
     await new Promise((done) => (server ? server.close(done) : done(undefined)));
     server = undefined;
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
   async function listen(answer: RequestListener, timeoutMs = 8000): Promise<LocalApiClient> {
@@ -41,7 +41,7 @@ describe("LocalApiClient", () => {
     return error as LocalApiError;
   }
 
-  it("asks by path and checks the answer", async () => {
+  it("requests the endpoint's path and validates the response", async () => {
     const client = await listen((request, response) => {
       expect(`${request.method} ${request.url}`).to.equal("GET /v1/cluster");
       response.end(JSON.stringify(CLUSTER));
@@ -60,13 +60,13 @@ describe("LocalApiClient", () => {
     expect(await client.agentCertificate({ csrPem: "x" })).to.deep.equal(answer);
   });
 
-  it("says that nothing listens, and where to look", async () => {
+  it("reports that bootstrap is not running, and what to check", async () => {
     const error = await failure(new LocalApiClient({ socketPath }).status());
     expect(error.reason).to.equal("not-running");
     expect(error.message).to.contain(socketPath).and.contain("systemctl status cluster-os-bootstrap");
   });
 
-  const answers: readonly {
+  const responses: readonly {
     readonly name: string;
     readonly status: number;
     readonly body: string;
@@ -74,35 +74,35 @@ describe("LocalApiClient", () => {
     readonly message: RegExp;
   }[] = [
     {
-      name: "not yet",
+      name: "a temporary failure",
       status: 503,
       body: `{"error":"no server is ready yet"}`,
       reason: "not-yet",
       message: /^no server is ready yet$/,
     },
     {
-      name: "a refusal",
+      name: "a rejection",
       status: 403,
       body: `{"error":"not for you"}`,
       reason: "refused",
       message: /^not for you$/,
     },
     {
-      name: "a path it does not know",
+      name: "an unknown path",
       status: 404,
       body: "",
       reason: "other-version",
       message: /does not support \/v1\/cluster.*systemctl restart/,
     },
     {
-      name: "another shape",
+      name: "a response with the wrong shape",
       status: 200,
       body: `{"nodes":3}`,
       reason: "other-version",
       message: /has an unknown format/,
     },
     {
-      name: "no JSON",
+      name: "a response that is not JSON",
       status: 200,
       body: "hello",
       reason: "other-version",
@@ -110,8 +110,8 @@ describe("LocalApiClient", () => {
     },
     { name: "an error without a body", status: 500, body: "", reason: "refused", message: /with 500/ },
   ];
-  for (const { name, status, body, reason, message } of answers) {
-    it(`tells ${name}`, async () => {
+  for (const { name, status, body, reason, message } of responses) {
+    it(`reports ${name}`, async () => {
       const client = await listen((_, response) => void response.writeHead(status).end(body));
       const error = await failure(client.cluster());
       expect(error.reason).to.equal(reason);
@@ -119,19 +119,19 @@ describe("LocalApiClient", () => {
     });
   }
 
-  it("gives up on a bootstrap that does not answer", async () => {
+  it("times out if bootstrap does not respond", async () => {
     const client = await listen(() => {}, 300);
     const error = await failure(client.status());
     expect(error.reason).to.equal("no-answer");
     expect(error.message).to.contain("within 0.3 s");
   });
 
-  it("tells a broken connection", async () => {
+  it("reports a broken connection", async () => {
     const client = await listen((request) => void request.socket.destroy());
     expect((await failure(client.status())).reason).to.equal("no-answer");
   });
 
-  it("stops when it is told to, with the caller's own reason", async () => {
+  it("passes an abort by the caller through", async () => {
     const client = await listen(() => {});
     const stop = new AbortController();
     const call = client.status(stop.signal);

@@ -15,10 +15,10 @@ describe("findEndpoint", () => {
     ["POST", "/v1/agent-certificate", "root", "agentCertificate"],
   ];
   for (const [method, path, access, name] of found)
-    it(`${access} may ask ${method} ${path}`, () =>
+    it(`${access} may request ${method} ${path}`, () =>
       expect(findEndpoint(method, path, access)).to.equal(name));
 
-  const refused: readonly [string, string, LocalApiAccess, number, RegExp, readonly string[]][] = [
+  const rejected: readonly [string, string, LocalApiAccess, number, RegExp, readonly string[]][] = [
     ["POST", "/v1/agent-certificate", "group", 403, /requires root and the socket .*root\.sock/, GROUP],
     ["DELETE", "/v1/status", "root", 405, /requires GET, not DELETE/, ROOT],
     ["GET", "/v2/status", "group", 404, /supports v1 of the local API, not v2/, GROUP],
@@ -26,8 +26,8 @@ describe("findEndpoint", () => {
     ["GET", "/v1/status?x=1", "group", 404, /has no GET/, GROUP],
     ["", "", "root", 404, /has no/, ROOT],
   ];
-  for (const [method, path, access, status, error, endpoints] of refused) {
-    it(`answers ${method} ${path} of ${access} with ${status} and what there is`, () => {
+  for (const [method, path, access, status, error, endpoints] of rejected) {
+    it(`rejects ${method} ${path} for ${access} with ${status}, and lists the endpoints`, () => {
       const refusal = findEndpoint(method, path, access);
       if (typeof refusal === "string") throw new Error(`found ${refusal}`);
       expect(refusal.status).to.equal(status);
@@ -36,7 +36,7 @@ describe("findEndpoint", () => {
     });
   }
 
-  it("has every path under its version", () => {
+  it("has the version prefix in every path", () => {
     for (const { path } of Object.values(LOCAL_API))
       expect(path).to.match(new RegExp(`^/${LOCAL_API_VERSION}/`));
   });

@@ -15,7 +15,7 @@ describe("nearest", () => {
       expect(editDistance(left, right)).to.equal(distance));
   }
 
-  it("is a distance: zero for the same only, the same both ways, no longer by a detour", () => {
+  it("is a metric: zero only for equal words, symmetric, and obeying the triangle inequality", () => {
     const word = fc.string({ maxLength: 8, unit: fc.constantFrom("a", "b", "c") });
     fc.assert(
       fc.property(word, word, word, (a, b, c) => {
@@ -26,7 +26,7 @@ describe("nearest", () => {
     );
   });
 
-  it("finds what was meant, whatever the case, and nothing far away", () => {
+  it("finds a close candidate regardless of case, and no distant one", () => {
     expect(nearest("JOINKEY", ["joinKey", "label"])).to.equal("joinKey");
     expect(nearest("zebra", ["joinKey", "label"])).to.equal(undefined);
   });

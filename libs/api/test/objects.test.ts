@@ -39,21 +39,21 @@ describe("objects", () => {
     expectGolden("node-objects.yaml", yaml(objects));
   });
 
-  it("of a cluster, but for its definitions", () => {
+  it("of a cluster, except its CRDs", () => {
     const objects = baseObjects().filter(({ kind }) => kind !== "CustomResourceDefinition");
     expectGolden("base-objects.yaml", yaml(objects));
   });
 
-  it("of the policies on who writes what", () => {
+  it("of the admission policies", () => {
     expectGolden("admission-policies.yaml", yaml(admissionPolicyObjects()));
   });
 
-  it("the namespace and the definitions come before what needs them", () => {
+  it("start with the namespace and the CRDs, which the others need", () => {
     const kinds = baseObjects().map(({ kind }) => kind);
     expect(kinds.slice(0, 2)).to.deep.equal(["Namespace", "CustomResourceDefinition"]);
   });
 
-  it("every right of an agent is on objects by name: of its node, or of those that all nodes share", () => {
+  it("grant an agent access only to named objects, either its node's or shared ones", () => {
     const rules = agentAccessObjects(NODE).flatMap(
       (object) => (object["rules"] as { resourceNames?: string[]; verbs: string[] }[] | undefined) ?? [],
     );

@@ -11,7 +11,7 @@ describe("the member list", () => {
   for (const [bytes, text] of cases)
     it(`${bytes} bytes are ${text}`, () => expect(ramText(bytes)).to.equal(text));
 
-  it("has the shape that was asked for", () => {
+  it("has the documented shape", () => {
     const list = [
       {
         name: "n-mfzwizltoq",

@@ -3,13 +3,13 @@ import { expect } from "chai";
 import { z } from "zod";
 
 describe("structural schemas", () => {
-  it("ClusterNode's is one", () => {
+  it("include ClusterNode's", () => {
     const schema = crdOf(ClusterNode).spec.versions[0]?.schema.openAPIV3Schema ?? {};
     expect(structuralViolations(schema)).to.deep.equal([]);
   });
 
-  // What zod makes and the API server refuses, each of which a spec may run into.
-  const refused: readonly { readonly name: string; readonly schema: z.ZodType; readonly found: RegExp }[] = [
+  // Constructs that zod can generate but the API server rejects.
+  const rejected: readonly { readonly name: string; readonly schema: z.ZodType; readonly found: RegExp }[] = [
     {
       name: "a union",
       schema: z.object({ a: z.union([z.string(), z.number()]) }),
@@ -47,13 +47,13 @@ describe("structural schemas", () => {
       found: /^\$\.a: the list's key k must be required/,
     },
   ];
-  for (const { name, schema, found } of refused) {
+  for (const { name, schema, found } of rejected) {
     it(`finds ${name}`, () => {
       expect(structuralViolations(kubernetesSchema(schema)).join("\n")).to.match(found);
     });
   }
 
-  it("a strict object, a default, an integer and a map become what Kubernetes takes", () => {
+  it("are generated from a strict object, a default, an integer and a map", () => {
     const schema = z.strictObject({
       a: z.int().default(3),
       b: z.record(z.string(), z.string()).optional(),

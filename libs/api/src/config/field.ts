@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-/** What the reference and the error messages say about a field. */
+/** A field's text for the reference and for error messages. */
 export interface FieldMeta {
   readonly description: string;
   /** The valid values, as the end of a sentence that starts with "write". */

@@ -5,7 +5,7 @@ import { ConfigFileError, type ConfigProblem } from "./error.ts";
 import { describeIssue, valueAt, type Path } from "./messages.ts";
 import { repair } from "./repair.ts";
 import { describeSyntaxError, foreignContent } from "./syntax.ts";
-import { REFUSED, ValueReader } from "./values.ts";
+import { REJECTED, ValueReader } from "./values.ts";
 
 /** More problems than this do not fit on a console. */
 const MAX_PROBLEMS = 20;
@@ -93,14 +93,14 @@ function validate(values: unknown, lineOf: (path: Path) => number | undefined): 
   const parsed = ClusterConfigFile.safeParse(values);
   const problems = [
     ...(parsed.error?.issues ?? [])
-      .filter(({ path }) => valueAt(values, path) !== REFUSED)
+      .filter(({ path }) => valueAt(values, path) !== REJECTED)
       .map((issue) => problemAt(issue.path, describeIssue(issue, values))),
     ...aliasConflicts(values).map((message) => problemAt(["patience"], message)),
   ];
   return parsed.success && problems.length === 0 ? { config: resolveAliases(parsed.data) } : { problems };
 }
 
-/** Moves `timeoutScale` to `patience`, the name that programs read. */
+/** Moves `timeoutScale` to `patience`, the name that the code reads. */
 function resolveAliases({ timeoutScale, ...config }: ClusterConfigFile): ClusterConfigFile {
   return timeoutScale === undefined ? config : { ...config, patience: timeoutScale };
 }

@@ -22,7 +22,10 @@ export function textOf(scalar: Scalar): string {
   return typeof scalar.value === "string" ? scalar.value : (scalar.source ?? "");
 }
 
-/** The value of the field `name`. Text that does not fit the schema is returned for the schema to refuse. */
+/**
+ * Converts the value of the field `name`. Text that does not fit is returned unchanged, so that the schema
+ * rejects it.
+ */
 export function convert(text: string, name: string, schema: z.ZodType): unknown {
   const plain = plainText(text);
   const value = NOTATIONS[name]?.(plain) ?? plain;

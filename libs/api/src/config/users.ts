@@ -43,14 +43,14 @@ export const ConfigUsers = z
   .array(ConfigUser)
   .max(64)
   .superRefine((users, context) => {
-    const refuse = (path: (string | number)[], message: string): void =>
+    const reject = (path: (string | number)[], message: string): void =>
       context.addIssue({ code: "custom", path, message, params: { isExplained: true } });
     for (const [at, user] of users.entries()) {
       const first = users.findIndex(({ name }) => name === user.name);
       if (first < at)
-        refuse([at, "name"], `is the same as in entry ${first + 1}; write one entry for each user`);
+        reject([at, "name"], `is the same as in entry ${first + 1}; write one entry for each user`);
       if (user.password !== undefined && user.passwordHash !== undefined)
-        refuse([at, "passwordHash"], "is set together with password; remove one of them");
+        reject([at, "passwordHash"], "is set together with password; remove one of them");
     }
   });
 

@@ -60,7 +60,7 @@ export class ValueReader {
   #value(written: unknown, field: z.ZodType, path: Path): unknown {
     const [node, schema] = [this.#resolve(written), unwrap(field)];
     if (isAlias(written) && node === undefined)
-      return this.#refuse(written, "a value that starts with * is an alias in YAML; put it in quotes");
+      return this.#reject(written, "a value that starts with * is an alias in YAML; put it in quotes");
     if (schema instanceof z.ZodArray) return this.#list(node, schema.element as z.ZodType, path);
     if (isScalar(node)) return this.#scalar(node, schema, path);
     if (isMap(node)) return schema instanceof z.ZodObject ? this.#mapping(node.items, schema, path) : {};
@@ -69,7 +69,7 @@ export class ValueReader {
 
   #mapping(pairs: readonly Pair[], schema: z.ZodType, path: Path): unknown {
     if (pairs.length > MAX_FIELDS)
-      this.#refuse(pairs[MAX_FIELDS]?.key, "there are too many fields; set each field once");
+      this.#reject(pairs[MAX_FIELDS]?.key, "there are too many fields; set each field once");
     const values: Record<string, unknown> = {};
     for (const { key, value } of pairs.slice(0, MAX_FIELDS)) {
       const keyNode = this.#resolve(key);
@@ -77,7 +77,7 @@ export class ValueReader {
       const name = subfieldNamed(schema, written);
       const field = subfieldsOf(schema)[name ?? ""];
       if (name === undefined || field === undefined) {
-        this.#refuse(key, describeUnknown(written, path));
+        this.#reject(key, describeUnknown(written, path));
         continue;
       }
       const own = [...path, name];
@@ -86,7 +86,7 @@ export class ValueReader {
         this.#remember(own, key);
         values[name] = this.#value(value, field, own);
       } else if (JSON.stringify(this.#value(value, field, own)) !== JSON.stringify(values[name])) {
-        this.#refuse(key, `${fieldName(own)} is set twice, here and on line ${firstLine}; remove one`);
+        this.#reject(key, `${fieldName(own)} is set twice, here and on line ${firstLine}; remove one`);
       }
     }
     return values;
@@ -114,13 +114,13 @@ export class ValueReader {
       const problem = verbatimProblem(scalar, name, this.#text);
       return problem === undefined
         ? verbatimText(scalar)
-        : this.#refuse(scalar, `${fieldName(path)} ${problem}`);
+        : this.#reject(scalar, `${fieldName(path)} ${problem}`);
     }
     if (
       scalar.type === "PLAIN" &&
       /\n[ \t]*[A-Za-z]+:/.test(this.#text.slice(scalar.range?.[0], scalar.range?.[1]))
     )
-      return this.#refuse(scalar, `${fieldName(path)} continues on the next line; check the indentation`);
+      return this.#reject(scalar, `${fieldName(path)} continues on the next line; check the indentation`);
     if (scalar.value === null || (typeof scalar.value === "number" && isNumeric(schema))) return scalar.value;
     return convert(textOf(scalar), name, schema);
   }
@@ -135,10 +135,10 @@ export class ValueReader {
   }
 
   /** Records a problem, and returns the marker that takes the place of the value. */
-  #refuse(node: unknown, message: string): typeof REFUSED {
+  #reject(node: unknown, message: string): typeof REJECTED {
     const line = this.#lineOfNode(node);
     this.problems.push(line === undefined ? { message } : { line, message });
-    return REFUSED;
+    return REJECTED;
   }
 
   #lineOfNode(node: unknown): number | undefined {
@@ -147,7 +147,7 @@ export class ValueReader {
 }
 
 /** Takes the place of a value for which the reader has already recorded a problem. */
-export const REFUSED = Symbol("refused");
+export const REJECTED = Symbol("refused");
 
 function isBlank(node: unknown): boolean {
   return node === null || (isScalar(node) && node.value === null && node.source === "");

@@ -1,2 +1,2 @@
-/** The way to bootstrap's local API. */
+/** The client for bootstrap's local API. */
 export * from "./local-api-client.ts";

@@ -35,7 +35,7 @@ import type { SupportReportAnswer } from "../support.ts";
 export type LocalApiFailure =
   "not-running" | "no-permission" | "no-answer" | "other-version" | "refused" | "not-yet";
 
-/** Bootstrap's local API did not give an answer. `reason` is for programs; the message says what to do. */
+/** A call to bootstrap's local API failed. `reason` is machine-readable, and the message says what to do. */
 export class LocalApiError extends Error {
   override readonly name = "LocalApiError";
   readonly reason: LocalApiFailure;
@@ -48,26 +48,29 @@ export class LocalApiError extends Error {
 
 export interface LocalApiClientOptions {
   readonly socketPath?: string;
-  /** Where root asks for what only root may have. Default: `root.sock` beside the other. */
+  /** The socket for root-only endpoints. Defaults to `root.sock` beside `socketPath`. */
   readonly rootSocketPath?: string;
-  /** How long one call may take, in milliseconds. Default 5 s; what others have a part in has longer. */
+  /** The timeout of one call. Defaults to 5 s. Calls that involve other nodes have longer timeouts. */
   readonly timeoutMs?: number;
-  /** How many times slower than usual the machine is: every call may take so many times longer. Default 1. */
+  /** The multiplier for all timeouts (`timeoutScale`). Defaults to 1. */
   readonly patience?: number;
 }
 
-/** Asks this machine's bootstrap. Every answer is checked against its schema; every failure is a {@link LocalApiError}. */
+/**
+ * Calls this node's bootstrap and validates each response against its schema. Failures are {@link
+ * LocalApiError}s.
+ */
 export class LocalApiClient {
   readonly #socketPaths: Readonly<Record<LocalApiAccess, string>>;
   readonly #timeoutMs: number;
-  readonly #patience: number;
+  readonly #timeoutScale: number;
 
   constructor(options: LocalApiClientOptions = {}) {
     const group = options.socketPath ?? LOCAL_API_SOCKET;
     const root = options.rootSocketPath ?? join(dirname(group), basename(LOCAL_API_ROOT_SOCKET));
     this.#socketPaths = { group, root };
     this.#timeoutMs = options.timeoutMs ?? 5000;
-    this.#patience = options.patience ?? 1;
+    this.#timeoutScale = options.patience ?? 1;
   }
 
   status(signal?: AbortSignal): Promise<NodeStatus> {
@@ -95,7 +98,7 @@ export class LocalApiClient {
   }
 
   agentCertificate(body: AgentCertificateRequest, signal?: AbortSignal): Promise<AgentCertificateAnswer> {
-    // A server has the cluster sign it, which takes as long as the slowest of three machines.
+    // A server has the cluster sign it, which takes as long as the slowest of three nodes.
     return this.#call(LOCAL_API.agentCertificate, {
       body,
       signal,
@@ -104,7 +107,7 @@ export class LocalApiClient {
   }
 
   leave(request: LeaveRequest = {}, signal?: AbortSignal): Promise<LeaveAnswer> {
-    // A server's place is handed over first, and everything that runs in pods here is ended.
+    // A server first hands over its control-plane role, and all pods on the node are stopped.
     return this.#call(LOCAL_API.leave, {
       body: request,
       signal,
@@ -125,7 +128,7 @@ export class LocalApiClient {
   }
 
   upgradeKubernetes(request: UpgradeRequest, signal?: AbortSignal): Promise<UpgradeReport> {
-    // The package is copied and looked at.
+    // The package is copied and inspected.
     return this.#call(LOCAL_API.upgradeKubernetes, {
       body: request,
       signal,
@@ -171,7 +174,7 @@ export class LocalApiClient {
   }
 
   audit(signal?: AbortSignal): Promise<AuditAnswer> {
-    // A log of years is some megabytes.
+    // After years, the log has several megabytes.
     return this.#call(LOCAL_API.audit, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
   }
 
@@ -187,23 +190,23 @@ export class LocalApiClient {
       readonly timeoutMs?: number;
     },
   ): Promise<z.output<Answer>> {
-    const timeoutMs = (options.timeoutMs ?? this.#timeoutMs) * this.#patience;
+    const timeoutMs = (options.timeoutMs ?? this.#timeoutMs) * this.#timeoutScale;
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
-    let answer: { readonly status: number; readonly body: string };
+    let reply: { readonly status: number; readonly body: string };
     try {
-      answer = await this.#exchange(endpoint, options.body, signal);
+      reply = await this.#exchange(endpoint, options.body, signal);
     } catch (cause) {
       if (options.signal?.aborted) throw cause;
       throw explain(cause, this.#socketPaths[endpoint.access], timeout.aborted ? timeoutMs : undefined);
     }
-    const value = parseJson(answer.body);
-    if (answer.status !== 200) throw refusal(endpoint, answer.status, value);
+    const value = parseJson(reply.body);
+    if (reply.status !== 200) throw errorFromResponse(endpoint, reply.status, value);
     const parsed = endpoint.answer.safeParse(value);
     if (parsed.success) return parsed.data;
     throw new LocalApiError(
       "other-version",
-      `bootstrap's response to ${endpoint.path} has an unknown format; ${RESTART}`,
+      `bootstrap's response to ${endpoint.path} has an unknown format; ${RESTART_HINT}`,
       {
         cause: parsed.error,
       },
@@ -217,7 +220,8 @@ export class LocalApiClient {
         content === undefined
           ? {}
           : { "content-type": "application/json", "content-length": Buffer.byteLength(content) };
-      // No agent: a connection kept open would outlive a restart of bootstrap and fail the next call.
+      // No agent, because a kept-alive connection would outlive a restart of bootstrap and fail the next
+      // call.
       const call = request({
         socketPath: this.#socketPaths[access],
         method,
@@ -240,7 +244,7 @@ export class LocalApiClient {
 
 function explain(cause: unknown, path: string, timedOutAfterMs: number | undefined): LocalApiError {
   if (timedOutAfterMs !== undefined) {
-    const message = `bootstrap did not respond on ${path} within ${timedOutAfterMs / 1000} s; ${LOOK}`;
+    const message = `bootstrap did not respond on ${path} within ${timedOutAfterMs / 1000} s; ${STATUS_HINT}`;
     return new LocalApiError("no-answer", message, { cause });
   }
   switch ((cause as NodeJS.ErrnoException).code) {
@@ -248,7 +252,7 @@ function explain(cause: unknown, path: string, timedOutAfterMs: number | undefin
     case "ECONNREFUSED":
       return new LocalApiError(
         "not-running",
-        `bootstrap is not running on this machine (nothing listens on ${path}); ${LOOK}`,
+        `bootstrap is not running on this machine (nothing listens on ${path}); ${STATUS_HINT}`,
         { cause },
       );
     case "EACCES":
@@ -259,12 +263,14 @@ function explain(cause: unknown, path: string, timedOutAfterMs: number | undefin
       return new LocalApiError("no-permission", `permission denied: ${path} is for ${who}`, { cause });
     }
     default:
-      return new LocalApiError("no-answer", `bootstrap closed the connection on ${path}; ${LOOK}`, { cause });
+      return new LocalApiError("no-answer", `bootstrap closed the connection on ${path}; ${STATUS_HINT}`, {
+        cause,
+      });
   }
 }
 
-const LOOK = "see `systemctl status cluster-os-bootstrap`";
-const RESTART = "after an upgrade, run `systemctl restart cluster-os-bootstrap`";
+const STATUS_HINT = "see `systemctl status cluster-os-bootstrap`";
+const RESTART_HINT = "after an upgrade, run `systemctl restart cluster-os-bootstrap`";
 
 function parseJson(body: string): unknown {
   try {
@@ -274,12 +280,16 @@ function parseJson(body: string): unknown {
   }
 }
 
-function refusal(endpoint: { readonly path: string }, status: number, value: unknown): LocalApiError {
+function errorFromResponse(
+  endpoint: { readonly path: string },
+  status: number,
+  value: unknown,
+): LocalApiError {
   const problem = LocalApiProblem.safeParse(value);
   if (status === 404) {
     return new LocalApiError(
       "other-version",
-      `bootstrap does not support ${endpoint.path} because it runs a different version; ${RESTART}`,
+      `bootstrap does not support ${endpoint.path} because it runs a different version; ${RESTART_HINT}`,
     );
   }
   const reason = status === 503 ? "not-yet" : "refused";

@@ -160,7 +160,7 @@ export const SoftwareEnvironment = {
 
 export const SOFTWARE_ENVIRONMENT_API_VERSION: string = apiVersionOf(SoftwareEnvironment);
 
-/** A SoftwareEnvironment as the API has it. */
+/** A SoftwareEnvironment as stored in the API. */
 export interface SoftwareEnvironmentObject {
   readonly apiVersion: string;
   readonly kind: "SoftwareEnvironment";

@@ -71,7 +71,10 @@ export const FrontDoorSpec = z.object({
   /** Issued by the cluster's CA, and served by default. Absent if the site's certificate covers cluster-os.local. */
   cluster: CertifiedKey.extend({ ca: z.string(), caFingerprint: z.string() }).optional(),
   site: CertifiedKey.optional(),
-  /** The nodes that may announce cluster-os.local, with mesh addresses. The first whose front door answers does. */
+  /**
+   * The nodes that may announce cluster-os.local, with mesh addresses. The first one whose front door
+   * responds announces it.
+   */
   announcers: z.array(z.object({ name: z.string(), address: z.ipv4() })),
 });
 export type FrontDoorSpec = z.output<typeof FrontDoorSpec>;

@@ -118,7 +118,7 @@ export const JupyterHub = {
 
 export const JUPYTERHUB_API_VERSION: string = apiVersionOf(JupyterHub);
 
-/** A JupyterHub as the API has it. The API server fills in the defaults of the spec. */
+/** A JupyterHub as stored in the API. The API server fills in the defaults of the spec. */
 export interface JupyterHubObject {
   readonly apiVersion: string;
   readonly kind: "JupyterHub";

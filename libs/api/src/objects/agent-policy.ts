@@ -6,12 +6,14 @@ import type { PlainObject } from "./kubernetes-object.ts";
 import { agentLeaseName, AGENTS_GROUP, agentUser, NAMESPACE } from "./names.ts";
 import { slurmLeaseName } from "./slurm/names.ts";
 
-/** Conditions that others judge a node by: a machine does not write its own testimonial. */
-const NOT_THE_AGENTS = ["Ready", "SpecApplied", "Member", "IdentityVerified", "RootKeysExposed"];
+/** The conditions by which other components evaluate a node. A node must not set them on itself. */
+const PROTECTED_CONDITIONS = ["Ready", "SpecApplied", "Member", "IdentityVerified", "RootKeysExposed"];
 
 const NODE = `request.userInfo.username.replace("${agentUser("")}", "", 1)`;
 
-/** The holder renews the Lease of SLURM's controller or gives it back. Who holds it, and in which epoch, is the operator's. */
+/**
+ * The holder may renew or release the SLURM controller's Lease. Only the operator sets a new holder or epoch.
+ */
 const RENEWS_CONTROLLER = [
   `request.name == "${slurmLeaseName(SLURM_CLUSTER_NAME)}"`,
   'request.operation == "UPDATE"',
@@ -23,8 +25,11 @@ const RENEWS_CONTROLLER = [
   "object.metadata.?annotations == oldObject.metadata.?annotations",
 ].join(" && ");
 
-/** What a node-agent may write at all, and how its name follows from the user's. RBAC says so, and this says it again. */
-const WRITTEN = {
+/**
+ * The resources that a node-agent may write, and how their names derive from its user name. This duplicates
+ * RBAC as a second defence.
+ */
+const WRITABLE = {
   clusternodes: { name: nameAfter(""), what: "its own ClusterNode" },
   leases: {
     name: `request.namespace == "${NAMESPACE}" && (${nameAfter(agentLeaseName(""))} || ${RENEWS_CONTROLLER})`,
@@ -33,9 +38,9 @@ const WRITTEN = {
 } as const;
 
 /**
- * What roles cannot say (they end at the object): a node-agent writes no condition that others own. Without this, a
- * machine that somebody took over could report itself Ready. And, should a role ever give it too much: no object but
- * its own.
+ * Stops a node-agent from writing conditions that other components own, which RBAC cannot express because it
+ * has no field-level rules. Otherwise a compromised node could report itself Ready. The policy also limits
+ * each agent to its own objects, in case a role ever grants too much.
  */
 export function agentPolicyObjects(): readonly PlainObject[] {
   const operations = ["CREATE", "UPDATE", "DELETE"] as const;
@@ -51,7 +56,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
       { apiGroups: ["coordination.k8s.io"], resources: ["leases"], operations },
     ],
     validations: [
-      ...Object.entries(WRITTEN).map(([resource, { name, what }]) => ({
+      ...Object.entries(WRITABLE).map(([resource, { name, what }]) => ({
         expression: `request.resource.resource != "${resource}" || (${name})`,
         message: `a node-agent may write only ${what}`,
       })),
@@ -59,7 +64,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
         expression: `request.resource.resource != "${ClusterNode.plural}" || request.?subResource.orValue("") == "status"`,
         message: "a node-agent may write only the status of its ClusterNode",
       },
-      ...NOT_THE_AGENTS.map((type) => ({
+      ...PROTECTED_CONDITIONS.map((type) => ({
         expression: `request.resource.resource != "${ClusterNode.plural}" || ${conditionsOf("object", type)} == ${conditionsOf("oldObject", type)}`,
         message: `node-agent may not write the condition ${type}`,
       })),

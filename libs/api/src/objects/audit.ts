@@ -2,7 +2,10 @@ import type { PlainObject } from "./kubernetes-object.ts";
 import { admissionPolicy } from "./admission-policy.ts";
 import { AUDIT_LABEL, auditName, MANAGED_BY, NAMESPACE, revocationName } from "./names.ts";
 
-/** One entry of the audit log. Creation is atomic, so a number goes to one entry only; immutable, so it stays what it is. */
+/**
+ * Builds an audit log entry. Creation is atomic, so each sequence number is used once, and the object is
+ * immutable.
+ */
 export function auditObject(sequence: number, record: Uint8Array, summary: string): PlainObject {
   return {
     apiVersion: "v1",
@@ -12,13 +15,13 @@ export function auditObject(sequence: number, record: Uint8Array, summary: strin
       namespace: NAMESPACE,
       labels: { ...MANAGED_BY, [AUDIT_LABEL]: "entry" },
     },
-    // The summary is for people who look with kubectl; what counts is the signed record.
+    // The summary is only for reading with kubectl. The signed record is authoritative.
     data: { summary, record: Buffer.from(record).toString("base64") },
     immutable: true,
   };
 }
 
-/** The number and the signed record of such an object; undefined for another one. */
+/** Returns an audit entry's sequence number and signed record, or undefined for any other object. */
 export function readAuditObject(object: {
   readonly metadata: { readonly name: string };
   readonly data?: Readonly<Record<string, string>> | undefined;
@@ -29,16 +32,18 @@ export function readAuditObject(object: {
   return { sequence: Number(sequence), record: new Uint8Array(Buffer.from(record, "base64")) };
 }
 
-/** The log and the revocations are only ever added to, whoever asks. */
+/** Makes the audit log and the revocations append-only for all users. */
 export function recordPolicyObjects(): readonly PlainObject[] {
-  const kept = [auditName(0).slice(0, -10), revocationName("")].map((prefix) => `"${prefix}"`).join(", ");
+  const permanent = [auditName(0).slice(0, -10), revocationName("")]
+    .map((prefix) => `"${prefix}"`)
+    .join(", ");
   return admissionPolicy({
     name: "cluster-os-records",
     who: `request.namespace == "${NAMESPACE}"`,
     rules: [{ apiGroups: [""], resources: ["configmaps"], operations: ["DELETE"] }],
     validations: [
       {
-        expression: `![${kept}].exists(prefix, oldObject.metadata.name.startsWith(prefix))`,
+        expression: `![${permanent}].exists(prefix, oldObject.metadata.name.startsWith(prefix))`,
         message: "audit log entries and revocations are permanent",
       },
     ],

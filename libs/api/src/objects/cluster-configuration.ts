@@ -10,7 +10,7 @@ import {
 import type { PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY } from "./names.ts";
 
-/** Fields of the given file that seed the ClusterConfiguration, and where they stand in its spec. */
+/** The config file fields that seed the ClusterConfiguration, with their paths in its spec. */
 export const SEEDING_FIELDS = {
   admission: "admission.mode",
   maxServers: "servers.maximum",
@@ -19,7 +19,10 @@ export const SEEDING_FIELDS = {
   snapshotInterval: "snapshotInterval",
 } as const satisfies Partial<Record<keyof ClusterConfigFile, string>>;
 
-/** What a machine's own file says of the whole cluster: it counts until there is a ClusterConfiguration. */
+/**
+ * Returns the cluster-wide settings from a node's config file. They apply until a ClusterConfiguration
+ * exists.
+ */
 export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpec {
   const { admission, maxServers, failedServerGrace, certificateLife, snapshotInterval } = file;
   return ClusterConfigurationSpecSchema.parse({
@@ -33,10 +36,10 @@ export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpe
   });
 }
 
-/** What a new cluster starts with, and an upgraded one has to opt in to. */
+/** The defaults for new clusters. An upgraded cluster must opt in to them. */
 export const NEW_CLUSTER_SETTINGS = { loadBalancers: "Enabled", networkPolicies: "Enabled" } as const;
 
-/** The ClusterConfiguration, as it is made once. */
+/** Builds the initial ClusterConfiguration. */
 export function clusterConfigurationObject(
   spec: ClusterConfigurationSpec,
 ): ClusterConfigurationObject & PlainObject {

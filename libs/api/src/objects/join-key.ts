@@ -2,12 +2,12 @@ import { z } from "zod";
 import type { PlainObject } from "./kubernetes-object.ts";
 import { JOIN_KEY_LABEL, joinKeyName, MANAGED_BY, NAMESPACE } from "./names.ts";
 
-/** A join key of the cluster, as the API holds it. */
+/** A cluster's join key, as stored in the API. */
 export interface StoredJoinKey {
   readonly sequence: number;
   /** 32 bytes. */
   readonly key: Uint8Array;
-  /** IDs of those before it. */
+  /** The IDs of the earlier keys. */
   readonly retired: readonly string[];
   /** Unix milliseconds. */
   readonly createdAt: number;
@@ -19,7 +19,7 @@ const Data = z.object({
   createdAt: z.iso.datetime(),
 });
 
-/** A Secret, so that it is encrypted at rest; of each number there is one, and it stays what it is. */
+/** Builds the immutable object for one key number. It is a Secret, so that it is encrypted at rest. */
 export function joinKeyObject({ sequence, key, retired, createdAt }: StoredJoinKey): PlainObject {
   const text = {
     key: Buffer.from(key).toString("base64"),
@@ -40,7 +40,7 @@ export function joinKeyObject({ sequence, key, retired, createdAt }: StoredJoinK
   };
 }
 
-/** Undefined for one that somebody made by hand, and wrongly. */
+/** Returns undefined for a malformed object. */
 export function readJoinKeyObject(object: {
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> | undefined };
   readonly data?: Readonly<Record<string, string>> | undefined;

@@ -8,7 +8,7 @@ export interface PlainObject {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly resourceVersion?: string;
-    /** What it goes with. */
+    /** The owners with which the object is garbage-collected. */
     readonly ownerReferences?: readonly {
       readonly apiVersion: string;
       readonly kind: string;
@@ -20,7 +20,7 @@ export interface PlainObject {
   readonly [field: string]: unknown;
 }
 
-/** One rule of a Role: verbs on resources, and only those named if names are given. */
+/** One rule of a Role. `resourceNames` limits it to the named objects. */
 export interface AccessRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -30,7 +30,10 @@ export interface AccessRule {
 
 const RBAC = "rbac.authorization.k8s.io";
 
-/** A role and its binding to one subject, under one name: cluster-wide, or in `namespace`. */
+/**
+ * Builds a role and its binding to one subject, both with the same name. They are cluster-wide unless
+ * `namespace` is set.
+ */
 export function grant(options: {
   readonly name: string;
   readonly namespace?: string;

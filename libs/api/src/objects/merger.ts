@@ -3,7 +3,7 @@ import type { PlainObject } from "./kubernetes-object.ts";
 import { AGENTS_GROUP, MERGER_FROZEN_LABEL, NAMESPACE, SERVERS_GROUP } from "./names.ts";
 import { SYSTEM_NAMESPACES } from "./use.ts";
 
-/** Users that Kubernetes' own parts are; their service accounts lie in the system's namespaces. */
+/** The users of Kubernetes' own components. Their service accounts are in the system namespaces. */
 const SYSTEM_USERS = ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"];
 const SYSTEM_GROUPS = [
   "system:nodes",
@@ -14,8 +14,8 @@ const SYSTEM_GROUPS = [
 ];
 
 /**
- * A cluster that is about to dissolve, since nobody uses it, takes in nothing new: whoever begins to use it now is told so, and loses
- * nothing. In force while the object that says so has its label.
+ * Rejects users' writes while an unused cluster is about to dissolve, so that a user who starts to use it
+ * gets an error instead of losing data. It applies while the merge ConfigMap has the frozen label.
  */
 export function mergerPolicyObjects(): readonly PlainObject[] {
   return admissionPolicy({

@@ -18,8 +18,8 @@ import {
 export const AGENT_LEASE_SECONDS = 15;
 
 /**
- * The ClusterNode of an admitted node, before anybody reported on it. It has its finalizer from the start: one that is
- * deleted at once takes its other objects along, too.
+ * Builds an admitted node's initial ClusterNode. It has its finalizer from the start, so that even an
+ * immediate deletion cleans up the node's other objects.
  */
 export function clusterNodeObject(nodeName: string): ClusterNodeObject & PlainObject {
   return {
@@ -35,7 +35,10 @@ export function clusterNodeObject(nodeName: string): ClusterNodeObject & PlainOb
   };
 }
 
-/** The Lease by which a node's agent shows that it is alive. Made for it, so that it needs no right to make any. */
+/**
+ * Builds node-agent's heartbeat Lease. It is created in advance, so that the agent needs no permission to
+ * create Leases.
+ */
 export function nodeLeaseObject(nodeName: string): PlainObject {
   return {
     apiVersion: "coordination.k8s.io/v1",
@@ -56,8 +59,8 @@ export function bootIdOfLeaseHolder(holder: string | undefined): string | undefi
 }
 
 /**
- * Takes an index for a node: creating an object is atomic, so the name goes to one node only (design D4). Immutable, so
- * that nobody takes it over by an update.
+ * Builds the object that reserves an index for a node. Creation is atomic, so only one node gets the index.
+ * The object is immutable, so that an update cannot take it over.
  */
 export function nodeIndexObject(index: number, nodeId: string): PlainObject {
   const labels = { ...MANAGED_BY, [INDEX_LABEL]: String(index), [NODE_ID_LABEL]: nodeIdLabel(nodeId) };
@@ -70,7 +73,7 @@ export function nodeIndexObject(index: number, nodeId: string): PlainObject {
   };
 }
 
-/** For an index whose node was removed: machines may still send to its addresses, so nobody else gets it for now. */
+/** Quarantines the index of a removed node, because other nodes may still send to its addresses. */
 export function restingPatch(nowIso: string) {
   return {
     metadata: {

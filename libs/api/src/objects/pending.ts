@@ -2,7 +2,9 @@ import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from ".
 import type { PlainObject } from "./kubernetes-object.ts";
 import { APPLIED_AT_ANNOTATION, MANAGED_BY, NODE_ID_ANNOTATION, PENDING_LABEL } from "./names.ts";
 
-/** The ClusterNode of a machine that waits for a person. It has no rights and no Lease: it is a question. */
+/**
+ * Builds the ClusterNode of a node that is waiting for approval. Such a node has no permissions and no Lease.
+ */
 export function pendingNodeObject(
   nodeName: string,
   nodeId: string,

@@ -14,7 +14,7 @@ import {
   serverUser,
 } from "./names.ts";
 
-/** That a node is a member no longer, as the API holds it: decided there first, since creation is atomic. */
+/** A node's revocation. It is recorded in the API first, because creation there is atomic. */
 export interface Revocation {
   readonly nodeName: string;
   readonly nodeId: string;
@@ -22,11 +22,11 @@ export interface Revocation {
   readonly revokedAt: number;
   /** IDs of the join keys that the node knew. */
   readonly retiredJoinKeys: readonly string[];
-  /** Whether it held the cluster's own keys. */
+  /** Whether the node held the cluster's root keys. */
   readonly wasServer: boolean;
-  /** Which server wrote it, and at whose request. */
+  /** The server that wrote it, and who requested it. */
   readonly decidedBy: string;
-  /** Of a server: when a person said that the keys it had were replaced. */
+  /** For a former server, when an administrator confirmed that its keys were replaced. */
   readonly keysReplacedAt?: string;
 }
 
@@ -38,7 +38,9 @@ const Data = z.object({
   decidedBy: z.string(),
 });
 
-/** Immutable: a revocation is never taken back, and every server signs the same record of it. */
+/**
+ * Builds an immutable object, because a revocation is permanent and every server must sign the same record.
+ */
 export function revocationObject(revocation: Revocation): PlainObject {
   const { nodeName, nodeId, revokedAt, retiredJoinKeys, wasServer, decidedBy } = revocation;
   const data: z.input<typeof Data> = {
@@ -61,7 +63,7 @@ export function revocationObject(revocation: Revocation): PlainObject {
   };
 }
 
-/** The revocation that such an object holds; undefined for one that somebody made by hand, and wrongly. */
+/** Returns the revocation in an object, or undefined if the object is malformed. */
 export function readRevocation(object: {
   readonly metadata: {
     readonly labels?: Readonly<Record<string, string>> | undefined;
@@ -85,8 +87,9 @@ export function readRevocation(object: {
 }
 
 /**
- * Certificates outlive a revocation. Rights of node-agents end with their bindings; a kubelet's and a server's belong to
- * groups, so their writes are refused here by name, that by which a live kubelet would register itself again included.
+ * Denies all writes by a revoked node, whose certificates stay valid. A node-agent loses its permissions with
+ * its bindings, but kubelets and servers get theirs through groups, so they are denied by user name. This
+ * also stops a running kubelet from registering again.
  */
 export function revocationPolicyObjects(): readonly PlainObject[] {
   const name = `params.metadata.labels["${REVOKED_LABEL}"]`;

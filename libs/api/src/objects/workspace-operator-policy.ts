@@ -57,7 +57,7 @@ export function workspaceOperatorPolicyObjects(): readonly PlainObject[] {
         message: "workspace-operator writes only the ConfigMaps of users, storage and environments",
       },
       {
-        // The API server itself refuses a path with "..".
+        // The API server itself rejects a path with "..".
         expression: forResource(
           "persistentvolumes",
           `(object == null ? oldObject : object).?spec.?hostPath.?path.orValue("").matches("${VOLUME_PATH}")`,

@@ -10,7 +10,7 @@ import type { ResourceMetadata } from "./metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
 import { ruled } from "./rules.ts";
 
-/** The one ClusterConfiguration there is. */
+/** The name of the one ClusterConfiguration. */
 export const CLUSTER_CONFIGURATION_NAME = "cluster";
 
 const Admission = z.object({
@@ -141,7 +141,7 @@ export const ClusterConfigurationSpecSchema = z.object({
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;
 
-/** The spec of an object that has none, written out as {@link ResourceDefinition} wants it. */
+/** The default spec, fully expanded as {@link ResourceDefinition} requires. */
 export const CLUSTER_CONFIGURATION_DEFAULTS: ClusterConfigurationSpec = ClusterConfigurationSpecSchema.parse(
   {},
 );
@@ -170,7 +170,9 @@ const Status = z
   .describe("The observed state of the cluster.");
 export type ClusterConfigurationStatus = z.infer<typeof Status>;
 
-/** Conditions of the ClusterConfiguration; each has one writer, and all of these are the leading server's bootstrap's. */
+/**
+ * The ClusterConfiguration conditions that the leader's bootstrap writes. Each condition has only one writer.
+ */
 export const CLUSTER_CONFIGURATION_CONDITIONS = ["Ready", "ServersSettled", "OnlyCluster"] as const;
 export type ClusterConfigurationCondition = (typeof CLUSTER_CONFIGURATION_CONDITIONS)[number];
 
@@ -236,7 +238,9 @@ export const ClusterConfiguration = {
 
 export const CLUSTER_CONFIGURATION_API_VERSION: string = apiVersionOf(ClusterConfiguration);
 
-/** The ClusterConfiguration as the API has it. Its spec is as somebody wrote it: see {@link ClusterConfigurationSpecSchema}. */
+/**
+ * The ClusterConfiguration as stored in the API. Parse its spec with {@link ClusterConfigurationSpecSchema}.
+ */
 export interface ClusterConfigurationObject {
   readonly apiVersion: string;
   readonly kind: "ClusterConfiguration";

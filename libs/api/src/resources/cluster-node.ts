@@ -194,13 +194,13 @@ const Status = z
   });
 
 /**
- * Conditions of a ClusterNode, each with one writer: Ready and SpecApplied are the operator's, Member and
- * IdentityVerified the servers' bootstrap's, the others node-agent's.
+ * The conditions of a ClusterNode. Each has one writer: the operator for Ready and SpecApplied, the servers'
+ * bootstrap for Member and IdentityVerified, and node-agent for the others.
  *
- * Member is True of a node that takes part, False with reason Left of one that said goodbye (it may come back as it is),
- * and False with reason Revoked of one whose admission was revoked. Absent counts as True.
+ * Member is True for a participating node, False with reason Left for one that left on purpose and may
+ * return, and False with reason Revoked for a revoked one. If absent, it counts as True.
  *
- * RootKeysExposed is on servers only, and only while it is True.
+ * RootKeysExposed appears only on servers, and only while it is True.
  */
 export const CLUSTER_NODE_CONDITIONS = [
   "Ready",
@@ -293,7 +293,7 @@ export const ClusterNode = {
 export type ClusterNodeSpec = z.infer<typeof Spec>;
 export type ClusterNodeStatus = z.infer<typeof Status>;
 
-/** A ClusterNode as the API has it. */
+/** A ClusterNode as stored in the API. */
 export interface ClusterNodeObject {
   readonly apiVersion: string;
   readonly kind: "ClusterNode";

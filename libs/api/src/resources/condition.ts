@@ -2,7 +2,7 @@ import { z } from "zod";
 
 export const ConditionStatus = z.enum(["True", "False", "Unknown"]);
 
-/** One observation of a resource, in the shape of Kubernetes' own metav1.Condition. */
+/** A condition in the shape of Kubernetes' metav1.Condition. */
 export const Condition = z
   .object({
     type: z.string().min(1).max(316).describe("Type of the condition, for example Ready."),
@@ -25,12 +25,12 @@ export const Condition = z
   .describe("A standard Kubernetes condition.");
 export type Condition = z.infer<typeof Condition>;
 
-/** What is observed now; when it began is worked out. */
+/** A condition without its transition time, which {@link setCondition} computes. */
 export type ObservedCondition = Omit<Condition, "lastTransitionTime">;
 
 /**
- * The conditions with `observed` in them, sorted as they were. `lastTransitionTime` is kept unless the status changed, so
- * that looking twice changes nothing.
+ * Adds or replaces a condition and preserves the order. `lastTransitionTime` changes only if the status does,
+ * so the call is idempotent.
  */
 export function setCondition(
   conditions: readonly Condition[],
@@ -45,7 +45,6 @@ export function setCondition(
     : [...conditions, condition];
 }
 
-/** The condition of that type, if it was ever observed. */
 export function findCondition(
   conditions: readonly Condition[] | undefined,
   type: string,

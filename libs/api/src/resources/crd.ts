@@ -42,7 +42,10 @@ function objectSchema({ description, spec, specDefault, status, rules }: Resourc
   };
 }
 
-/** `schema` as Kubernetes wants it: OpenAPI 3.0, of what clients send, so that a defaulted field is not required. */
+/**
+ * Converts a schema to OpenAPI 3.0 for Kubernetes. It describes the input, so a field with a default is not
+ * required.
+ */
 export function kubernetesSchema(schema: z.ZodType): JsonSchema {
   return structural(z.toJSONSchema(schema, { target: "openapi-3.0", io: "input" }));
 }
@@ -52,17 +55,17 @@ function structural(schema: JsonSchema): JsonSchema {
     switch (key) {
       case "$schema":
       case "propertyNames":
-        // Names of a map's entries have no schema in Kubernetes; a CEL rule says what they may be.
+        // Kubernetes has no schema for map keys. A CEL rule validates them instead.
         return [];
       case "additionalProperties":
-        // Kubernetes prunes what it does not know; saying so is refused.
+        // Kubernetes prunes unknown fields, and rejects `additionalProperties: false`.
         return value === false ? [] : [[key, structural(value as JsonSchema)]];
       case "minimum":
       case "maximum":
-        // zod states the range of a JavaScript integer, which says nothing of the field.
+        // zod emits the range of a safe integer, which is not a real constraint of the field.
         return Math.abs(value as number) === Number.MAX_SAFE_INTEGER ? [] : [[key, value]];
       case "pattern":
-        // Times are told by their format; the pattern beside it is long and says the same.
+        // The date-time format makes zod's long pattern redundant.
         return schema["format"] === "date-time" ? [] : [[key, value]];
       case "properties":
         return [[key, mapValues(value as Record<string, JsonSchema>, structural)]];

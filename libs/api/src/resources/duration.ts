@@ -3,14 +3,17 @@ import { ruled } from "./rules.ts";
 
 const DURATION = /^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$/;
 
-/** Seconds of "1h30m"; undefined if it is written otherwise. */
+/** Converts a duration such as "1h30m" to seconds. Returns undefined for any other format. */
 export function durationSeconds(text: string): number | undefined {
   const [, hours = "0h", minutes = "0m", seconds = "0s"] = DURATION.exec(text) ?? [];
   if (!DURATION.test(text) || text === "") return undefined;
   return parseInt(hours) * 3600 + parseInt(minutes) * 60 + parseInt(seconds);
 }
 
-/** A duration in hours, minutes and seconds, within bounds that are given in seconds; `message` says both. */
+/**
+ * A duration in hours, minutes and seconds, with bounds in seconds. `message` must state both the format and
+ * the bounds.
+ */
 export function boundedDuration(
   { leastS, mostS = Infinity }: { readonly leastS: number; readonly mostS?: number },
   message: string,

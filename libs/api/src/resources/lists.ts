@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-/** A list whose entries are told apart by these keys, so that several writers each own their entries. */
+/** A list whose entries are identified by `keys`, so that different writers can own different entries. */
 export function listMap<Item extends z.ZodType>(
   item: Item,
   keys: readonly string[],

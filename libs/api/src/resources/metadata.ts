@@ -1,4 +1,4 @@
-/** What the API keeps of each of our resources, as far as anybody here reads it. They have no namespace. */
+/** The metadata fields that Cluster-OS reads from its cluster-scoped resources. */
 export interface ResourceMetadata {
   readonly name: string;
   readonly generation?: number;

@@ -4,8 +4,8 @@ import { listMap } from "./lists.ts";
 const Quantity = z.string().regex(/^[0-9]+(Ki|Mi|Gi|Ti)?$/);
 
 /**
- * A device that a driver names. Machines report it of themselves, and it is written into a configuration that all of them read, so it is
- * nothing else.
+ * The path of a GPU device file. The pattern is strict, because nodes report the path themselves and it is
+ * written into a configuration that all nodes read.
  */
 export const GPU_FILE = /^\/dev\/(nvidia|dri\/renderD)[0-9]{1,4}$/;
 
@@ -45,7 +45,7 @@ const Link = z.object({
     .describe("Link speed in Mbit/s. Absent if the driver does not report it."),
 });
 
-/** What a machine has. Sizes of hardware: none of it changes while the machine runs, but for links. */
+/** A node's hardware. Only the links change while the node runs. */
 export const NodeCapabilities = z.object({
   cpu: z.int().min(0).describe("Number of logical CPUs."),
   cpuTopology: z

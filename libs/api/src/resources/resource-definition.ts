@@ -10,7 +10,7 @@ export interface PrinterColumn {
   readonly isWide?: boolean;
 }
 
-/** A custom resource: everything its CustomResourceDefinition and its reference page are made from. */
+/** A custom resource. Its CustomResourceDefinition and its reference page are generated from this. */
 export interface ResourceDefinition {
   readonly group: string;
   readonly version: string;
@@ -22,10 +22,10 @@ export interface ResourceDefinition {
   readonly scope: "Cluster" | "Namespaced";
   readonly description: string;
   readonly spec: z.ZodObject;
-  /** The spec of an object that has none. */
+  /** The default for an object without a spec. */
   readonly specDefault?: Readonly<Record<string, unknown>>;
   readonly status: z.ZodObject;
-  /** CEL rules on whole objects: of `metadata`, they know the name. */
+  /** CEL rules on the whole object. Of `metadata`, they can access only the name. */
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];
   readonly columns: readonly PrinterColumn[];
 }

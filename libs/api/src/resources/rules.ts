@@ -1,21 +1,24 @@
 import { z } from "zod";
 
-/** What a schema cannot say: in CEL for the API server, as a function for zod, with one message for both. */
+/**
+ * A validation rule that a schema cannot express: CEL for the API server, a function for zod, and one message
+ * for both.
+ */
 export interface Rule<Value> {
   readonly cel: string;
   readonly holds: (value: Value) => boolean;
   readonly message: string;
-  /** Where zod reports it, below the schema; the API server reports it on the schema itself. */
+  /** The path below the schema at which zod reports it. The API server reports it on the schema itself. */
   readonly path?: readonly string[];
 }
 
-/** A rule in CEL only: it compares with the object as it was, which zod does not know. */
+/** A CEL-only rule that compares with the previous object, which zod cannot see. */
 export interface TransitionRule {
   readonly cel: string;
   readonly message: string;
 }
 
-/** `schema` with rules: zod checks what the API server checks, and says it in the same words. */
+/** Adds rules to a schema, so that zod and the API server apply the same checks with the same messages. */
 export function ruled<Schema extends z.ZodType>(
   schema: Schema,
   rules: readonly (Rule<z.output<Schema>> | TransitionRule)[],
@@ -31,12 +34,15 @@ export function ruled<Schema extends z.ZodType>(
   });
 }
 
-/** The rule that a text has this shape. */
+/** A rule that a string matches `pattern`. */
 export function matching(pattern: RegExp, message: string): Rule<string> {
   return { cel: `self.matches(r"${pattern.source}")`, holds: (text) => pattern.test(text), message };
 }
 
-/** A text of one shape. Both sides refuse another with `message`, and not with a regular expression. */
+/**
+ * A string that must match `pattern`. Both zod and the API server report `message` instead of the regular
+ * expression.
+ */
 export function shaped(pattern: RegExp, maxLength: number, message: string) {
   return ruled(z.string().min(1).max(maxLength), [matching(pattern, message)]);
 }

@@ -3,10 +3,10 @@ import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts"
 import { SLURM_CLUSTER_DEFAULTS, SlurmClusterSpecSchema } from "./slurm/spec.ts";
 import { SlurmClusterStatusSchema, type SlurmClusterStatus } from "./slurm/status.ts";
 
-/** The one SlurmCluster there is: a machine takes part in one SLURM cluster, as it takes part in one of Kubernetes. */
+/** The name of the one SlurmCluster. A node can belong to only one SLURM cluster. */
 export const SLURM_CLUSTER_NAME = "default";
 
-/** Conditions of a SlurmCluster; all are the operator's. */
+/** The conditions of a SlurmCluster. The operator writes all of them. */
 export const SLURM_CLUSTER_CONDITIONS = [
   "Ready",
   "ControllerAvailable",
@@ -96,7 +96,7 @@ export const SlurmCluster = {
 
 export const SLURM_CLUSTER_API_VERSION: string = apiVersionOf(SlurmCluster);
 
-/** A SlurmCluster as the API has it. Its spec is as somebody wrote it: see {@link SlurmClusterSpecSchema}. */
+/** A SlurmCluster as stored in the API. Parse its spec with {@link SlurmClusterSpecSchema}. */
 export interface SlurmClusterObject {
   readonly apiVersion: string;
   readonly kind: "SlurmCluster";

@@ -103,7 +103,7 @@ export const SlurmToken = {
 
 export const SLURM_TOKEN_API_VERSION: string = apiVersionOf(SlurmToken);
 
-/** A SlurmToken as the API has it. Its spec is as somebody wrote it: see {@link SlurmTokenSpecSchema}. */
+/** A SlurmToken as stored in the API. Parse its spec with {@link SlurmTokenSpecSchema}. */
 export interface SlurmTokenObject {
   readonly apiVersion: string;
   readonly kind: "SlurmToken";

@@ -1,8 +1,8 @@
-/** A JSON schema as it stands in a CustomResourceDefinition. */
+/** A JSON schema as used in a CustomResourceDefinition. */
 export type JsonSchema = { readonly [key: string]: unknown };
 
-// apiextensions.k8s.io/v1, "structural schemas", and the keywords of OpenAPI v3.0 that it refuses.
-const REFUSED = [
+// The keywords that the structural schemas of apiextensions.k8s.io/v1 do not allow.
+const UNSUPPORTED = [
   "$ref",
   "$defs",
   "$schema",
@@ -17,13 +17,13 @@ const REFUSED = [
 const BOOLEAN_LOGIC = ["allOf", "anyOf", "oneOf", "not"];
 
 /**
- * What the API server would refuse of a CRD's schema, as "path: reason"; empty for a structural schema. It finds what
- * zod can produce, so that a schema that cannot be deployed fails a unit test and not a cluster.
+ * Lists what the API server would reject in a CRD's schema, as "path: reason". It covers what zod can
+ * generate, so that an invalid schema fails a unit test instead of a deployment.
  */
 export function structuralViolations(schema: JsonSchema, path: string = "$"): string[] {
-  const refused = REFUSED.filter((key) => key in schema).map((key) => `${path}: ${key} is refused`);
+  const unsupported = UNSUPPORTED.filter((key) => key in schema).map((key) => `${path}: ${key} is refused`);
   return [
-    ...refused,
+    ...unsupported,
     ...typeViolations(schema, path),
     ...keywordViolations(schema, path),
     ...BOOLEAN_LOGIC.filter((key) => key in schema).map(

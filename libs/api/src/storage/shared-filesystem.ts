@@ -136,7 +136,7 @@ export const SharedFilesystem = {
 
 export const SHARED_FILESYSTEM_API_VERSION: string = apiVersionOf(SharedFilesystem);
 
-/** A SharedFilesystem as the API has it. */
+/** A SharedFilesystem as stored in the API. */
 export interface SharedFilesystemObject {
   readonly apiVersion: string;
   readonly kind: "SharedFilesystem";

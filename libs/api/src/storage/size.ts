@@ -13,7 +13,7 @@ export function storageBytes(text: string): number | undefined {
   return Math.min(Number(digits) * 1024 ** UNITS.indexOf(unit), Number.MAX_SAFE_INTEGER);
 }
 
-/** A Kubernetes quantity for people to read, such as "1.5Gi" or "320Gi". */
+/** Formats a readable Kubernetes quantity, such as "1.5Gi" or "320Gi". */
 export function storageSizeText(bytes: number): string {
   const power = Math.max(
     0,

@@ -4,7 +4,10 @@ import type { SharedFilesystemObject, SharedFilesystemStatus } from "./shared-fi
 /** A report from Ceph that is older than this proves nothing. */
 export const STORAGE_REPORT_MAX_AGE_MS = 60_000;
 
-/** `wait`: ask again later. `confirm`: waiting cannot help, so a person must accept the outage. `refuse`: data is at risk. */
+/**
+ * `wait`: retry later. `confirm`: waiting cannot help, so an administrator must accept the outage. `refuse`:
+ * data is at risk.
+ */
 export interface StorageVerdict {
   readonly verdict: "yes" | "wait" | "confirm" | "refuse";
   readonly reason: string;

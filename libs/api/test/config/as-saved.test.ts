@@ -2,7 +2,7 @@ import { MAX_CONFIG_FILE_BYTES } from "@cluster-os/api";
 import { expect } from "chai";
 import { ED25519, ENCODINGS, FILLED, FILLED_VALUES, problemsOf, read, RSA } from "./support.ts";
 
-describe("the config file as people save it", () => {
+describe("the config file as users save it", () => {
   for (const [name, encode] of Object.entries(ENCODINGS)) {
     it(`is read in ${name}, with any line ends and trailing NULs`, () => {
       for (const lineEnd of ["\n", "\r\n", "\r", "\r\r\n"]) {

@@ -68,7 +68,7 @@ describe("wifi in the config file", () => {
     ["wifi: { ssid: a, password: 12345678,hunter2 }", /^1: wifi has an unknown field/],
     ["wifi:\n  ssid: a\n  country: uk", /^3: wifi.country .* write GB/],
   ] as const) {
-    it(`refuses ${JSON.stringify(text)} without quoting the password`, () => {
+    it(`rejects ${JSON.stringify(text)} without quoting the password`, () => {
       expect(problemsOf(text))
         .to.match(problem)
         .and.not.match(/hunter|\n/);
@@ -99,7 +99,7 @@ describe("sshKeys in the config file", () => {
     ["~/.ssh/id_ed25519.pub", "is a file name"],
     ["SHA256:abcdef you@laptop", "is a fingerprint"],
   ] as const) {
-    it(`refuses ${key.slice(0, 20)}`, () => {
+    it(`rejects ${key.slice(0, 20)}`, () => {
       expect(problemsOf(`sshKeys:\n- ${ECDSA} x\n- ${key}`)).to.contain(`3: sshKeys entry 2 ${problem}`);
     });
   }
@@ -136,14 +136,14 @@ describe("staticAddresses in the config file", () => {
     ["address: 10.0.0.5/24, mac: 02-00-00-00-00", "is not a MAC address"],
     ["address: 10.0.0.5/24, mac: ff:ff:ff:ff:ff:ff", "cannot belong to a network card"],
   ] as const) {
-    it(`refuses ${entry}`, () => {
+    it(`rejects ${entry}`, () => {
       expect(problemsOf(file(first, entry)))
         .to.match(/^3: .*$/)
         .and.contain(problem);
     });
   }
 
-  it("refuses two entries without a MAC address", () => {
+  it("rejects two entries without a MAC address", () => {
     expect(problemsOf(file("address: 10.0.0.4/24", "address: 10.0.0.5/24"))).to.match(
       /^3: .* only one entry may/,
     );
@@ -158,7 +158,7 @@ describe("install and controlPlane in the config file", () => {
     });
   });
 
-  it("refuses a device name that can change", () => {
+  it("rejects a device name that can change", () => {
     expect(problemsOf("install:\n  disk: /dev/sda")).to.match(/^2: install.disk is a device name/);
   });
 });

@@ -35,7 +35,7 @@ describe("users in the config file", () => {
     "name: ada\n    passwordHash: secret": /^3: passwordHash of users entry 1 has an invalid value/,
     "name: ada\n    sshKeys: [secret]": /^3: .*does not start with a key type/,
   })) {
-    it(`refuses ${JSON.stringify(lines)}`, () => {
+    it(`rejects ${JSON.stringify(lines)}`, () => {
       expect(problemsOf(`users:\n  - ${lines}\n`))
         .to.match(problem)
         .and.not.include("secret");

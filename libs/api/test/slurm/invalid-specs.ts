@@ -1,8 +1,8 @@
-/** A spec that nobody is to get through, and what a person is told: which field, and why. */
+/** A spec that must be rejected, with the field and reason that the error must name. */
 export interface InvalidSpec {
   readonly name: string;
   readonly spec: Readonly<Record<string, unknown>>;
-  /** As the API server writes it, below spec. */
+  /** The path below `spec`, in the API server's notation. */
   readonly field: string;
   readonly reason: string;
 }
@@ -22,7 +22,7 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
   },
   { name: "no partition", spec: { partitions: [] }, field: "partitions", reason: "at least 1" },
   {
-    name: "a partition that begins a line of its own",
+    name: "a line break in a partition name",
     spec: partition({ name: "all\nInclude" }),
     field: "partitions[0].name",
     reason: "must start with a letter",
@@ -69,12 +69,12 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "kubectl get clusternodes",
   },
   {
-    name: "a time nobody understands",
+    name: "a malformed time",
     spec: partition({ maxTime: "soon" }),
     field: "partitions[0].maxTime",
     reason: "a time must be UNLIMITED",
   },
-  { name: "another signer", spec: { auth: "none" }, field: "auth", reason: '"slurm"' },
+  { name: "an unknown authentication type", spec: { auth: "none" }, field: "auth", reason: '"slurm"' },
   {
     name: "an even number of replicas",
     spec: { controller: { replicas: 2 } },
@@ -88,13 +88,13 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "5",
   },
   {
-    name: "a preference that is no candidate",
+    name: "a preferred node that is not a candidate",
     spec: { controller: { candidates: ["n-a"], preference: ["n-b"] } },
     field: "controller",
     reason: "every node in preference must be in candidates",
   },
   {
-    name: "reserved for a system user",
+    name: "the name of a system user",
     spec: user({ name: "root" }),
     field: "users[0].name",
     reason: "reserved for a system user",
@@ -148,13 +148,13 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "95",
   },
   {
-    name: "a parameter that is the cluster's",
+    name: "a reserved parameter",
     spec: extra("StateSaveLocation", "/tmp"),
     field: "extraConfiguration[0].name",
     reason: "writes this parameter itself",
   },
   {
-    name: "the same in small letters",
+    name: "a reserved parameter in lower case",
     spec: extra("slurmctldhost", "evil"),
     field: "extraConfiguration[0].name",
     reason: "writes this parameter itself",
@@ -172,7 +172,7 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "only letters and digits",
   },
   {
-    name: "a value that begins a new line",
+    name: "a line break in a value",
     spec: extra("DebugFlags", "a\nInclude /etc/shadow"),
     field: "extraConfiguration[0].value",
     reason: "without spaces",
@@ -184,7 +184,7 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "without spaces",
   },
   {
-    name: "a value that goes on in the next line",
+    name: "a line continuation in a value",
     spec: extra("DebugFlags", "a\\"),
     field: "extraConfiguration[0].value",
     reason: "without spaces",
@@ -201,7 +201,7 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "only once",
   },
   {
-    name: "keys that change all the time",
+    name: "a rotation interval that is too short",
     spec: { keys: { rotationInterval: "5m" } },
     field: "keys.rotationInterval",
     reason: "at least ten minutes",
@@ -219,13 +219,13 @@ export const INVALID_SPECS: readonly InvalidSpec[] = [
     reason: "host must be a host name",
   },
   {
-    name: "a database without its name",
+    name: "an invalid database name",
     spec: { database: { host: "db", name: "slurm-acct-db" } },
     field: "database.name",
     reason: "a database name",
   },
   {
-    name: "a topology by no label",
+    name: "an invalid topology label",
     spec: { topology: { label: "rack 7" } },
     field: "topology.label",
     reason: "a label's name",

@@ -19,19 +19,22 @@ const next = { generation: 4, secret: new Uint8Array(64).fill(8), madeAt: "2026-
 describe("SLURM's objects in the API", () => {
   const keys: readonly { readonly name: string; readonly keys: SlurmKeys }[] = [
     { name: "one key", keys: { current, jwt, askedBy: "", revocations: "" } },
-    { name: "a key that is handed out", keys: { current, next, jwt, askedBy: "now", revocations: "ab" } },
     {
-      name: "a key that takes over at an instant",
+      name: "a key that is being distributed",
+      keys: { current, next, jwt, askedBy: "now", revocations: "ab" },
+    },
+    {
+      name: "a scheduled key switch",
       keys: { current, next, switchAt: "2026-02-01T00:01:00Z", jwt, askedBy: "", revocations: "" },
     },
   ];
-  for (const { name, keys: wished } of keys) {
-    it(`the Secret with ${name} is read as it was written`, () => {
-      expect(readSlurmKeys(slurmKeysObject("default", wished))).to.deep.equal(wished);
+  for (const { name, keys: desired } of keys) {
+    it(`round-trips a Secret with ${name}`, () => {
+      expect(readSlurmKeys(slurmKeysObject("default", desired))).to.deep.equal(desired);
     });
   }
 
-  it("a Secret without a key, with a short one or without a generation is none", () => {
+  it("rejects a Secret with a missing or short key, or without a generation", () => {
     const whole = slurmKeysObject("default", { current, jwt, askedBy: "", revocations: "" });
     expect(readSlurmKeys({ ...whole, data: { jwt: whole.data.jwt } })).to.equal(undefined);
     expect(readSlurmKeys({ ...whole, data: { ...whole.data, current: "AAAA" } })).to.equal(undefined);
@@ -39,12 +42,12 @@ describe("SLURM's objects in the API", () => {
     expect(readSlurmKeys(undefined)).to.equal(undefined);
   });
 
-  it("a key's bytes stand in the data only", () => {
+  it("stores key material only in the Secret's data", () => {
     const { metadata } = slurmKeysObject("default", { current, next, jwt, askedBy: "", revocations: "" });
     expect(JSON.stringify(metadata)).not.to.contain(Buffer.from(secret).toString("base64").slice(0, 20));
   });
 
-  it("the ConfigMap is read as it was written", () => {
+  it("round-trips the ConfigMap", () => {
     const config: SlurmConfig = {
       hash: "abc",
       files: { "slurm.conf": "ClusterName=cluster\n" },
@@ -60,7 +63,7 @@ describe("SLURM's objects in the API", () => {
       lease: { epoch: 3, leaseSeconds: 8, replicas: ["n-a", "n-b"], mayFound: false, isReleaseWanted: false },
     },
     {
-      name: "a holder that is to go",
+      name: "a holder that must release it",
       lease: {
         epoch: 4,
         holder: "n-a",
@@ -73,12 +76,12 @@ describe("SLURM's objects in the API", () => {
     },
   ];
   for (const { name, lease } of leases) {
-    it(`the Lease of ${name} is read as it was written`, () => {
+    it(`round-trips the Lease of ${name}`, () => {
       expect(readSlurmLease(slurmLeaseObject("default", lease, "17"))).to.deep.equal(lease);
     });
   }
 
-  it("a Lease without an epoch names nobody", () => {
+  it("rejects a Lease without an epoch", () => {
     expect(readSlurmLease({ metadata: {}, spec: { holderIdentity: "n-a" } })).to.equal(undefined);
   });
 });

@@ -13,7 +13,7 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import { INVALID_SPECS } from "./invalid-specs.ts";
 
-/** As the API server writes a path: users[0].name. */
+/** Formats a path as the API server does: users[0].name. */
 function pathText(path: readonly PropertyKey[]): string {
   return path
     .map((part) => (typeof part === "number" ? `[${part}]` : `.${String(part)}`))
@@ -27,7 +27,7 @@ describe("SlurmCluster", () => {
     expect(structuralViolations(schema)).to.deep.equal([]);
   });
 
-  it("is whole without a word of spec", () => {
+  it("has complete defaults for an empty spec", () => {
     expect(SlurmClusterSpecSchema.parse({})).to.deep.equal({
       clusterName: "cluster",
       partitions: [
@@ -45,7 +45,7 @@ describe("SlurmCluster", () => {
     });
   });
 
-  it("the example is one", async () => {
+  it("accepts the example", async () => {
     const file = join(import.meta.dirname, "../../../../docs/examples/slurmcluster.yaml");
     const { metadata, spec } = parse(await readFile(file, "utf8")) as {
       metadata: { name: string };
@@ -56,7 +56,7 @@ describe("SlurmCluster", () => {
   });
 
   for (const { name, spec, field, reason } of INVALID_SPECS) {
-    it(`refuses ${name}, and says where and why`, () => {
+    it(`rejects ${name}, with the field and the reason`, () => {
       const { error } = SlurmClusterSpecSchema.safeParse(spec);
       const issue = error?.issues.find(({ path }) => pathText(path) === field);
       expect(issue, JSON.stringify(error?.issues)).not.to.equal(undefined);
@@ -79,8 +79,8 @@ describe("SlurmCluster", () => {
   }
 });
 
-describe("what a node reports of SLURM", () => {
-  it("may be nothing, and may be all of a controller", () => {
+describe("a node's SLURM status", () => {
+  it("accepts both an empty report and a controller's full report", () => {
     expect(SlurmNodeStatus.parse({})).to.deep.equal({});
     const whole = {
       keyGenerations: { current: 3, next: 4 },

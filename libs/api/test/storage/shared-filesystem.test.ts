@@ -24,7 +24,7 @@ describe("SharedFilesystem", () => {
     [{ replaceAfter: "5s" }, "at least 30 seconds"],
   ] as const;
   for (const [spec, reason] of invalid)
-    it(`refuses ${JSON.stringify(spec)}`, () => {
+    it(`rejects ${JSON.stringify(spec)}`, () => {
       expect(SharedFilesystemSpec.safeParse(spec).error?.message).to.include(reason);
     });
 
@@ -38,7 +38,7 @@ describe("SharedFilesystem", () => {
     expect([0, 1536, 320.4 * 2 ** 30].map(storageSizeText)).to.deep.equal(["0", "1.5Ki", "320Gi"]);
   });
 
-  it("holds no node back where there is no file system, and waits for a first status", () => {
+  it("blocks no node if there is no file system, and waits for the first status", () => {
     for (const may of [mayStop, mayLeave])
       expect([may(undefined, "n-a", 0).verdict, may({}, "n-a", 0).verdict]).to.deep.equal(["yes", "wait"]);
   });

@@ -32,11 +32,11 @@ export type SlurmNodeSettings = z.infer<typeof SlurmNodeSettings>;
 
 /** A rendered configuration. */
 export interface SlurmConfig {
-  /** Of the files: what slurmctld reads. A node that comes is not in it: it registers by itself. */
+  /** The hash of the files that slurmctld reads. New nodes register dynamically and do not change it. */
   readonly hash: string;
-  /** By name, for example slurm.conf: what lies beside it on the controller's machine. */
+  /** slurm.conf and the files beside it on the controller's node, by name. */
   readonly files: Readonly<Record<string, string>>;
-  /** By node. */
+  /** Indexed by node name. */
   readonly nodes: Readonly<Record<string, SlurmNodeSettings>>;
 }
 
@@ -48,7 +48,7 @@ export function hasRestApi({ files }: SlurmConfig): boolean {
 const HASH_ANNOTATION = "cluster-os.dev/config-hash";
 const NODES_KEY = "nodes.json";
 
-/** The ConfigMap in which node-agents find it. */
+/** Builds the ConfigMap from which node-agents read the configuration. */
 export function slurmConfigObject(cluster: string, { hash, files, nodes }: SlurmConfig) {
   return {
     apiVersion: "v1",
@@ -69,7 +69,7 @@ const ConfigMapShape = z.object({
 });
 const Nodes = z.record(z.string(), SlurmNodeSettings);
 
-/** What {@link slurmConfigObject} wrote; undefined if somebody else wrote it. */
+/** Parses the output of {@link slurmConfigObject}. Returns undefined if it is malformed. */
 export function readSlurmConfig(configMap: unknown): SlurmConfig | undefined {
   const { data: parsed } = ConfigMapShape.safeParse(configMap);
   if (!parsed) return undefined;

@@ -6,32 +6,41 @@ import { slurmKeysName } from "./names.ts";
 
 /** One key that signs SLURM's messages. */
 export interface SlurmKey {
-  /** Counts from 1; each new key has the next one. */
+  /** Starts at 1 and increases with each new key. */
   readonly generation: number;
-  /** The key itself: munge's file, or the secret of a key of auth/slurm. Never in a log, an event or a status. */
+  /**
+   * The content of munge's key file, or the secret of an auth/slurm key. Must never appear in a log, an event
+   * or a status.
+   */
   readonly secret: Uint8Array;
-  /** When it was made, in RFC 3339. */
+  /** The creation time, in RFC 3339. */
   readonly madeAt: string;
 }
 
 /**
- * The keys of a SlurmCluster. A new one is handed out as `next` first. When all have it, `switchAt` is set: from that
- * instant on, `next` signs. In the end it takes the place of `current`.
+ * The keys of a SlurmCluster. A new key is first distributed as `next`. When all nodes have it, `switchAt` is
+ * set, and `next` signs from that time on. Finally it replaces `current`.
  */
 export interface SlurmKeys {
   readonly current: SlurmKey;
   readonly next?: SlurmKey;
-  /** In RFC 3339; only with `next`, which takes over then. */
+  /** When `next` takes over, in RFC 3339. Set only together with `next`. */
   readonly switchAt?: string;
-  /** Signs the tokens of SLURM's REST API; 32 bytes, for the controller's machine. With every new `current` there is a new one. */
+  /**
+   * The 32-byte key that signs REST API tokens, used on the controller's node. It changes whenever `current`
+   * does.
+   */
   readonly jwt: Uint8Array;
-  /** Value of the annotation that asked for the newest key, or for an earlier one; empty if none did. */
+  /** The value of the annotation that last requested a rotation, or empty if none has. */
   readonly askedBy: string;
-  /** Digest of the names of all nodes that had been revoked when the newest key was made. */
+  /** A digest of the names of all nodes that had been revoked when the newest key was created. */
   readonly revocations: string;
 }
 
-/** The key that signs at `wallTimeMs` (Unix milliseconds): from the agreed instant on the next one, without one the current one. */
+/**
+ * Returns the key that signs at `wallTimeMs` (Unix milliseconds): `next` from `switchAt` on, and otherwise
+ * `current`.
+ */
 export function signingKeyAt({ current, next, switchAt }: SlurmKeys, wallTimeMs: number): SlurmKey {
   return next !== undefined && switchAt !== undefined && wallTimeMs >= Date.parse(switchAt) ? next : current;
 }
@@ -39,7 +48,7 @@ export function signingKeyAt({ current, next, switchAt }: SlurmKeys, wallTimeMs:
 const PREFIX = "cluster-os.dev/key-";
 const annotation = (name: string): string => `${PREFIX}${name}`;
 
-/** The Secret in which node-agents find them. */
+/** Builds the Secret from which node-agents read the keys. */
 export function slurmKeysObject(cluster: string, keys: SlurmKeys) {
   const { current, next, switchAt, jwt, askedBy, revocations } = keys;
   return {
@@ -92,7 +101,10 @@ const SecretShape = z.object({
   data: z.object({ current: Key, next: Key.optional(), jwt: Key }),
 });
 
-/** What {@link slurmKeysObject} wrote; undefined if it cannot be read. No error, for it would have a key in its text. */
+/**
+ * Parses the output of {@link slurmKeysObject}. Returns undefined if it is malformed. It never throws,
+ * because the error could quote a key.
+ */
 export function readSlurmKeys(secret: unknown): SlurmKeys | undefined {
   const { data: parsed } = SecretShape.safeParse(secret);
   if (!parsed) return undefined;

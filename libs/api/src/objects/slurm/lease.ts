@@ -4,25 +4,31 @@ import { MANAGED_BY, NAMESPACE } from "../names.ts";
 import { slurmLeaseName } from "./names.ts";
 
 /**
- * Who may run slurmctld. This object decides, since each of its versions follows on the one before: the operator names a
- * holder only on the version in which it saw the last one fall silent, and the holder renews only the version in which
- * it is named. SlurmCluster's status shows the same for people.
+ * Determines which node may run slurmctld. All updates use optimistic concurrency: the operator names a new
+ * holder only on the version that it saw expire, and the holder renews only a version that names it. The
+ * SlurmCluster's status mirrors this object for display.
  */
 export interface SlurmLease {
-  /** Grows with every election. */
+  /** Increases with every election. */
   readonly epoch: number;
-  /** ClusterNode that may run slurmctld in this epoch, for `leaseSeconds` after each renewal. None: an election. */
+  /**
+   * The ClusterNode that may run slurmctld in this epoch, for `leaseSeconds` after each renewal. Absent
+   * during an election.
+   */
   readonly holder?: string;
   readonly leaseSeconds: number;
-  /** When it was last renewed: six decimals, RFC 3339. Its changes count, not its value. */
+  /** The last renewal, in RFC 3339 with six decimals. Only its changes matter, not its value. */
   readonly renewTime?: string;
-  /** Nodes that are to keep the controller's state, sorted. */
+  /** The nodes that should store the controller's state, sorted. */
   readonly replicas: readonly string[];
-  /** No controller has ever saved anything: the holder may begin with nothing. False for ever once one has. */
+  /** Whether the holder may start with empty state. Permanently false once any controller has saved state. */
   readonly mayFound: boolean;
-  /** The holder is to save everything, to wait until the replicas have it, to stop slurmctld and to give the lease back. */
+  /** Requests that the holder save its state, wait for the replicas, stop slurmctld and release the lease. */
   readonly isReleaseWanted: boolean;
-  /** A person gave the other copies up: the holder goes on from its own. Only until it has saved anything in this epoch. */
+  /**
+   * An administrator has abandoned the other replicas, so the holder continues from its own. Applies only
+   * until it has saved state in this epoch.
+   */
   readonly isRecovery?: true;
 }
 
@@ -31,7 +37,7 @@ const FOUND_ANNOTATION = "cluster-os.dev/slurm-may-found";
 const RELEASE_ANNOTATION = "cluster-os.dev/slurm-release";
 const RECOVERY_ANNOTATION = "cluster-os.dev/slurm-recovery";
 
-/** The Lease. With the `resourceVersion` of the one that it follows on, it is taken only if nobody else wrote meanwhile. */
+/** Builds the Lease. With `resourceVersion`, the write succeeds only if the object has not changed since. */
 export function slurmLeaseObject(cluster: string, lease: SlurmLease, resourceVersion?: string) {
   const { epoch, holder = "", leaseSeconds, renewTime, replicas, mayFound, isReleaseWanted } = lease;
   return {
@@ -68,7 +74,7 @@ const LeaseShape = z.object({
   }),
 });
 
-/** What the Lease says; undefined if it cannot be read, which means that nobody may run slurmctld. */
+/** Parses the Lease. Returns undefined if it is malformed, in which case no node may run slurmctld. */
 export function readSlurmLease(object: unknown): SlurmLease | undefined {
   const { data: parsed } = LeaseShape.safeParse(object);
   if (!parsed) return undefined;

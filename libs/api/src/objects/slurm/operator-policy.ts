@@ -18,25 +18,25 @@ const isIn = (resource: string, condition: string): string =>
   `request.resource.resource != "${resource}" || (${condition})`;
 const isEmpty = (field: string): string => `object.?spec.?${field}.orValue([]).size() == 0`;
 
-/** These and no others when it is made; those that others gave it stay. */
-function hasOwnMarks(marks: "labels" | "annotations", own: readonly string[]): string {
-  const known = `(oldObject == null ? {} : oldObject.metadata.?${marks}.orValue({}))`;
-  return `object.metadata.?${marks}.orValue({}).all(mark, mark in ${JSON.stringify(own)} || mark in ${known})`;
+/** Allows only the `own` labels or annotations, plus any that the object already has. */
+function hasOnlyOwnKeys(section: "labels" | "annotations", own: readonly string[]): string {
+  const known = `(oldObject == null ? {} : oldObject.metadata.?${section}.orValue({}))`;
+  return `object.metadata.?${section}.orValue({}).all(mark, mark in ${JSON.stringify(own)} || mark in ${known})`;
 }
 
 const IS_KEYS = `request.namespace == "${NAMESPACE}" && request.name == "${slurmKeysName(SLURM_CLUSTER_NAME)}" && object.type == "Opaque"`;
 /**
- * The type of a Secret never changes, so one of somebody else's can neither be made nor taken over under a token's name. And what
- * is in it, and the marks on it, mean nothing to others.
+ * A Secret's type is immutable, so the operator can neither create nor take over an unrelated Secret under a
+ * token's name. The allowed entries, labels and annotations have no meaning to other components.
  */
-const IS_TOKEN = `object.type == "${SLURM_TOKEN_SECRET_TYPE}" && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion == "${SLURM_TOKEN_API_VERSION}" && owner.kind == "${SlurmToken.kind}" && owner.name == request.name) && object.?data.orValue({}).all(entry, entry in ${JSON.stringify(SLURM_TOKEN_ENTRIES)}) && ${hasOwnMarks("labels", Object.keys(MANAGED_BY))} && ${hasOwnMarks("annotations", [])}`;
+const IS_TOKEN = `object.type == "${SLURM_TOKEN_SECRET_TYPE}" && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion == "${SLURM_TOKEN_API_VERSION}" && owner.kind == "${SlurmToken.kind}" && owner.name == request.name) && object.?data.orValue({}).all(entry, entry in ${JSON.stringify(SLURM_TOKEN_ENTRIES)}) && ${hasOnlyOwnKeys("labels", Object.keys(MANAGED_BY))} && ${hasOnlyOwnKeys("annotations", [])}`;
 const IS_REST_SLICE = `object.metadata.?labels.orValue({}).exists(label, label == "${SERVICE_LABEL}") && object.metadata.labels["${SERVICE_LABEL}"] == "${SLURM_REST_SERVICE}" && object.?ports.orValue([]).all(port, port.?port.orValue(0) == ${SLURM_REST_PORT})`;
 
 /**
- * What roles cannot say of slurm-operator: what is made has no name yet when they are looked at. It makes the
- * objects that are its own. Of Secrets it writes the keys, of no type that Kubernetes would put a token of somebody else into,
- * and tokens of SLURM, in any namespace; it reads none but the keys. The
- * SlurmCluster that it makes names no people and no programs of SLURM, which run as root.
+ * Limits slurm-operator to its own objects, because RBAC cannot restrict `create` by name. It may write the
+ * Secret with SLURM's keys, but not with a type that Kubernetes would fill with a service account token, and
+ * SLURM token Secrets in any namespace. It reads only the keys. The SlurmCluster that it creates may not list
+ * users or extra configuration, which could name programs that run as root.
  */
 export function slurmOperatorPolicyObjects(): readonly PlainObject[] {
   return admissionPolicy({

@@ -3,25 +3,27 @@ import { SLURM_TOKEN_API_VERSION } from "../../resources/slurm-token.ts";
 import type { PlainObject } from "../kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE } from "../names.ts";
 
-/** TCP port of slurmrestd, on the mesh address of the controller's machine only. */
+/** TCP port of slurmrestd, on the mesh address of the controller's node only. */
 export const SLURM_REST_PORT = 6820;
 
-/** Name of the Service, and of its EndpointSlice, by which pods reach slurmrestd wherever it is. */
+/** Name of the Service and EndpointSlice through which pods reach slurmrestd. */
 export const SLURM_REST_SERVICE = "slurmrestd";
 
-/** SLURM's REST API as pods see it. On the machines themselves it is at port 6820 of `slurmctl`. */
+/** The URL of SLURM's REST API for pods. On the nodes themselves, it is at port 6820 of `slurmctl`. */
 export const SLURM_REST_URL = `http://${SLURM_REST_SERVICE}.${NAMESPACE}.svc:${SLURM_REST_PORT}`;
 
-/** Label of an EndpointSlice: which Service it is of. */
+/** The label that links an EndpointSlice to its Service. */
 export const SERVICE_LABEL = "kubernetes.io/service-name";
 
-/** What a Secret with a token may have in it, named as a program's environment wants it. */
+/** The entries allowed in a token Secret, named like the environment variables that clients expect. */
 export const SLURM_TOKEN_ENTRIES = ["SLURM_JWT", "SLURM_USER_NAME", "SLURMRESTD_URL"] as const;
 
-/** Type of the Secrets that hold tokens: slurm-operator may write no other of people's Secrets. */
+/** The type of token Secrets. slurm-operator may write no other Secrets in users' namespaces. */
 export const SLURM_TOKEN_SECRET_TYPE = "cluster-os.dev/slurm-token";
 
-/** Where slurmrestd is now, for Service {@link SLURM_REST_SERVICE}; nowhere without an address. */
+/**
+ * Builds the EndpointSlice of Service {@link SLURM_REST_SERVICE}. Without an address, it has no endpoints.
+ */
 export function slurmRestEndpointsObject(address: string | undefined) {
   return {
     apiVersion: "discovery.k8s.io/v1",
@@ -37,16 +39,16 @@ export function slurmRestEndpointsObject(address: string | undefined) {
   } satisfies PlainObject;
 }
 
-/** The token that a SlurmToken asks for; `undefined` where it gets none, and then the Secret is empty. */
+/** The token issued for a SlurmToken. If none is issued, the Secret is empty. */
 export interface GivenToken {
   readonly user: string;
   readonly token: string;
 }
 
-/** The Secret of a SlurmToken, which goes with it. */
+/** Builds a SlurmToken's Secret, which is garbage-collected with it. */
 export function slurmTokenSecretObject(
   owner: { readonly name: string; readonly namespace: string; readonly uid: string },
-  given: GivenToken | undefined,
+  issued: GivenToken | undefined,
 ) {
   const { name, namespace, uid } = owner;
   const text = (value: string): string => toBase64(utf8(value));
@@ -62,10 +64,10 @@ export function slurmTokenSecretObject(
       ],
     },
     type: SLURM_TOKEN_SECRET_TYPE,
-    data: given
+    data: issued
       ? {
-          SLURM_JWT: text(given.token),
-          SLURM_USER_NAME: text(given.user),
+          SLURM_JWT: text(issued.token),
+          SLURM_USER_NAME: text(issued.user),
           SLURMRESTD_URL: text(SLURM_REST_URL),
         }
       : {},

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { matching, ruled } from "../rules.ts";
 
 /**
- * Parameters of slurm.conf that Cluster-OS writes, in small letters: SLURM does not tell capitals. Without these, or with
- * two of one kind, a cluster does not hold together, so nobody else writes them.
+ * The slurm.conf parameters that Cluster-OS writes, in lower case because SLURM ignores case. The cluster
+ * breaks if one is missing or duplicated, so users may not set them.
  */
 export const RESERVED_PARAMETERS: readonly string[] = [
   ..."accountingstoragehost accountingstorageport accountingstoragetype authaltparameters authalttypes authinfo".split(
@@ -39,7 +39,9 @@ const ParameterName = ruled(z.string().min(1).max(64), [
   },
 ]);
 
-/** Without white space, quotes, backslashes and #: a value is one word, and can begin neither a parameter nor a line. */
+/**
+ * Excludes white space, quotes, backslashes and #, so that a value cannot inject another parameter or line.
+ */
 export const PARAMETER_VALUE = /^[A-Za-z0-9_.,:;/+%@=()\[\]*-]+$/;
 
 const ParameterValue = ruled(z.string().min(1).max(1024), [
@@ -49,7 +51,7 @@ const ParameterValue = ruled(z.string().min(1).max(1024), [
   ),
 ]);
 
-/** Beyond what else is in the spec. */
+/** slurm.conf parameters that the rest of the spec does not cover. */
 export const ExtraConfiguration = ruled(
   z
     .array(

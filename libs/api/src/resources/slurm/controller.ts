@@ -2,10 +2,13 @@ import { z } from "zod";
 import { ruled } from "../rules.ts";
 import { NodeLabelSelector, NodeNameText } from "./partition.ts";
 
-/** The longest lease of the controller: the fencer takes no deadline that is further ahead, so slurmctld would never begin. */
+/**
+ * The controller's longest lease. The fencer rejects a deadline that is further ahead, so slurmctld would
+ * never start.
+ */
 export const LEASE_SECONDS_MAX = 60;
 
-/** How slurmctld's machine is chosen, and how its loss is noticed. */
+/** How slurmctld's node is chosen, and how its failure is detected. */
 export const ControllerPolicy = ruled(
   z.object({
     candidates: z.array(NodeNameText).min(1).max(64).optional().meta({
@@ -33,7 +36,8 @@ export const ControllerPolicy = ruled(
       .int()
       .min(5)
       .max(LEASE_SECONDS_MAX)
-      // Two renewals in a row may be lost with an API server, at 2 s each, and the third one still comes in time.
+      // When an API server fails, two consecutive renewals may time out, at 2 s each. The third is still in
+      // time.
       .default(6)
       .describe(
         "Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. While no API server is reachable, the controller keeps running and is not replaced.",

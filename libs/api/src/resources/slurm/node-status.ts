@@ -102,7 +102,7 @@ const ControllerReport = z.object({
     .describe("Nodes that are draining or drained in SLURM, for any reason. Reported by the controller."),
 });
 
-/** What node-agent reports of SLURM on its machine, in `status.slurm` of its ClusterNode. */
+/** The state of SLURM that node-agent reports in `status.slurm` of its ClusterNode. */
 export const SlurmNodeStatus = z.object({
   keyGenerations: KeyGenerations.optional().describe("Key generations on this node."),
   slurmd: Slurmd.optional().describe("State of slurmd, which runs jobs."),

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { matching, ruled, shaped } from "../rules.ts";
 
-/** SLURM's own way of writing how long: minutes, hours and minutes, days and hours, or for ever. */
+/** SLURM's time format: minutes, colon-separated fields, days and hours, or UNLIMITED. */
 const SLURM_TIME =
   /^(UNLIMITED|[0-9]{1,7}|[0-9]{1,5}:[0-5][0-9](:[0-5][0-9])?|[0-9]{1,4}-[0-9]{1,2}(:[0-5][0-9]){0,2})$/;
 const TIME_MESSAGE =
@@ -14,7 +14,7 @@ export const NodeNameText = shaped(
   "a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq",
 );
 
-/** Label of ClusterNodes by which nodes are chosen. */
+/** Selects nodes by the labels of their ClusterNodes. */
 export const NodeLabelSelector = ruled(z.record(z.string(), z.string().max(63)).meta({ maxProperties: 16 }), [
   {
     cel: 'self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))',

@@ -166,8 +166,8 @@ export const SlurmClusterSpecSchema = ruled(
 );
 
 /**
- * The spec of a SlurmCluster that has none. Written out: the API server checks rules on a default before it fills in the
- * defaults within it.
+ * The default spec. It is fully expanded, because the API server validates a default before it applies nested
+ * defaults.
  */
 export const SLURM_CLUSTER_DEFAULTS = SlurmClusterSpecSchema.parse({});
 export type SlurmClusterSpec = z.output<typeof SlurmClusterSpecSchema>;

@@ -5,7 +5,7 @@ import { listMap } from "../lists.ts";
 
 const time = (description: string) => z.iso.datetime().meta({ description, format: "date-time" });
 
-/** A point in the history of slurmctld's saved state: later epochs are newer, and higher numbers within one. */
+/** A position in the history of slurmctld's saved state, ordered by epoch and then by sequence number. */
 export const ReplicaPosition = z.object({
   epoch: z.int().min(0).describe("Controller epoch in which the state was saved."),
   sequence: z.int().min(0).describe("Sequence number of the save within that epoch."),
