@@ -8,13 +8,13 @@ export interface ObjectQuery {
   readonly resource: ResourceDefinition;
   /** Without a name, the result is the list of all objects. */
   readonly name?: string;
-  /** Default: the administrator's, which only servers have. */
+  /** Defaults to the administrator's kubeconfig, which only servers have. */
   readonly kubeconfig?: string;
-  /** Default 4. */
+  /** Defaults to 4. */
   readonly timeoutSeconds?: number;
 }
 
-/** Reads a cluster-scoped object with a machine's kubectl. Undefined if it, or its CRD, does not exist. */
+/** Reads a cluster-scoped object with a node's kubectl. Returns undefined if it or its CRD does not exist. */
 export async function readObject<T>(machine: Machine, query: ObjectQuery): Promise<T | undefined> {
   const { resource, name, kubeconfig = ADMIN_KUBECONFIG, timeoutSeconds = 4 } = query;
   const path = `/apis/${apiVersionOf(resource)}/${resource.plural}${name === undefined ? "" : `/${name}`}`;

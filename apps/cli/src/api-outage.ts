@@ -1,9 +1,9 @@
-/** Tells an outage of the Kubernetes API, which may pass, from errors that waiting does not cure. */
+/** Distinguishes a temporary outage of the Kubernetes API from errors that waiting does not fix. */
 import { CommandError } from "./command.ts";
 import type { Observation } from "./machines.ts";
-import { isMember } from "./witness.ts";
+import { isMember } from "./best-informed.ts";
 
-/** The API did not answer. A request that failed in this way may still have been applied. */
+/** The API did not respond. A request that failed in this way may still have been applied. */
 export class ApiOutageError extends CommandError {}
 
 const UNAVAILABLE: readonly RegExp[] = [
@@ -13,7 +13,7 @@ const UNAVAILABLE: readonly RegExp[] = [
   /\((ServiceUnavailable|Timeout|ServerTimeout|TooManyRequests)\)|apiserver is shutting down/,
   /etcdserver: (leader changed|no leader|request timed out|too many requests)/,
 ];
-/** The API's verdict on a request. It may quote any text. */
+/** A definitive response from the API. It may quote any text. */
 const VERDICT = /\((AlreadyExists|BadRequest|Conflict|Forbidden|Invalid|NotFound)\)| is invalid:/;
 /** kubectl also concludes this when its discovery requests fail, which it logs on earlier lines. */
 const UNKNOWN_TYPE = /doesn't have a resource type|ensure CRDs are installed/;
@@ -23,7 +23,7 @@ export function reasonOf(stderr: string): string {
   return stderr.trim().split("\n").at(-1) ?? "";
 }
 
-/** Whether kubectl, which failed with this output, got no answer from the API. */
+/** Whether kubectl's error output shows that it got no response from the API. */
 export function isOutage(stderr: string): boolean {
   const reason = reasonOf(stderr);
   if (VERDICT.test(reason)) return false;

@@ -7,13 +7,15 @@ type Parsed<T extends Options> = ReturnType<
 >;
 
 export interface Positionals {
-  /** Their names, for the message: ["N"]. */
+  /** The names used in error messages, for example ["N"]. */
   readonly names: readonly string[];
-  /** How many of them may be left out, from the end. */
+  /** How many of the last ones are optional. */
   readonly optional?: number;
 }
 
-/** Node's own parser, with errors for people: an unknown option, a missing or a superfluous word is a {@link UsageError}. */
+/**
+ * Wraps Node's parser. An unknown option or a missing or extra argument causes a readable {@link UsageError}.
+ */
 export function parseWords<T extends Options>(
   args: readonly string[],
   options: T,
@@ -27,21 +29,21 @@ export function parseWords<T extends Options>(
   return parsed;
 }
 
-/** A whole number within bounds, or a {@link UsageError} that names the option. */
+/** Parses an integer within bounds, or throws a {@link UsageError} that names the option. */
 export function parseWhole(text: string, what: string, least: number, most: number): number {
   const value = /^[0-9]{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= least && value <= most) return value;
   throw new UsageError(`${what} must be a whole number from ${least} to ${most}, not "${text}"`);
 }
 
-/** The value of `-o`: text for people, or json. */
+/** Parses the value of `-o`. */
 export function parseFormat(text: string | undefined): "text" | "json" {
   if (text === undefined || text === "text") return "text";
   if (text === "json") return "json";
   throw new UsageError(`--output must be text or json, not "${text}"`);
 }
 
-/** The words before a lone "--" and those after it; undefined if there is none. */
+/** Splits the arguments at a lone "--". `after` is undefined if there is none. */
 export function splitAtDashes(args: readonly string[]): {
   readonly before: readonly string[];
   readonly after: readonly string[] | undefined;
@@ -56,7 +58,7 @@ function attempt<T extends Options>(args: readonly string[], options: T): Parsed
     return parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    // Its second sentence explains how to write a positional that begins with a dash, which none here does.
+    // The second sentence explains positionals that start with a dash, which no command has.
     const [sentence = error.message] = error.message.split(". ");
     throw new UsageError(sentence.charAt(0).toLowerCase() + sentence.slice(1), { cause: error });
   }

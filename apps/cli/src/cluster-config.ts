@@ -6,26 +6,26 @@ export function newJoinKey(rng: Rng): string {
 }
 
 export interface ClusterConfigOptions {
-  /** How many found it together; undefined: those that hear each other once that is stable. */
+  /** The number of initial members. If undefined, the nodes bootstrap once discovery is stable. */
   readonly expect: number | undefined;
   readonly rng: Rng;
-  /** How many times slower than usual hardware the machines are. */
+  /** The timeout multiplier for slow hardware. */
   readonly patience?: number;
-  /** How long a server must not have answered before another machine takes its place: "20s". */
+  /** How long a server must be unreachable before it is replaced, for example "20s". */
   readonly failedServerGrace?: string;
-  /** How many machines run the control plane at most: 1, 3 or 5. */
+  /** The maximum number of control-plane nodes: 1, 3 or 5. */
   readonly maxServers?: number;
   /** YAML lines to append. */
   readonly extraLines?: readonly string[];
 }
 
-/** The given file of machines that shall found a cluster together, with a join key that nobody had before. */
+/** Generates the config file for the nodes of a new cluster, with a fresh join key. */
 export function clusterConfig(options: ClusterConfigOptions): string {
-  const { expect, rng, patience = 1, failedServerGrace, maxServers, extraLines = [] } = options;
+  const { expect, rng, patience: timeoutScale = 1, failedServerGrace, maxServers, extraLines = [] } = options;
   const lines = [
     `joinKey: ${newJoinKey(rng)}`,
     ...(expect === undefined ? [] : [`expect: ${expect}`]),
-    ...(patience === 1 ? [] : [`patience: ${patience}`]),
+    ...(timeoutScale === 1 ? [] : [`patience: ${timeoutScale}`]),
     ...(failedServerGrace === undefined ? [] : [`failedServerGrace: ${failedServerGrace}`]),
     ...(maxServers === undefined ? [] : [`maxServers: ${maxServers}`]),
     ...extraLines,

@@ -4,43 +4,46 @@ import type { LabControl, Machine } from "./machines.ts";
 /** Where a command writes. */
 export interface Output {
   write(text: string): void;
-  /** Whether a person watches: then lines may be rewritten in place. */
+  /** Whether the output is a terminal, on which lines may be rewritten in place. */
   readonly isTerminal: boolean;
   /** How many characters fit on a line. */
   readonly columns: number;
 }
 
-/** Everything a command touches, so that a test can hand it something else. */
+/** All of a command's dependencies, so that tests can replace them. */
 export interface Context {
   readonly stdout: Output;
   readonly stderr: Output;
-  /** How the reader calls this program, for what to try next: "npx cluster-os" in a checkout. */
+  /** How the user invokes this program, for hints: "npx cluster-os" in a checkout. */
   readonly program: string;
   readonly version: string;
   /** The machines of the lab on this host. */
   readonly lab: LabControl;
-  /** The machine this runs on, if it is a node of a cluster. */
+  /** The local host, for commands that run on a cluster node. */
   readonly thisMachine: Machine;
   /** Reads at most `maxBytes` from the start of a file on this host. */
   readonly readFile: (path: string, maxBytes: number) => Promise<Uint8Array>;
-  /** Asks the user a yes-or-no question. The answer is no if nobody can be asked. */
+  /** Asks the user a yes-or-no question. Without a terminal, the answer is no. */
   readonly confirm?: (question: string) => Promise<boolean>;
   readonly clock: Clock;
   readonly rng: Rng;
-  /** Time between two looks at something awaited, in milliseconds. */
+  /** The polling period for commands that wait. */
   readonly pollMs: number;
 }
 
-/** One word after `cluster-os`. */
+/** A subcommand of `cluster-os`. */
 export interface Command {
   readonly name: string;
   /** The arguments: "N [-- COMMAND...]". Shell completion is generated from this; placeholders are in upper case. */
   readonly usage: string;
   /** One line for the list of commands. */
   readonly summary: string;
-  /** What `help NAME` adds: options and what the exit code says. */
+  /** The extra lines of `help NAME`: options and exit codes. */
   readonly details: readonly string[];
-  /** Gives the exit code. Throws {@link UsageError} or an error that says what failed and what to try. */
+  /**
+   * Returns the exit code. Throws a {@link UsageError}, or an error that explains what failed and what to
+   * try.
+   */
   run(args: readonly string[], context: Context): Promise<number>;
 }
 
@@ -52,20 +55,20 @@ export interface CommandGroup {
   readonly commands: readonly Command[];
 }
 
-/** The command line cannot be understood; nothing was done. Exit code 2. */
+/** The command line is invalid, and nothing was done. Exit code 2. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
 export interface CommandErrorOptions {
-  /** Where more is to be read: a command or a file. */
+  /** A command or file with more details. */
   readonly log?: string;
-  /** What the reader can do. */
+  /** What the user can try. */
   readonly hint?: string;
   readonly cause?: unknown;
 }
 
-/** A command could not do what it was asked: what failed, where its log is, what to try. Exit code 1. */
+/** A command failed. The message has the cause, the log's location and a hint. Exit code 1. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
 

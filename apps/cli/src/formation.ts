@@ -1,8 +1,8 @@
 import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
 import type { Observation } from "./machines.ts";
 
-/** What happened on the machines between two looks, a line each. */
-export function whatHappened(
+/** Describes the changes between two polls of the machines, one per line. */
+export function describeChanges(
   before: readonly Observation[],
   after: readonly Observation[],
 ): readonly string[] {
@@ -24,16 +24,19 @@ export function whatHappened(
   });
 }
 
-/** How a machine stands, on one line. */
-export function describeMachine({ machine, isRunning, status, silence }: Observation): string {
+/** Summarizes a machine's state on one line. */
+export function describeMachine({ machine, isRunning, status, statusError }: Observation): string {
   if (!isRunning) return `${machine}  off`;
-  if (status === undefined) return `${machine}  booting${silence === undefined ? "" : ` (${silence})`}`;
+  if (status === undefined)
+    return `${machine}  booting${statusError === undefined ? "" : ` (${statusError})`}`;
   const { name, lifecycle, role, kubernetes, members } = status;
   const words = [machine, name, lifecycle, role ?? "no role yet", `kubernetes ${kubernetes.state}`];
   return [...words, `${members.alive} members alive`].join("  ");
 }
 
-/** The newest look at each machine, with the status it last gave where it gives none now: a busy machine is silent at times. */
+/**
+ * Keeps a machine's previous status if the latest poll has none, because a busy machine sometimes times out.
+ */
 export function remember(
   before: readonly Observation[],
   now: readonly Observation[],
@@ -54,7 +57,7 @@ export function isFormed(observations: readonly Observation[]): boolean {
   );
 }
 
-/** Names of the ClusterNodes that take work. */
+/** Returns the names of the Ready ClusterNodes. */
 export function readyNodes(nodes: readonly ClusterNodeObject[]): readonly string[] {
   return nodes
     .filter(({ status }) => findCondition(status?.conditions, "Ready")?.status === "True")

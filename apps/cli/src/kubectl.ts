@@ -5,11 +5,11 @@ import { CommandError, type Context } from "./command.ts";
 import { observe } from "./site.ts";
 import type { Captured, Machine, Observation } from "./machines.ts";
 import { waitForApi } from "./wait-for-api.ts";
-import { isMember } from "./witness.ts";
+import { isMember } from "./best-informed.ts";
 
-/** Where kubeadm keeps the administrator's access; servers only. */
+/** The administrator's kubeconfig, which exists only on servers. */
 export const ADMIN_KUBECONFIG = "/etc/kubernetes/admin.conf";
-/** The only access that a worker has. */
+/** The only kubeconfig that a worker has. */
 export const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
 
 /** Identifies the command that created an object. */
@@ -19,12 +19,15 @@ interface NewObject {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
 }
 
-/** kubectl as the administrator, with these arguments. */
+/** Builds a kubectl command line that runs as the administrator. */
 export function kubectlCommand(args: readonly string[]): readonly string[] {
   return ["kubectl", `--kubeconfig=${ADMIN_KUBECONFIG}`, ...args];
 }
 
-/** Runs kubectl as the administrator, with `input` as JSON on its standard input. Throws if the API does not answer. */
+/**
+ * Runs kubectl as the administrator, with `input` as JSON on its standard input. Throws if the API does not
+ * respond.
+ */
 export async function tryKubectl(
   server: Machine,
   args: readonly string[],
@@ -37,8 +40,8 @@ export async function tryKubectl(
 }
 
 /**
- * The same, but repeats the request during an outage. An attempt without an answer may have been applied, so Conflict,
- * AlreadyExists and NotFound can be the result of the caller's own change.
+ * Like `tryKubectl`, but retries during an outage. An attempt without a response may have been applied, so
+ * Conflict, AlreadyExists and NotFound can be the result of the caller's own change.
  */
 export function captureKubectl(
   server: Machine,
@@ -88,7 +91,7 @@ export function outputOf(what: string, { exitCode, stdout, stderr }: Captured, p
   throw new CommandError(`cannot ${what}: ${reason}`, { hint });
 }
 
-/** A machine that runs an API server and holds the administrator's access, if there is one. */
+/** Returns a ready server, which has the administrator's kubeconfig, if there is one. */
 export function pickServer(
   machines: readonly Machine[],
   observations: readonly Observation[],
@@ -99,7 +102,7 @@ export function pickServer(
   return machines.find(({ name }) => name === servers[0]?.machine);
 }
 
-/** The same, or an error that says how things stand. */
+/** Like `pickServer`, but throws an error that explains why there is none. */
 export async function findServer(machines: readonly Machine[], context: Context): Promise<Machine> {
   const observations = await observe(machines);
   const server = pickServer(machines, observations);
@@ -111,19 +114,19 @@ export async function findServer(machines: readonly Machine[], context: Context)
       hint: `run it on a server: ${names}`,
     });
   }
-  const silence = observations.length === 1 ? only?.silence : undefined;
+  const statusError = observations.length === 1 ? only?.statusError : undefined;
   const Failure = hasStartingServer(observations) ? ApiOutageError : CommandError;
-  throw new Failure(silence ?? "cannot run kubectl: no server is ready", {
+  throw new Failure(statusError ?? "cannot run kubectl: no server is ready", {
     hint: `${context.program} status`,
   });
 }
 
-/** The same, but waits for a server that is starting. */
+/** Like `findServer`, but waits for a server that is starting. */
 export function waitForServer(machines: readonly Machine[], context: Context): Promise<Machine> {
   return waitForApi(context, () => findServer(machines, context));
 }
 
-/** All ClusterNodes; undefined while the API does not answer. */
+/** Lists all ClusterNodes. Returns undefined while the API does not respond. */
 export async function listClusterNodes(server: Machine): Promise<readonly ClusterNodeObject[] | undefined> {
   const { exitCode, stdout } = await server.capture(kubectlCommand(["get", "clusternodes", "--output=json"]));
   if (exitCode !== 0) return undefined;

@@ -8,7 +8,7 @@ export interface NetworkFlags {
   readonly "lease-delay"?: string | undefined;
 }
 
-/** The LAN that the flags of `up` ask for; undefined for a link-local network. */
+/** Parses the LAN flags of `up`. Returns undefined for a link-local network. */
 export function parseLan(flags: NetworkFlags): LanSettings | undefined {
   const { network = "lan", "lan-subnet": subnet, "lease-delay": delay } = flags;
   if (network === "link-local") {

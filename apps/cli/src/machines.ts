@@ -21,7 +21,7 @@ import type {
 } from "@cluster-os/api";
 import type { LanSettings } from "@cluster-os/lab";
 
-/** What a machine's bootstrap answers. */
+/** The local API of a node's bootstrap. */
 export interface LocalApi {
   status(signal?: AbortSignal): Promise<NodeStatus>;
   cluster(signal?: AbortSignal): Promise<ClusterStatus>;
@@ -46,7 +46,10 @@ export interface LocalApi {
 }
 
 export interface RunOptions {
-  /** Variables for the command. Never secrets: anybody on the machine reads them. */
+  /**
+   * Environment variables for the command. Never put secrets here, because any user on the machine can read
+   * them.
+   */
   readonly env?: Readonly<Record<string, string>>;
   /** Standard input of a captured command. */
   readonly input?: string | Readable;
@@ -58,40 +61,40 @@ export interface Captured {
   readonly stderr: string;
 }
 
-/** A machine that commands talk to. */
+/** The target of a command: a lab machine or the local host. */
 export interface Machine {
   /** "m1" in a lab. */
   readonly name: string;
   isRunning(): Promise<boolean>;
-  /** Why it does nothing any more although it has power; undefined of one that is well, or off. */
+  /** Why the machine has halted although it has power. Undefined if it is healthy or off. */
   fault?(): Promise<string | undefined>;
-  /** Its local API; throws if the machine is off. */
+  /** Returns its local API. Throws if the machine is off. */
   api(): Promise<LocalApi>;
-  /** Runs a program on this process's terminal and gives its exit code. */
+  /** Runs a command on this process's terminal and returns its exit code. */
   run(argv: readonly string[], options?: RunOptions): Promise<number>;
-  /** Runs a program and gives what it wrote. */
+  /** Runs a command and captures its output. */
   capture(argv: readonly string[], options?: RunOptions): Promise<Captured>;
 }
 
 export interface LogChoice {
-  /** Only this unit's lines, as journalctl matches units; everything if left out. */
+  /** A journalctl unit pattern. Defaults to all units. */
   readonly unit?: string;
   readonly lines?: number;
   readonly follow: boolean;
 }
 
-/** A machine that this host can switch on and off. */
+/** A machine that this host can power on and off. */
 export interface LabMachine extends Machine {
   readonly number: number;
-  /** The node name it had when it last wrote a log: for machines that are off. */
+  /** The node name in its last log line, for machines that are off. */
   lastNodeName(): Promise<string | undefined>;
   /** Connects `socket` to a loopback port of the machine. Resolves when the connection has ended. */
   connect(port: number, socket: Duplex): Promise<void>;
   kill(): Promise<void>;
   start(): Promise<void>;
-  /** What of it is on this host, and how to get at it by hand: names and values. */
+  /** Its processes, files and access details on this host, as names and values. */
   places(): Promise<readonly { readonly name: string; readonly value: string }[]>;
-  /** Writes its journal to standard output; gives journalctl's exit code. */
+  /** Writes its journal to standard output, and returns journalctl's exit code. */
   logs(choice: LogChoice): Promise<number>;
 }
 
@@ -104,44 +107,44 @@ export interface LabUpOptions {
   readonly lan?: LanSettings;
   /** The feature packages to install: "all", "none", or names separated by commas. */
   readonly features?: string;
-  /** Hears what was done, when it is done. */
+  /** Called after each completed step. */
   readonly onStep: (what: string) => void;
 }
 
-/** What machines of a lab are: containers on this host's kernel, or emulated computers with kernels of their own. */
+/** The kind of lab machines: containers on this host's kernel, or virtual machines with their own. */
 export type LabDriver = "nspawn" | "qemu";
 
-/** The lab of this host, up or not. */
+/** This host's lab, which may be up or down. */
 export interface LabControl {
-  /** What `up` boots unless it is told. */
+  /** The driver that `up` uses without --driver. */
   readonly defaultDriver: LabDriver;
-  /** What the environment says of the time for which a lost server is waited for. */
+  /** The default for --failed-server-grace, from the environment. */
   readonly failedServerGrace?: string;
-  /** False in an installed package: on a node there is nothing to boot machines from. */
+  /** False in an installed package, which has no artifacts to boot machines from. */
   readonly isPossible: boolean;
-  /** None while it is down. */
+  /** Empty while the lab is down. */
   machines(): Promise<readonly LabMachine[]>;
-  /** Builds what machines are made of where it is missing, and boots them. */
+  /** Builds any missing artifacts and boots the machines. */
   up(options: LabUpOptions): Promise<readonly LabMachine[]>;
-  /** Splits the network into groups of machines; those in no group are together in one more. */
+  /** Splits the network into groups of machines. Unlisted machines form one more group. */
   partition(groups: readonly (readonly number[])[]): Promise<void>;
   heal(): Promise<void>;
   /** Runs a program on the lab's laptop, on this terminal, and returns its exit code. */
   runOnLaptop(argv: readonly string[]): Promise<number>;
   /** The URL at which the lab's router serves a conda channel, if it does. */
   mirrorOf?(channel: string): Promise<string | undefined>;
-  /** Says whether there was anything to end. */
+  /** Returns whether there was anything to stop. */
   down(): Promise<boolean>;
 }
 
-/** What a machine was found to be: off, silent, or with a status. */
+/** A machine's observed state: off, unresponsive, or with a status. */
 export interface Observation {
   readonly machine: string;
   readonly isRunning: boolean;
-  /** Why it does nothing any more although it has power. */
+  /** Why the machine has halted although it has power. */
   readonly fault?: string;
-  /** Absent while its bootstrap does not answer. */
+  /** Undefined while its bootstrap does not respond. */
   readonly status: NodeStatus | undefined;
-  /** Why there is no status, of a machine that runs. */
-  readonly silence: string | undefined;
+  /** Why a running machine's status could not be read. */
+  readonly statusError: string | undefined;
 }

@@ -1,4 +1,4 @@
-/** `cluster-os`: chooses what commands touch, runs the one that was asked for, and leaves with its exit code. */
+/** The entry point of `cluster-os`. It wires up the dependencies, runs the command and sets the exit code. */
 import { readPackageVersion, systemClock, systemRng } from "@cluster-os/std/drivers";
 import manifest from "../package.json" with { type: "json" };
 import type { Output } from "./command.ts";

@@ -2,7 +2,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "./command.ts";
 import type { LabMachine } from "./machines.ts";
 
-/** Each process says where it runs, and all of them add up their ranks: 0 + 1 + 2 of three. */
+/** Each process reports its host, and all of them sum their ranks: 0 + 1 + 2 for three processes. */
 const MPI_PROGRAM = `from mpi4py import MPI
 world = MPI.COMM_WORLD
 hosts = world.gather(MPI.Get_processor_name())
@@ -10,21 +10,24 @@ total = world.allreduce(world.rank)
 if world.rank == 0: print(*(f"rank {rank} on {host}" for rank, host in enumerate(hosts)), f"sum {total}", sep="\\n")`;
 
 const SLURM_TIMEOUT_MS = 180_000;
-/** Of the job, in minutes. */
+/** The job's time limit. */
 const LIMIT_MINUTES = 5;
-/** Where every machine has it, whoever asks. */
-const FOLDER = "/tmp";
+/** A working directory that exists on every node, for every user. */
+const WORKING_DIRECTORY = "/tmp";
 
-/** Waits until SLURM has all machines, and runs an MPI program with one process on each of them, on this terminal. */
+/**
+ * Waits until all nodes are idle in SLURM, and runs an MPI program with one process per node on this
+ * terminal.
+ */
 export async function runMpiJob(
   machines: readonly LabMachine[],
-  patience: number,
+  timeoutScale: number,
   context: Context,
 ): Promise<void> {
   const [machine] = machines;
   if (machine === undefined) return;
   const count = machines.length;
-  const timeoutMs = SLURM_TIMEOUT_MS * patience;
+  const timeoutMs = SLURM_TIMEOUT_MS * timeoutScale;
   await waitFor(async () => (await idleNodes(machine)) === count, {
     what: "SLURM's nodes",
     timeoutMs,
@@ -40,7 +43,7 @@ export async function runMpiJob(
     "--mpi=pmix",
     `--nodes=${count}`,
     `--ntasks=${count}`,
-    `--chdir=${FOLDER}`,
+    `--chdir=${WORKING_DIRECTORY}`,
     `--time=${LIMIT_MINUTES}`,
   ];
   context.stdout.write(`\n$ ${srun.join(" ")} python3 -c '${MPI_PROGRAM}'\n`);
@@ -53,7 +56,7 @@ export async function runMpiJob(
   }
 }
 
-/** How many nodes take jobs and have none; none while SLURM does not answer. */
+/** Counts the idle nodes. Returns 0 while SLURM does not respond. */
 async function idleNodes(machine: LabMachine): Promise<number> {
   const { exitCode, stdout } = await machine.capture([
     ...["sinfo", "--noheader", "--Node", "--states=idle", "--format=%N"],

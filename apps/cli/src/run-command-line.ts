@@ -30,7 +30,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["--version", "version"],
 ]);
 
-/** kubectl answers --help itself, and after "--" the words are another program's. */
+/** kubectl handles --help itself, and the arguments after "--" belong to another program. */
 function asksForHelp({ name }: Command, args: readonly string[]): boolean {
   if (name === "kubectl") return false;
   const [own = []] = [args.includes("--") ? args.slice(0, args.indexOf("--")) : args];
@@ -39,7 +39,7 @@ function asksForHelp({ name }: Command, args: readonly string[]): boolean {
 
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // Errors with a name of their own say what to do; of others the place is what helps.
+  // Errors with their own name explain what to do. For any other error, the stack is what helps.
   return error.name === "Error" || error.name === "TypeError"
     ? (error.stack ?? error.message)
     : error.message;

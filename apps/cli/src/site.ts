@@ -1,21 +1,21 @@
 import { ApiOutageError, hasStartingServer } from "./api-outage.ts";
 import { CommandError, type Context } from "./command.ts";
 import { waitForApi } from "./wait-for-api.ts";
-import { isMember } from "./witness.ts";
+import { isMember } from "./best-informed.ts";
 import type { LocalApi, Machine, LabMachine, Observation } from "./machines.ts";
 
-/** What commands are about: the machines of the lab if there is one, else the machine they run on. */
+/** The target of the commands: the lab's machines if there is a lab, and otherwise the local host. */
 export type Site =
   | { readonly kind: "lab"; readonly machines: readonly LabMachine[] }
   | { readonly kind: "node"; readonly machines: readonly [Machine] };
 
-/** Looks for a lab first: on a host that runs one, nobody means the host itself. */
+/** A running lab takes precedence, because a lab host is never the intended target itself. */
 export async function findSite({ lab, thisMachine }: Context): Promise<Site> {
   const machines = await lab.machines();
   return machines.length > 0 ? { kind: "lab", machines } : { kind: "node", machines: [thisMachine] };
 }
 
-/** The machine that a command is about: on a node, without a word, that node. */
+/** Resolves a command's machine argument. On a node, it defaults to that node. */
 export async function findMachine(word: string | undefined, context: Context): Promise<Machine> {
   const site = await findSite(context);
   if (word === undefined && site.kind === "node") return context.thisMachine;
@@ -25,7 +25,7 @@ export async function findMachine(word: string | undefined, context: Context): P
   });
 }
 
-/** For commands that handle machines of a lab: throws on a node, where there are none. */
+/** Throws on an installed node, where lab commands cannot work. */
 export function requireLab({ lab, program }: Context): void {
   if (lab.isPossible) return;
   throw new CommandError(
@@ -36,7 +36,7 @@ export function requireLab({ lab, program }: Context): void {
   );
 }
 
-/** The machine of the lab that "m2", "2" or a node's name means. */
+/** Resolves "m2", "2" or a node name to a lab machine. */
 export async function findLabMachine(word: string, context: Context): Promise<LabMachine> {
   requireLab(context);
   const machines = await context.lab.machines();
@@ -56,8 +56,8 @@ export async function findLabMachine(word: string, context: Context): Promise<La
 }
 
 /**
- * A control-plane server's local API: on a node, that node's own, whatever it is (it says where to go); in a lab, of a
- * server that answers, and not of `except` if another one does.
+ * Returns a server's local API. On a node, that is always the node's own, which names the servers if it is
+ * not one. In a lab, it belongs to a ready server, preferably not `except`.
  */
 export async function findServer(context: Context, except?: string): Promise<LocalApi> {
   const site = await findSite(context);
@@ -79,12 +79,14 @@ export async function findServer(context: Context, except?: string): Promise<Loc
   });
 }
 
-/** The same, but waits for a server that is starting. */
+/** Like `findServer`, but waits for a server that is starting. */
 export function waitForServer(context: Context, except?: string): Promise<LocalApi> {
   return waitForApi(context, () => findServer(context, except));
 }
 
-/** The node's name that a word means: in a lab people say "m3". A public key stays one. */
+/**
+ * Resolves an argument to a node name. In a lab, "m3" is accepted too. A public key is returned unchanged.
+ */
 export async function findNode(word: string, context: Context): Promise<string> {
   if (/^(n-[a-z2-7]{10}|ed25519:[0-9a-f]{64})$/.test(word)) return word;
   const site = await findSite(context);
@@ -98,7 +100,7 @@ export async function findNode(word: string, context: Context): Promise<string> 
   });
 }
 
-/** Asks all machines at once. */
+/** Queries all machines concurrently. */
 export function observe(machines: readonly Machine[]): Promise<readonly Observation[]> {
   return Promise.all(machines.map(observeOne));
 }
@@ -107,12 +109,16 @@ async function observeOne(machine: Machine): Promise<Observation> {
   const seen = { machine: machine.name, isRunning: await machine.isRunning() };
   if (!seen.isRunning) {
     const fault = await machine.fault?.();
-    return { ...seen, ...(fault === undefined ? {} : { fault }), status: undefined, silence: undefined };
+    return { ...seen, ...(fault === undefined ? {} : { fault }), status: undefined, statusError: undefined };
   }
   try {
-    return { ...seen, status: await (await machine.api()).status(), silence: undefined };
+    return { ...seen, status: await (await machine.api()).status(), statusError: undefined };
   } catch (error) {
-    return { ...seen, status: undefined, silence: error instanceof Error ? error.message : String(error) };
+    return {
+      ...seen,
+      status: undefined,
+      statusError: error instanceof Error ? error.message : String(error),
+    };
   }
 }
 

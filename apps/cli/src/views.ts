@@ -3,36 +3,36 @@ import { quantity } from "@cluster-os/std";
 import { renderTable } from "./output/table.ts";
 import type { Observation } from "./machines.ts";
 
-/** A machine, what it is, and the node name it had if it does not answer. */
-export interface Seen extends Observation {
+/** An observation with the machine's last known node name, for when it does not respond. */
+export interface NamedObservation extends Observation {
   readonly lastName: string | undefined;
 }
 
 export interface StatusOptions {
   /** Unix milliseconds. */
   readonly nowMs: number;
-  /** How the reader calls this program. */
+  /** How the user invokes this program. */
   readonly program: string;
 }
 
-/** `cluster-os status` for people. */
+/** Renders `cluster-os status` as text. */
 export function renderStatus(
-  seen: readonly Seen[],
+  seen: readonly NamedObservation[],
   cluster: ClusterStatus | undefined,
   { nowMs, program }: StatusOptions,
 ): string {
-  const witness = seen.find(({ status }) => status?.mesh !== undefined)?.status;
+  const observer = seen.find(({ status }) => status?.mesh !== undefined)?.status;
   const sections = [
     renderHead(seen, cluster),
     renderMachines(seen, cluster),
     renderAutopilot(cluster?.controlPlane.autopilot),
-    witness?.mesh === undefined ? "" : renderMesh(witness.name, witness.mesh, nowMs),
+    observer?.mesh === undefined ? "" : renderMesh(observer.name, observer.mesh, nowMs),
     renderFindings(seen, cluster, program),
   ];
   return sections.filter((section) => section !== "").join("\n");
 }
 
-/** `cluster-os members` for people. */
+/** Renders `cluster-os members` as text. */
 export function renderMembers(members: MemberList): string {
   return renderTable(
     ["NAME", "ROLES", "CPU", "RAM", "GPU", "STATUS", "NODE ID"],
@@ -54,8 +54,8 @@ const IMPLEMENTATIONS: Readonly<Record<MeshStatus["implementation"], string>> = 
 };
 
 /** The mesh's peers as a node sees them, with the age of their handshakes. */
-export function renderMesh(witness: string, mesh: MeshStatus, nowMs: number): string {
-  const title = `Mesh as seen from ${witness} (${IMPLEMENTATIONS[mesh.implementation]}):\n`;
+export function renderMesh(observer: string, mesh: MeshStatus, nowMs: number): string {
+  const title = `Mesh as seen from ${observer} (${IMPLEMENTATIONS[mesh.implementation]}):\n`;
   const table = renderTable(
     ["PEER", "ADDRESS", "ENDPOINT", "HANDSHAKE", "RECEIVED", "SENT"],
     mesh.peers.map(({ name, address, endpoint, lastHandshakeMs, rxBytes, txBytes }) => [
@@ -70,7 +70,7 @@ export function renderMesh(witness: string, mesh: MeshStatus, nowMs: number): st
   return title + table;
 }
 
-function renderHead(seen: readonly Seen[], cluster: ClusterStatus | undefined): string {
+function renderHead(seen: readonly NamedObservation[], cluster: ClusterStatus | undefined): string {
   if (cluster?.clusterId === undefined) return "No cluster yet.\n";
   const { voters, leader } = cluster.controlPlane;
   const healthy = voters.filter((voter) => voter.healthy).length;
@@ -81,7 +81,7 @@ function renderHead(seen: readonly Seen[], cluster: ClusterStatus | undefined): 
   return `Cluster ${cluster.clusterId}: ${nodes}, ${healthy} of ${voters.length} voters healthy${led}\n`;
 }
 
-/** What becomes of the control plane next, and why nothing does. */
+/** Renders autopilot's next action, or why it takes none. */
 export function renderAutopilot(autopilot: AutopilotStatus | undefined): string {
   if (autopilot === undefined) return "";
   const { epoch, action, reason, waitMs, wanted } = autopilot;
@@ -90,10 +90,14 @@ export function renderAutopilot(autopilot: AutopilotStatus | undefined): string 
   return `Autopilot (roles epoch ${epoch}, target of ${quantity(wanted, "voter")}): ${act}${reason}${wait}\n`;
 }
 
-/** Machines with their nodes, then nodes that no machine here is. */
-function renderMachines(seen: readonly Seen[], cluster: ClusterStatus | undefined): string {
+/** Lists the machines with their nodes, followed by the nodes that match no machine. */
+function renderMachines(seen: readonly NamedObservation[], cluster: ClusterStatus | undefined): string {
   const nodes = cluster?.nodes ?? [];
-  const rowOf = (machine: string, name: string | undefined, one: Seen | undefined): readonly string[] => {
+  const rowOf = (
+    machine: string,
+    name: string | undefined,
+    one: NamedObservation | undefined,
+  ): readonly string[] => {
     const node = nodes.find((other) => other.name === name);
     return [
       machine,
@@ -114,36 +118,40 @@ function renderMachines(seen: readonly Seen[], cluster: ClusterStatus | undefine
   return renderTable(["MACHINE", "NODE", "INDEX", "ROLES", "ADDRESS", "STATUS", "KUBERNETES", "STAGE"], rows);
 }
 
-/** What is not as it should be, a sentence each. */
-function renderFindings(seen: readonly Seen[], cluster: ClusterStatus | undefined, program: string): string {
+/** Lists the problems, one sentence each. */
+function renderFindings(
+  seen: readonly NamedObservation[],
+  cluster: ClusterStatus | undefined,
+  program: string,
+): string {
   const left = new Set(cluster?.nodes.flatMap(({ name, status }) => (status === "left" ? [name] : [])));
-  const isOut = ({ lastName }: Seen): boolean => lastName !== undefined && left.has(lastName);
+  const isOut = ({ lastName }: NamedObservation): boolean => lastName !== undefined && left.has(lastName);
   const findings = [
     ...seen.flatMap((one) =>
-      isOut(one) ? describeDeparture(one, program) : describeMachineTrouble(one, program),
+      isOut(one) ? describeDeparture(one, program) : describeMachineProblems(one, program),
     ),
-    ...(cluster === undefined ? [] : describeLostNodes(seen, cluster)),
+    ...(cluster === undefined ? [] : describeFailedNodes(seen, cluster)),
     ...(cluster === undefined ? [] : describeQuorum(cluster)),
   ];
   return findings.length === 0 ? "" : `Problems:\n${findings.map((finding) => `  ${finding}\n`).join("")}`;
 }
 
-function describeMachineTrouble(
-  { machine, isRunning, status, silence, lastName }: Seen,
+function describeMachineProblems(
+  { machine, isRunning, status, statusError, lastName }: NamedObservation,
   program: string,
 ): readonly string[] {
   const called = lastName === undefined ? machine : `${machine} (${lastName})`;
   if (!isRunning) return [`${called} is off; start it: ${program} start ${machine}`];
-  if (status === undefined) return [`${called} is not responding: ${silence ?? "no reason given"}`];
+  if (status === undefined) return [`${called} is not responding: ${statusError ?? "no reason given"}`];
   return status.problems.map(({ message }) => `${machine} (${status.name}): ${message}`);
 }
 
-/** Of a machine that is out because somebody wanted it so. */
-function describeDeparture({ machine, lastName }: Seen, program: string): readonly string[] {
+/** Describes a node that has left on purpose. */
+function describeDeparture({ machine, lastName }: NamedObservation, program: string): readonly string[] {
   return [`${machine} (${lastName}) has left the cluster; bring it back: ${program} join ${machine}`];
 }
 
-function describeLostNodes(seen: readonly Seen[], { nodes }: ClusterStatus): readonly string[] {
+function describeFailedNodes(seen: readonly NamedObservation[], { nodes }: ClusterStatus): readonly string[] {
   const off = new Set(seen.filter(({ isRunning }) => !isRunning).map(({ lastName }) => lastName));
   return nodes
     .filter(({ status }) => status !== "healthy" && status !== "left")
@@ -167,7 +175,7 @@ function describeQuorum({ controlPlane: { voters } }: ClusterStatus): readonly s
   return [`${healthy} of ${voters.length} voters are healthy: etcd has quorum; ${more}`];
 }
 
-/** A duration for people: its largest unit. */
+/** Formats a duration in a single unit. */
 function age(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} s`;
@@ -175,7 +183,7 @@ function age(ms: number): string {
   return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
 }
 
-/** An amount of bytes for people. */
+/** Formats a byte count with a binary unit. */
 function size(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   if (bytes < 2 ** 20) return `${Math.round(bytes / 1024)} KiB`;

@@ -6,7 +6,7 @@ const WAIT_SECONDS = 90;
 /** Each attempt starts kubectl, on machines that may be overloaded already. */
 const POLL_FACTOR = 4;
 
-/** A command makes many requests, and says only once that it waits. */
+/** A command makes many requests, but prints the waiting notice only once. */
 const notified = new WeakSet<Output>();
 
 /** Repeats `attempt` while it throws {@link ApiOutageError}, for a limited time. It must be safe to apply twice. */

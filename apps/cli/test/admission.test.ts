@@ -39,7 +39,7 @@ function server(): FakeMachine {
 const onLab = (line: string, machine: FakeMachine) => type(line, { lab: new FakeLab(machine) });
 
 describe("cluster-os pending and approve", () => {
-  it("show who waits, and let one in", async () => {
+  it("list the waiting nodes and approve one", async () => {
     const machine = server();
     expect((await onLab("pending", machine)).stdout).to.equal("no nodes are waiting for approval\n");
     machine.waiting = [WAITING];
@@ -52,7 +52,7 @@ describe("cluster-os pending and approve", () => {
 });
 
 describe("cluster-os join-key", () => {
-  it("shows the cluster's keys and replaces them", async () => {
+  it("shows and rotates the cluster's keys", async () => {
     for (const word of ["show", "rotate"]) {
       const { stdout } = await onLab(`join-key ${word}`, server());
       expect(stdout)
@@ -64,7 +64,7 @@ describe("cluster-os join-key", () => {
 });
 
 describe("cluster-os audit", () => {
-  it("shows the log, and says that it is whole", async () => {
+  it("shows the log and reports that it is intact", async () => {
     expect((await onLab("audit", server())).stdout).to.match(
       /1 +1970-01-01.* +founded by n-.* +the founders/,
     );
@@ -75,7 +75,7 @@ describe("cluster-os audit", () => {
     ]);
   });
 
-  it("names the first entry that is broken, with exit code 1", async () => {
+  it("names the first broken entry and exits with 1", async () => {
     const machine = server();
     machine.log = { ...machine.log, entries: [toBase64(entry), null, toBase64(entry)] };
     const { stderr, exitCode } = await onLab("audit verify", machine);
@@ -83,9 +83,9 @@ describe("cluster-os audit", () => {
     expect(exitCode).to.equal(1);
   });
 
-  it("takes no other cluster's log for this one's", async () => {
+  it("rejects another cluster's log", async () => {
     const machine = server();
-    machine.answer = {
+    machine.response = {
       ...nodeStatus(1),
       role: "server",
       clusterId: "0".repeat(32),

@@ -18,8 +18,8 @@ const ok = (output: object | string = ""): Captured => ({
 });
 const failed = (stderr: string): Captured => ({ exitCode: 1, stdout: "", stderr });
 
-/** A lab with one server, whose kubectl is `answer`. */
-function labWith(answer: (request: string, input: string) => Captured): {
+/** A lab with one server, whose kubectl is handled by `respond`. */
+function labWith(respond: (request: string, input: string) => Captured): {
   lab: FakeLab;
   machine: FakeMachine;
 } {
@@ -27,7 +27,7 @@ function labWith(answer: (request: string, input: string) => Captured): {
   machine.capture = (argv, { input }: RunOptions = {}) => {
     const request = argv.slice(2).join(" ");
     machine.ran.push(request);
-    return Promise.resolve(answer(request, typeof input === "string" ? input : ""));
+    return Promise.resolve(respond(request, typeof input === "string" ? input : ""));
   };
   return { lab: new FakeLab(machine), machine };
 }
@@ -59,10 +59,10 @@ describe("isOutage", () => {
 
 describe("commands during an outage of the API", () => {
   for (const line of [`uncordon ${NAMES[1]}`, "pause", "resume"])
-    it(`\`${line}\` waits, says so once, and prints only kubectl's result`, async () => {
-      const answers = [failed(CUT_OFF), failed(REFUSED)];
-      const { lab, machine } = labWith(() => answers.shift() ?? ok("changed\n"));
-      machine.answersInTurn.push(nodeStatus(1, STARTING), nodeStatus(1, STARTING), nodeStatus(1));
+    it(`\`${line}\` waits, prints one notice, and outputs only kubectl's result`, async () => {
+      const responses = [failed(CUT_OFF), failed(REFUSED)];
+      const { lab, machine } = labWith(() => responses.shift() ?? ok("changed\n"));
+      machine.queuedResponses.push(nodeStatus(1, STARTING), nodeStatus(1, STARTING), nodeStatus(1));
       const { exitCode, stdout, stderr } = await type(line, { lab });
       expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: "changed\n" });
       expect(stderr.replace(/^Autopilot .*\n/m, "")).to.equal(NOTICE);
@@ -70,13 +70,13 @@ describe("commands during an outage of the API", () => {
 
   it("gives up after 90 s, with the last reason", async () => {
     const { lab, machine } = labWith(() => failed(REFUSED));
-    const { exitCode, stdout, stderr } = await type("user add ada", { lab, secondsPerLook: 30 });
+    const { exitCode, stdout, stderr } = await type("user add ada", { lab, secondsPerClockRead: 30 });
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 1, stdout: "" });
     expect(stderr).to.include(`unavailable for 90 s: ${REFUSED}`).and.include("try: cluster-os doctor");
     expect(machine.ran).to.have.length(4);
   });
 
-  it("fails at once on a worker, in a stopped lab, and where the API refuses the request", async () => {
+  it("fails at once on a worker, in a stopped lab, and if the API rejects the request", async () => {
     const thisMachine = new FakeMachine(2, nodeStatus(2, { ...STARTING, role: "worker" }));
     const stopped = new FakeLab(Object.assign(new FakeMachine(1), { on: false }));
     const { lab } = labWith(() => failed("Error from server (Forbidden): no"));
@@ -90,11 +90,11 @@ describe("commands during an outage of the API", () => {
   for (const line of ["status", "doctor", "kubectl get nodes"])
     it(`\`${line}\` does not wait`, async () => {
       const { lab, machine } = labWith(() => failed(REFUSED));
-      machine.answer = nodeStatus(1, STARTING);
+      machine.response = nodeStatus(1, STARTING);
       expect((await type(line, { lab })).stderr).not.to.include(NOTICE);
     });
 
-  /** The first create gets no answer. `store` returns the object that exists afterwards. */
+  /** The first create gets no response. `store` returns the object that exists afterwards. */
   function interruptedCreate(store: (sent: object) => object): { lab: FakeLab } {
     let stored: object | undefined;
     return labWith((request, input) => {
@@ -141,10 +141,10 @@ describe("commands during an outage of the API", () => {
 
   it("`dissolve` does not repeat its request in the cluster that the node has joined", async () => {
     const { lab, machine } = labWith(() => {
-      machine.answer = nodeStatus(1, { clusterId: "f".repeat(32) });
+      machine.response = nodeStatus(1, { clusterId: "f".repeat(32) });
       return failed(CUT_OFF);
     });
-    machine.answer = nodeStatus(1, { problems: [{ kind: "other-cluster", message: "discovered" }] });
+    machine.response = nodeStatus(1, { problems: [{ kind: "other-cluster", message: "discovered" }] });
     expect((await type("dissolve m1 --yes", { lab })).exitCode).to.equal(0);
     expect(machine.ran).to.have.length(1);
   });
@@ -159,7 +159,7 @@ describe("commands during an outage of the API", () => {
         return request.startsWith("get node") ? probe : ok();
       });
       const voters = [{ index: 1, name: NAMES[0], healthy: true }];
-      machine.answer = nodeStatus(1, { controlPlane: { voters, learners: [] } });
+      machine.response = nodeStatus(1, { controlPlane: { voters, learners: [] } });
       const evictions = [1];
       machine.run = () => Promise.resolve(evictions.shift() ?? 0);
       expect((await type(`drain ${NAMES[1]}`, { lab })).exitCode).to.equal(exitCode);

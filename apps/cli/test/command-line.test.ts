@@ -2,43 +2,43 @@ import { expect } from "chai";
 import { COMMANDS } from "../src/commands.ts";
 import { expectGolden, FakeLab, FakeMachine, MEMBERS, nodeStatus, type } from "./support.ts";
 
-describe("command lines that are not understood", () => {
+describe("invalid command lines", () => {
   const cases = [
-    { line: "statu", says: 'unknown command "statu"; did you mean "status"?' },
-    { line: "frobnicate", says: 'unknown command "frobnicate"; see: cluster-os help' },
-    { line: "help frob", says: 'unknown command "frob"; see: cluster-os help' },
-    { line: "up --nodes 0", says: '--nodes must be a whole number from 1 to 50, not "0"' },
-    { line: "up --nodes three", says: '--nodes must be a whole number from 1 to 50, not "three"' },
-    { line: "up --nodes 51", says: "not" },
-    { line: "up --nodes", says: "argument missing" },
-    { line: "up 3", says: '"3" is an unexpected argument' },
-    { line: "up --nods 3", says: "unknown option '--nods'" },
-    { line: "up --timeout 1.5", says: "--timeout must be a whole number" },
-    { line: "down now", says: '"now" is an unexpected argument' },
-    { line: "status -o yaml", says: '--output must be text or json, not "yaml"' },
-    { line: "members -o", says: "argument missing" },
-    { line: "shell", says: "N is missing" },
-    { line: "shell m1 date", says: '"date" is an unexpected argument' },
-    { line: "shell m1 --", says: "the command after -- is missing" },
-    { line: "logs", says: "N is missing" },
-    { line: "logs m1 -n many", says: '--lines must be a whole number from 1 to 1000000, not "many"' },
-    { line: "kill", says: "N is missing" },
-    { line: "start m1 m2", says: '"m2" is an unexpected argument' },
-    { line: "lab status", says: 'unknown lab command "status"; expected one of up, down' },
-    { line: "constructor", says: 'unknown command "constructor"' },
-    { line: "completion tcsh", says: 'unknown shell "tcsh": expected bash, zsh or fish' },
-    { line: "uncordon", says: "NODE is missing" },
-    { line: "revoke", says: "NODE is missing" },
+    { line: "statu", message: 'unknown command "statu"; did you mean "status"?' },
+    { line: "frobnicate", message: 'unknown command "frobnicate"; see: cluster-os help' },
+    { line: "help frob", message: 'unknown command "frob"; see: cluster-os help' },
+    { line: "up --nodes 0", message: '--nodes must be a whole number from 1 to 50, not "0"' },
+    { line: "up --nodes three", message: '--nodes must be a whole number from 1 to 50, not "three"' },
+    { line: "up --nodes 51", message: "not" },
+    { line: "up --nodes", message: "argument missing" },
+    { line: "up 3", message: '"3" is an unexpected argument' },
+    { line: "up --nods 3", message: "unknown option '--nods'" },
+    { line: "up --timeout 1.5", message: "--timeout must be a whole number" },
+    { line: "down now", message: '"now" is an unexpected argument' },
+    { line: "status -o yaml", message: '--output must be text or json, not "yaml"' },
+    { line: "members -o", message: "argument missing" },
+    { line: "shell", message: "N is missing" },
+    { line: "shell m1 date", message: '"date" is an unexpected argument' },
+    { line: "shell m1 --", message: "the command after -- is missing" },
+    { line: "logs", message: "N is missing" },
+    { line: "logs m1 -n many", message: '--lines must be a whole number from 1 to 1000000, not "many"' },
+    { line: "kill", message: "N is missing" },
+    { line: "start m1 m2", message: '"m2" is an unexpected argument' },
+    { line: "lab status", message: 'unknown lab command "status"; expected one of up, down' },
+    { line: "constructor", message: 'unknown command "constructor"' },
+    { line: "completion tcsh", message: 'unknown shell "tcsh": expected bash, zsh or fish' },
+    { line: "uncordon", message: "NODE is missing" },
+    { line: "revoke", message: "NODE is missing" },
   ];
-  for (const { line, says } of cases) {
+  for (const { line, message } of cases) {
     it(line, async () => {
       const { exitCode, stdout, stderr } = await type(line, { lab: new FakeLab(new FakeMachine(1)) });
-      expect(stderr).to.include(says);
+      expect(stderr).to.include(message);
       expect({ exitCode, stdout }).to.deep.equal({ exitCode: 2, stdout: "" });
     });
   }
 
-  it("name the command's own usage", async () => {
+  it("print the command's usage", async () => {
     expect((await type("shell")).stderr).to.equal(
       "cluster-os: N is missing\nusage: cluster-os lab shell N|laptop [-- COMMAND...]\n",
     );
@@ -47,15 +47,15 @@ describe("command lines that are not understood", () => {
 
 describe("help", () => {
   it("lists every command", async () => expectGolden("help.txt", (await type("help")).stdout));
-  it("is what nothing at all and --help give", async () => {
+  it("is also printed without arguments and for --help", async () => {
     const { stdout } = await type("help");
     for (const line of ["", "--help", "-h"]) expect((await type(line)).stdout).to.equal(stdout);
   });
-  it("tells of each command", async () => {
+  it("describes each command", async () => {
     const pages = await Promise.all(COMMANDS.map(async ({ name }) => (await type(`help ${name}`)).stdout));
     expectGolden("help-of-commands.txt", pages.join("\n-----\n"));
   });
-  it("comes for --help after a command, but not for what follows --", async () => {
+  it("is printed for --help after a command, but not after --", async () => {
     expect((await type("up --help")).stdout).to.match(/^usage: cluster-os lab up/);
     const machine = new FakeMachine(1);
     await type("shell m1 -- ls --help", { lab: new FakeLab(machine) });
@@ -67,7 +67,7 @@ describe("help", () => {
   });
 });
 
-describe("one machine of the lab", () => {
+describe("commands for one lab machine", () => {
   for (const word of ["m2", "2", "n-bbbbbbbbbb"]) {
     it(`${word} is machine 2, running or not`, async () => {
       const machine = new FakeMachine(2);
@@ -80,7 +80,7 @@ describe("one machine of the lab", () => {
     });
   }
 
-  it("that there is not", async () => {
+  it("report an unknown machine", async () => {
     expect(await type("kill 9", { lab: new FakeLab(new FakeMachine(1), new FakeMachine(2)) })).to.deep.equal({
       exitCode: 1,
       stdout: "",
@@ -99,7 +99,7 @@ describe("one machine of the lab", () => {
     expect(machine.ran).to.deep.equal(["sh -c x", "/bin/bash --login"]);
   });
 
-  it("logs are Cluster-OS's, of a unit, or of everything", async () => {
+  it("logs shows Cluster-OS's units, one unit, or the whole journal", async () => {
     const machine = new FakeMachine(1);
     const lab = new FakeLab(machine);
     for (const line of ["logs 1", "logs 1 -f", "logs 1 --unit kubelet -n 5", "logs 1 --all"])
@@ -143,7 +143,7 @@ describe("aliases", () => {
 });
 
 describe("kubectl", () => {
-  it("runs on a machine that serves, with the words as they are", async () => {
+  it("runs on a ready server, with its arguments unchanged", async () => {
     const [off, worker, server] = [
       new FakeMachine(1),
       new FakeMachine(2, nodeStatus(2, { role: "worker" })),
@@ -161,24 +161,29 @@ describe("kubectl", () => {
 
   const cases = [
     {
-      name: "nobody serves yet",
+      name: "fails if no server is ready",
       lab: [nodeStatus(1, { kubernetes: { state: "joining", epoch: 0 } }), nodeStatus(2)],
       off: [2],
-      says: "cannot run kubectl: no server is ready",
+      message: "cannot run kubectl: no server is ready",
     },
-    { name: "no lab and no node", lab: [], off: [], says: "bootstrap is not running on this machine" },
+    {
+      name: "fails without a lab or a node",
+      lab: [],
+      off: [],
+      message: "bootstrap is not running on this machine",
+    },
   ];
-  for (const { name, lab, off, says } of cases) {
+  for (const { name, lab, off, message } of cases) {
     it(name, async () => {
       const machines = lab.map((status, index) => new FakeMachine(index + 1, status));
       machines.filter(({ number }) => off.includes(number)).forEach((machine) => (machine.on = false));
       const { exitCode, stderr } = await type("kubectl get nodes", { lab: new FakeLab(...machines) });
-      expect(stderr).to.include(says).and.include("try: cluster-os status");
+      expect(stderr).to.include(message).and.include("try: cluster-os status");
       expect(exitCode).to.equal(1);
     });
   }
 
-  it("on a node that is a worker says where to go", async () => {
+  it("names the servers when run on a worker", async () => {
     const thisMachine = new FakeMachine(2, nodeStatus(2, { role: "worker" }));
     const { stderr } = await type("kubectl get nodes", { thisMachine });
     expect(stderr).to.include("this node is a worker").and.include("on a server: n-aaaaaaaaaa");
@@ -186,14 +191,14 @@ describe("kubectl", () => {
 });
 
 describe("members", () => {
-  it("for people", async () =>
+  it("prints a table", async () =>
     expectGolden("members.txt", (await type("members", { lab: new FakeLab(new FakeMachine(1)) })).stdout));
-  it("for programs", async () => {
+  it("prints JSON", async () => {
     const { stdout } = await type("members -o json", { thisMachine: new FakeMachine(1) });
     expectGolden("members.json", stdout);
     expect(JSON.parse(stdout)).to.deep.equal(MEMBERS);
   });
-  it("that nobody can list", async () => {
+  it("fails if no node responds", async () => {
     const { exitCode, stderr } = await type("members");
     expect({ exitCode, stderr }).to.deep.equal({
       exitCode: 1,
@@ -216,7 +221,7 @@ describe("partition and heal", () => {
     expect(split.groups).to.equal(undefined);
   });
 
-  it("refuses a machine in two groups, and one that is not there", async () => {
+  it("rejects a machine in two groups, and an unknown machine", async () => {
     expect((await type("partition 1,2|2", { lab: lab() })).stderr).to.include("m2 is in two groups");
     expect((await type("partition 1|9", { lab: lab() })).stderr).to.include('there is no machine "9"');
   });

@@ -4,7 +4,7 @@ import { FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
 
 const [FIRST, SECOND] = NAMES;
 
-/** A server that says what autopilot does. */
+/** A server that reports autopilot's plan. */
 function server(number: number, autopilot: Partial<AutopilotStatus> = {}, voters: readonly string[] = NAMES) {
   const plan = { epoch: 1, servers: [...voters], wanted: 3, action: "nothing", reason: "all is well" };
   return new FakeMachine(number, {
@@ -18,7 +18,7 @@ function server(number: number, autopilot: Partial<AutopilotStatus> = {}, voters
 }
 
 const PATCH = `kubectl --kubeconfig=/etc/kubernetes/admin.conf patch clusternode ${SECOND} --type=merge --patch=`;
-const wish = (retiring: string | null, unschedulable: true | null) =>
+const patchCommand = (retiring: string | null, unschedulable: true | null) =>
   PATCH +
   JSON.stringify({
     metadata: { labels: { "cluster-os.dev/retiring": retiring } },
@@ -28,7 +28,7 @@ const wish = (retiring: string | null, unschedulable: true | null) =>
 const EVICT = `kubectl --kubeconfig=/etc/kubernetes/admin.conf drain ${SECOND} --ignore-daemonsets --delete-emptydir-data --timeout=300s`;
 
 describe("cluster-os leave", () => {
-  it("asks the machine, and says that it has left", async () => {
+  it("sends the request and reports that the node has left", async () => {
     const machines = [server(1), server(2)] as const;
     const { exitCode, stdout } = await type("leave m2", { lab: new FakeLab(...machines) });
     expect(exitCode).to.equal(0);
@@ -36,7 +36,7 @@ describe("cluster-os leave", () => {
     expect(stdout).to.equal(`${SECOND} has left cluster c0ffee\n`);
   });
 
-  it("goes although nobody takes its place, if that is asked for", async () => {
+  it("leaves without a replacement with --anyway", async () => {
     const machine = server(2);
     await type("leave m2 --anyway", { lab: new FakeLab(machine) });
     expect(machine.ran).to.deep.equal(['leave {"anyway":true}']);
@@ -54,7 +54,7 @@ describe("cluster-os leave", () => {
     }
   });
 
-  it("tells what the machine waits for, each thing once", async () => {
+  it("prints each reason for waiting once", async () => {
     const machine = server(2);
     machine.leaving = async () => {
       for (const leaving of [
@@ -62,7 +62,7 @@ describe("cluster-os leave", () => {
         "a worker becomes a server",
         "it becomes a worker",
       ]) {
-        machine.answer = { ...nodeStatus(2), leaving };
+        machine.response = { ...nodeStatus(2), leaving };
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     };
@@ -71,7 +71,7 @@ describe("cluster-os leave", () => {
     expect(stderr.match(/it becomes a worker/g)).to.have.length(1);
   });
 
-  it("says why a machine stays", async () => {
+  it("reports why a node cannot leave", async () => {
     const machine = server(2);
     machine.leaving = () => Promise.reject(new Error("it is the only machine"));
     const { exitCode, stderr } = await type("leave m2", { lab: new FakeLab(machine) });
@@ -81,16 +81,16 @@ describe("cluster-os leave", () => {
 });
 
 describe("cluster-os drain", () => {
-  it("keeps new work off, moves pods, and waits until the node serves no more", async () => {
+  it("cordons the node, evicts its pods, and waits until it is no longer a server", async () => {
     const others = [FIRST, NAMES[2]];
     const machines = [server(1, {}, others), server(2, {}, others)] as const;
     const { exitCode, stdout } = await type("drain m2", { lab: new FakeLab(...machines) });
     expect(exitCode).to.equal(0);
-    expect(machines[0].ran).to.deep.equal([wish("when-replaced", true), EVICT]);
+    expect(machines[0].ran).to.deep.equal([patchCommand("when-replaced", true), EVICT]);
     expect(stdout).to.include(`${SECOND} can be powered off`);
   });
 
-  it("lets one vote fewer be left only where that is asked for", async () => {
+  it("reduces the number of voters only with --anyway", async () => {
     const [held, asked] = [
       server(1, { held: SECOND, reason: "no worker is healthy" }),
       server(1, {}, [FIRST]),
@@ -99,7 +99,7 @@ describe("cluster-os drain", () => {
     expect(exitCode).to.equal(1);
     expect(stderr).to.include(`${SECOND} cannot be demoted: no worker is healthy`).and.include("--anyway");
     await type(`drain ${SECOND} --anyway`, { lab: new FakeLab(asked) });
-    expect(asked.ran[0]).to.equal(wish("anyway", true));
+    expect(asked.ran[0]).to.equal(patchCommand("anyway", true));
   });
 
   it("warns only when a single voter remains", async () => {
@@ -112,45 +112,51 @@ describe("cluster-os drain", () => {
     expect((await drain(server(1, {}, two))).stderr).to.not.include("Warning");
   });
 
-  it("waits for a worker that is not well at the moment", async () => {
+  it("waits for a temporarily unhealthy worker", async () => {
     const machine = server(1, { held: SECOND, reason: "no worker is healthy" });
-    const { answer: well } = server(1, {}, [FIRST, NAMES[2]]);
-    // Three looks find a server for the storage check, the cordon and the eviction.
-    machine.answersInTurn.push(machine.answer, machine.answer, machine.answer, machine.answer, well);
+    const { response: healthy } = server(1, {}, [FIRST, NAMES[2]]);
+    // Three polls find a server for the storage check, the cordon and the eviction.
+    machine.queuedResponses.push(
+      machine.response,
+      machine.response,
+      machine.response,
+      machine.response,
+      healthy,
+    );
     const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
     expect(stdout).to.include("no worker is healthy").and.include(`${SECOND} can be powered off`);
   });
 
-  it("tells why it waits, and gives up in the end", async () => {
+  it("reports why it waits, and eventually times out", async () => {
     const waiting = server(1, { reason: "n-dddddddddd is becoming a server" });
     const { exitCode, stdout, stderr } = await type(`drain ${SECOND}`, {
       lab: new FakeLab(waiting),
-      secondsPerLook: 100,
+      secondsPerClockRead: 100,
     });
     expect(exitCode).to.equal(1);
     expect(stdout.match(/n-dddddddddd is becoming a server/g)).to.have.length(1);
     expect(stderr).to.include(`${SECOND} is still a control-plane node: n-dddddddddd is becoming a server`);
   });
 
-  it("does not take a node's word that it is a worker while it has its vote", async () => {
+  it("keeps waiting while a node that reports being a worker is still a voter", async () => {
     const decided = server(1, { servers: [FIRST, NAMES[2]], reason: `${SECOND} is becoming a worker` });
     const itself = new FakeMachine(2, { ...nodeStatus(2), role: "worker" });
     const { exitCode, stderr } = await type(`drain ${SECOND}`, {
       lab: new FakeLab(decided, itself),
-      secondsPerLook: 100,
+      secondsPerClockRead: 100,
     });
     expect(exitCode).to.equal(1);
     expect(stderr).to.include(`${SECOND} is still a control-plane node: ${SECOND} is becoming a worker`);
   });
 
-  it("takes all of it back at the end", async () => {
+  it("undoes everything with --end", async () => {
     const machine = server(1);
     await type(`drain ${SECOND} --end`, { lab: new FakeLab(machine) });
-    expect(machine.ran).to.deep.equal([wish(null, null)]);
+    expect(machine.ran).to.deep.equal([patchCommand(null, null)]);
   });
 
-  it("stops where kubectl does", async () => {
+  it("stops if kubectl fails", async () => {
     const machine = server(1);
     machine.exitCode = 1;
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
@@ -179,7 +185,7 @@ describe("cluster-os recover", () => {
   const LOST =
     "0 of 3 voters are healthy and 2 are needed: etcd has no quorum, and the API rejects writes; n-b and n-c are lost";
 
-  it("shows how things stand, and does nothing unless it is told to", async () => {
+  it("shows the state and changes nothing without --yes", async () => {
     const machine = server(1);
     machine.recovery = { state: LOST, lost: ["n-b", "n-c"], source: "own", isDone: false };
     const { exitCode, stdout } = await type("recover m1", { lab: new FakeLab(machine) });
@@ -191,7 +197,7 @@ describe("cluster-os recover", () => {
       .and.include("--yes");
   });
 
-  it("does it at one confirmation, from a snapshot if that is wanted", async () => {
+  it("recovers with --yes, from a snapshot if one is named", async () => {
     const machine = server(1);
     const takenAtMs = Date.UTC(2026, 0, 1);
     machine.recovery = { state: LOST, lost: ["n-b"], source: "s", takenAtMs, isDone: true };
@@ -202,14 +208,14 @@ describe("cluster-os recover", () => {
     );
   });
 
-  it("says which machines keep the snapshot that is to be fetched", async () => {
+  it("names the nodes that store the snapshot", async () => {
     const machine = server(1);
     machine.recovery = { state: LOST, lost: ["n-b"], source: "s", holders: ["n-d", "n-e"], isDone: false };
     const { stdout } = await type("recover m1 --from s", { lab: new FakeLab(machine) });
     expect(stdout).to.contain("from snapshot s (kept by n-d and n-e), without n-b.");
   });
 
-  it("says why nothing is recovered", async () => {
+  it("reports why recovery is not possible", async () => {
     const machine = server(1);
     machine.recovery = {
       state: "2 of 3 voters are healthy",

@@ -10,7 +10,7 @@ function server(...problems: readonly string[]): FakeMachine {
 }
 
 describe("cluster-os dissolve", () => {
-  it("says what would be, and does nothing", async () => {
+  it("shows what would happen and changes nothing without --yes", async () => {
     const machine = server("other-cluster");
     const { exitCode, stdout } = await type("dissolve m1", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
@@ -18,7 +18,7 @@ describe("cluster-os dissolve", () => {
     expect(machine.ran).to.deep.equal([]);
   });
 
-  it("gives the cluster up once that is confirmed", async () => {
+  it("abandons the cluster with --yes", async () => {
     const machine = server("other-cluster");
     const { exitCode, stdout } = await type("dissolve m1 --yes", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
@@ -26,7 +26,7 @@ describe("cluster-os dissolve", () => {
     expect(machine.ran).to.deep.equal([ANNOTATE]);
   });
 
-  it("leaves a cluster alone whose machines could go nowhere", async () => {
+  it("fails if there is no other cluster to join", async () => {
     const machine = server();
     const { exitCode, stderr } = await type("dissolve m1 --yes", { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(1);

@@ -36,39 +36,39 @@ function showOf(stopped?: string): string {
   ).join("\n");
 }
 
-/** A machine of a healthy cluster, as its programs tell of it. */
+/** A machine of a healthy cluster, with the output of its commands. */
 function machine(number: number, stopped?: string): FakeMachine {
-  const made = new FakeMachine(number, nodeStatus(number));
-  made.cluster = clusterStatus();
-  made.outputs.set("systemctl show", showOf(stopped));
-  made.outputs.set("journalctl --unit=chrony.service", "Can't synchronise: no sources\n");
-  made.outputs.set("ip -json -details address", IP_ADDRESS);
-  made.outputs.set("cat /proc/meminfo", MEMINFO);
-  made.outputs.set("df ", DF);
-  made.outputs.set("cat /proc/filesystems", "nodev\tproc\nnodev\toverlay\n\text4\n");
-  made.outputs.set("cat /sys/fs/cgroup/cgroup.controllers", "cpuset cpu io memory pids\n");
-  made.outputs.set("ls -d", "/dev/net/tun\n/proc/sys/net/bridge/bridge-nf-call-iptables\n");
-  made.outputs.set(
+  const fake = new FakeMachine(number, nodeStatus(number));
+  fake.cluster = clusterStatus();
+  fake.outputs.set("systemctl show", showOf(stopped));
+  fake.outputs.set("journalctl --unit=chrony.service", "Can't synchronise: no sources\n");
+  fake.outputs.set("ip -json -details address", IP_ADDRESS);
+  fake.outputs.set("cat /proc/meminfo", MEMINFO);
+  fake.outputs.set("df ", DF);
+  fake.outputs.set("cat /proc/filesystems", "nodev\tproc\nnodev\toverlay\n\text4\n");
+  fake.outputs.set("cat /sys/fs/cgroup/cgroup.controllers", "cpuset cpu io memory pids\n");
+  fake.outputs.set("ls -d", "/dev/net/tun\n/proc/sys/net/bridge/bridge-nf-call-iptables\n");
+  fake.outputs.set(
     "chronyc",
     "0A560001,10.86.0.1,11,1.0,0.000300252,0.0,0.0,0.0,0.0,0.0,0.0,0.0,16.1,Normal\n",
   );
-  made.outputs.set("cat /proc/1/status", "CapBnd:\t000001fffcffffff\n");
-  made.outputs.set("ls /etc/kubernetes/kubelet.conf", "");
-  made.outputs.set("kubectl", "ok");
-  made.outputs.set("nft --json", '{"nftables":[]}');
+  fake.outputs.set("cat /proc/1/status", "CapBnd:\t000001fffcffffff\n");
+  fake.outputs.set("ls /etc/kubernetes/kubelet.conf", "");
+  fake.outputs.set("kubectl", "ok");
+  fake.outputs.set("nft --json", '{"nftables":[]}');
   // Eight ports on each of two peers.
-  made.outputs.set("perl", "open\n".repeat(16));
-  return made;
+  fake.outputs.set("perl", "open\n".repeat(16));
+  return fake;
 }
 
 describe("cluster-os doctor", () => {
-  it("finds nothing on healthy machines, and says so with exit code 0", async () => {
+  it("reports no problems on healthy machines and exits with 0", async () => {
     const { exitCode, stdout, stderr } = await type("doctor", { lab: new FakeLab(machine(1), machine(2)) });
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: "" });
     expect(stdout).to.equal("m1 (n-aaaaaaaaaa): no problems found\n\nm2 (n-bbbbbbbbbb): no problems found\n");
   });
 
-  it("tells what, why and what to do, machine by machine, with exit code 1", async () => {
+  it("reports each machine's problems with cause and fix, and exits with 1", async () => {
     const off = machine(3);
     off.on = false;
     const lab = new FakeLab(machine(1), machine(2, "chrony.service"), off);
@@ -97,7 +97,7 @@ describe("cluster-os doctor", () => {
     });
   });
 
-  it("tells a path that carries small packets only from one that carries none", async () => {
+  it("distinguishes a path that passes only small packets from one that passes none", async () => {
     const peers = ["b", "c", "d", "e"].map((name, index) => ({
       name: `n-${name}`,
       address: `10.86.0.${index + 2}`,
@@ -113,7 +113,7 @@ describe("cluster-os doctor", () => {
       `ping -n -q -c 5 -i 0.2 -W 2 -M do -s ${size} 10.86.0.${address}`;
     one.outputs.set(ping(8892, "2"), "");
     one.outputs.set(ping(56, "3"), "");
-    const { paths } = await gatherFacts(one, { nowMs: NOW_MS, againMs: 1 });
+    const { paths } = await gatherFacts(one, { nowMs: NOW_MS, retryMs: 1 });
     expect(paths).to.deep.equal([
       { peer: "n-b", bytes: 8920, carries: "all" },
       { peer: "n-c", bytes: 8920, carries: "small" },
@@ -121,7 +121,7 @@ describe("cluster-os doctor", () => {
     ]);
   });
 
-  it("asks all machines of the link where nobody is heard, and those that the kernel only remembers", async () => {
+  it("pings the link and probes cached neighbours if no node is discovered", async () => {
     const { discovery } = nodeStatus(1);
     const lonely = new FakeMachine(
       1,
@@ -130,7 +130,7 @@ describe("cluster-os doctor", () => {
     const gone = { dst: "fe80::2", dev: "eth0", lladdr: "52:54:00:00:00:02", state: ["STALE"] };
     lonely.outputs.set("ip -json neighbour show", JSON.stringify([gone]));
     lonely.outputs.set("ping -n -c 2 -i 0.3 -W 1 ff02::2%eth0", "64 bytes from fe80::7%eth0: icmp_seq=1\n");
-    const { neighbours } = await gatherFacts(lonely, { nowMs: NOW_MS, againMs: 1 });
+    const { neighbours } = await gatherFacts(lonely, { nowMs: NOW_MS, retryMs: 1 });
     expect(neighbours?.map(({ address, isRouter }) => [address, isRouter])).to.deep.equal([
       ["fe80::2", false],
       ["fe80::7", true],
@@ -146,7 +146,7 @@ describe("cluster-os doctor", () => {
 
   it("names what it could not read", async () => {
     const bare = new FakeMachine(1, new Error("bootstrap is not running on this machine"));
-    const facts = await gatherFacts(bare, { nowMs: NOW_MS, againMs: 1 });
+    const facts = await gatherFacts(bare, { nowMs: NOW_MS, retryMs: 1 });
     expect(unread(facts)).to.deep.equal([
       "units",
       "interfaces",
@@ -163,7 +163,7 @@ describe("cluster-os doctor", () => {
 
 describe("on a node", () => {
   for (const line of ["up", "down", "kill m1", "start 2", "shell m1", "logs m1", "doctor m1"]) {
-    it(`${line} says that it is for labs`, async () => {
+    it(`${line} reports that it needs a lab`, async () => {
       const lab = new FakeLab();
       lab.isPossible = false;
       const { exitCode, stderr } = await type(line, { lab, thisMachine: machine(1) });
@@ -173,7 +173,7 @@ describe("on a node", () => {
   }
 });
 
-describe("what programs write is read", () => {
+describe("doctor parses", () => {
   it("systemctl show", () => {
     expect(
       parseUnits(showOf("kubelet.service")).find(({ name }) => name === "kubelet.service"),
@@ -187,7 +187,7 @@ describe("what programs write is read", () => {
     expect(parseUnits("")).to.deep.equal([]);
   });
 
-  it("ip address: only what leads to other machines", () =>
+  it("ip address: only interfaces that may reach other nodes", () =>
     expect(parseInterfaces(IP_ADDRESS, { wireless: [], used: [] })).to.deep.equal([
       { name: "eth0", isUp: true, hasCarrier: true, isWireless: false, addresses: ["fe80::1"] },
       { name: "eth1", isUp: true, hasCarrier: false, isWireless: false, addresses: [] },
@@ -206,6 +206,5 @@ describe("what programs write is read", () => {
     expect(parseControllers("", "cpu memory\n")).to.deep.equal(["cpu", "memory"]);
   });
 
-  it("a file without a certificate has none", () =>
-    expect(parseCertificate("/x", "hello")).to.deep.equal([]));
+  it("a file without a certificate", () => expect(parseCertificate("/x", "hello")).to.deep.equal([]));
 });

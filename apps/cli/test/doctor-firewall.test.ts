@@ -68,7 +68,7 @@ describe("doctor and foreign firewalls, in network namespaces", function () {
     if (process.geteuid?.() !== 0 || !hasTools) this.skip();
   });
 
-  it("tells a closed port from an ICMP reject and from a drop, over IPv4 and IPv6", async () => {
+  it("distinguishes a closed port, an ICMP reject and a drop, over IPv4 and IPv6", async () => {
     await using pair = await openPair();
     await nft(
       pair.b,
@@ -141,7 +141,7 @@ describe("doctor and foreign firewalls, in network namespaces", function () {
 
   it("does not connect from a revoked node", async () => {
     await using pair = await openPair();
-    pair.a.answer = revoked(pair.a.answer as NodeStatus);
+    pair.a.response = revoked(pair.a.response as NodeStatus);
     expect(await findings(pair.a)).to.deep.equal([]);
     expect(pair.a.ran).not.to.include("perl");
   });

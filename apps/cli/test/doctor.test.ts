@@ -36,12 +36,12 @@ const unit = (name: string, change: Partial<UnitFacts> = {}): UnitFacts => ({
   activeState: "active",
   subState: "running",
   result: "success",
-  // A machine with kubeadm's Kubernetes: k3s' units are not on it.
+  // The node uses kubeadm, so k3s' units are not installed.
   isLoaded: !name.startsWith("k3s"),
   ...change,
 });
 
-/** As `nft --json list ruleset` prints it: our own table, which is passed over, and rules of somebody else's for input. */
+/** The output of `nft --json list ruleset`: our own table, which is ignored, and a foreign input chain. */
 function ruleset(
   policy: "accept" | "drop" = "accept",
   ...expressions: readonly (readonly object[])[]
@@ -62,11 +62,11 @@ function isPort(protocol: string, port: number): object {
   return { match: { op: "==", left: { payload: { protocol, field: "dport" } }, right: port } };
 }
 
-/** A server of a cluster of three, on which nothing is wrong. */
+/** A healthy server in a cluster of three. */
 function facts(change: Partial<MachineFacts> = {}): MachineFacts {
   return {
     status: nodeStatus(1),
-    silence: undefined,
+    statusError: undefined,
     cluster: clusterStatus(),
     units: UNITS.map((name) => unit(name)),
     interfaces: [ETH0],
@@ -95,7 +95,7 @@ function facts(change: Partial<MachineFacts> = {}): MachineFacts {
 
 type Status = NonNullable<MachineFacts["status"]>;
 const { discovery } = nodeStatus(1);
-/** A machine without a cluster that has looked for one for a while. */
+/** A node without a cluster that has been searching for a while. */
 const searching = (change: Partial<Status["discovery"]>): MachineFacts =>
   facts({
     status: nodeStatus(1, {
@@ -116,7 +116,7 @@ const searching = (change: Partial<Status["discovery"]>): MachineFacts =>
     api: undefined,
     clock: undefined,
   });
-/** It has looked for long on these interfaces, and heard nobody. */
+/** A node that has searched these interfaces for a long time and discovered no other node. */
 const alone = (
   interfaces: readonly InterfaceFacts[],
   ...neighbours: readonly NeighbourFacts[]
@@ -128,7 +128,7 @@ const alone = (
   interfaces,
   neighbours,
 });
-const says = (kind: string, message: string, change: Partial<Status> = {}): MachineFacts =>
+const withProblem = (kind: string, message: string, change: Partial<Status> = {}): MachineFacts =>
   facts({ status: nodeStatus(1, { problems: [{ kind, message }], ...change }) });
 const kernel = (change: Partial<NonNullable<MachineFacts["kernel"]>>): MachineFacts =>
   facts({ kernel: { ...(facts().kernel as NonNullable<MachineFacts["kernel"]>), ...change } });
@@ -138,7 +138,7 @@ const withUnit = (name: string, change: Partial<UnitFacts>): MachineFacts =>
 interface Case {
   readonly name: string;
   readonly facts: MachineFacts;
-  /** "kind severity: a part of what it says", in order. */
+  /** "kind severity: part of the message", in order. */
   readonly expected: readonly string[];
 }
 
@@ -151,17 +151,17 @@ const CASES: readonly Case[] = [
   ),
   { name: "nothing on a healthy machine", facts: facts(), expected: [] },
   {
-    name: "nothing on a machine that has just begun to look",
+    name: "nothing on a machine that has just started discovery",
     facts: searching({ beaconsSent: 3 }),
     expected: [],
   },
   {
-    name: "bootstrap that does not answer, and why",
-    facts: facts({ status: undefined, silence: "bootstrap is not running on this machine" }),
+    name: "an unresponsive bootstrap, with the reason",
+    facts: facts({ status: undefined, statusError: "bootstrap is not running on this machine" }),
     expected: ["bootstrap-silent error: not running"],
   },
   {
-    name: "somebody's firewall that knows SSH alone",
+    name: "a foreign firewall that blocks gossip",
     facts: facts({
       packetFilter: ruleset(
         "drop",
@@ -174,12 +174,12 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    name: "somebody's firewall that lets gossip in and drops WireGuard",
+    name: "a foreign firewall that allows gossip and drops WireGuard",
     facts: facts({ packetFilter: ruleset("accept", [isPort("udp", 51_820), { drop: null }]) }),
     expected: ["foreign-firewall error: drops WireGuard (UDP 51820) on eth0"],
   },
   {
-    name: "nothing of somebody's rules that let the members in",
+    name: "nothing in foreign rules that allow cluster traffic",
     facts: facts({
       packetFilter: ruleset(
         "drop",
@@ -192,12 +192,12 @@ const CASES: readonly Case[] = [
     expected: [],
   },
   {
-    name: "nothing of rules that cannot be judged, while others are heard",
+    name: "nothing in rules that cannot be evaluated, while other nodes are discovered",
     facts: facts({ packetFilter: ruleset("drop", [{ xt: null }, { accept: null }]) }),
     expected: [],
   },
   {
-    name: "rules that cannot be judged, where nobody is heard",
+    name: "rules that cannot be evaluated, if no node is discovered",
     facts: {
       ...searching({ silentForMs: 120_000 }),
       packetFilter: ruleset("drop", [{ xt: null }, { accept: null }]),
@@ -208,8 +208,8 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    name: "a firewall that could not be put in place",
-    facts: says("firewall-failed", "the firewall is not in place: there is no nft"),
+    name: "a firewall that could not be installed",
+    facts: withProblem("firewall-failed", "the firewall is not in place: there is no nft"),
     expected: ["firewall-failed warning: there is no nft"],
   },
   {
@@ -237,7 +237,7 @@ const CASES: readonly Case[] = [
     expected: ["unit-down error: kubelet.service is not installed"],
   },
   {
-    name: "nothing of kubeadm's where k3s replaces it",
+    name: "no missing kubeadm services on a k3s node",
     facts: facts({
       units: UNITS.map((name) => {
         const isKubeadms = ["kubelet.service", "containerd.service"].includes(name);
@@ -247,7 +247,7 @@ const CASES: readonly Case[] = [
     expected: [],
   },
   {
-    name: "no Kubernetes service before its time",
+    name: "no stopped Kubernetes services before Kubernetes is set up",
     facts: {
       ...searching({ candidates: 3 }),
       units: UNITS.map((name) =>
@@ -277,24 +277,24 @@ const CASES: readonly Case[] = [
     expected: ["no-address error: eth0 has no address"],
   },
   {
-    name: "nothing of a second card that is not plugged in",
+    name: "nothing in an unplugged second NIC",
     facts: facts({ interfaces: [ETH0, { ...ETH0, name: "eth1", hasCarrier: false }] }),
     expected: [],
   },
   {
-    name: "nobody heard although the link is up",
+    name: "no discovered node although the link is up",
     facts: searching({ silentForMs: undefined, beaconsHeard: 0 }),
     expected: ["nobody-heard error: 40 beacons were sent on eth0"],
   },
   {
-    name: "an access point that keeps its clients apart",
+    name: "an access point that isolates its clients",
     facts: alone([WLAN0], neighbour(WLAN0, { isRouter: true })),
     expected: [
       "client-isolation error: on wlan0 the router fe80::9 answers, and no other host does: the access point",
     ],
   },
   {
-    name: "a switch that keeps its ports apart, by a machine that was asked for in vain",
+    name: "a switch that isolates its ports, from a neighbour that failed its probe",
     facts: alone(
       [ETH0],
       neighbour(ETH0, { isRouter: true }),
@@ -303,7 +303,7 @@ const CASES: readonly Case[] = [
     expected: ["client-isolation error: answers, and not fe80::2: the switch"],
   },
   {
-    name: "that a switch may keep its ports apart, where only the router answers",
+    name: "possible port isolation if only the router responds",
     facts: alone([ETH0], neighbour(ETH0, { isRouter: true })),
     expected: [
       "nobody-heard error: 40 beacons",
@@ -311,22 +311,22 @@ const CASES: readonly Case[] = [
     ],
   },
   {
-    name: "no isolation where another machine answers, though it is no node",
+    name: "no isolation if another host responds, even one that is not a node",
     facts: alone([WLAN0], neighbour(WLAN0, { isRouter: true }), neighbour(WLAN0, { address: "fe80::2" })),
     expected: ["nobody-heard error: 40 beacons"],
   },
   {
-    name: "a second card whose cable is out, while nobody is heard on the first",
+    name: "an unplugged second NIC, if no node is discovered on the first",
     facts: alone([ETH0, { ...ETH0, name: "eth1", hasCarrier: false }]),
     expected: ["wrong-interface warning: no node was discovered on eth0, and eth1 is without a link"],
   },
   {
-    name: "no wrong card where a machine answers on the right one",
+    name: "no wrong interface if a host responds on the active one",
     facts: alone([ETH0, { ...ETH0, name: "eth1", hasCarrier: false }], neighbour(ETH0)),
     expected: ["nobody-heard error: 40 beacons"],
   },
   {
-    name: "no silence behind an unplugged cable, but the cable",
+    name: "only the unplugged cable, and not the failed discovery that it causes",
     facts: { ...searching({ silentForMs: undefined }), interfaces: [{ ...ETH0, hasCarrier: false }] },
     expected: ["link-down error: eth0"],
   },
@@ -338,7 +338,7 @@ const CASES: readonly Case[] = [
     expected: ["multicast-filtered warning: 2 members are reachable"],
   },
   {
-    name: "others who hear nobody",
+    name: "other nodes that receive no beacons",
     facts: searching({ unheardBy: 2, candidates: 3 }),
     expected: ["not-heard-by-others error: 2 nodes"],
   },
@@ -349,67 +349,67 @@ const CASES: readonly Case[] = [
   },
   {
     name: "another join key, while there is no cluster",
-    facts: says("foreign-tag", "x is here with another join key", { clusterId: undefined }),
+    facts: withProblem("foreign-tag", "x is here with another join key", { clusterId: undefined }),
     expected: ["other-join-key error: x is here"],
   },
   {
-    name: "a neighbour with another join key, as no more than that",
-    facts: says("foreign-tag", "x is here with another join key"),
+    name: "a neighbour with another join key, as only a warning",
+    facts: withProblem("foreign-tag", "x is here with another join key"),
     expected: ["other-join-key warning: x is here"],
   },
   {
     name: "no join key",
-    facts: says("no-join-key", "it waits"),
+    facts: withProblem("no-join-key", "it waits"),
     expected: ["no-join-key warning: it waits"],
   },
   {
     name: "another cluster with the same key",
-    facts: says("other-cluster", "two were founded"),
+    facts: withProblem("other-cluster", "two were founded"),
     expected: ["other-cluster error: two were founded"],
   },
   {
     name: "a cloned disk",
-    facts: says("duplicate-identity", "x is live on two machines"),
+    facts: withProblem("duplicate-identity", "x is live on two machines"),
     expected: ["duplicate-identity error: two machines"],
   },
   {
-    name: "a cloned disk on the machine that gave way",
-    facts: says("identity-yielded", "x started last"),
+    name: "a cloned disk on the node that yielded its identity",
+    facts: withProblem("identity-yielded", "x started last"),
     expected: ["identity-yielded error: x started last"],
   },
   {
     name: "a state that cannot be written",
-    facts: says("state-unwritable", "no space left on device"),
+    facts: withProblem("state-unwritable", "no space left on device"),
     expected: ["state-unwritable error: no space left"],
   },
   {
     name: "a node whose version is too far off",
-    facts: says("incompatible-version", "n-b runs 0.4.0"),
+    facts: withProblem("incompatible-version", "n-b runs 0.4.0"),
     expected: ["incompatible-version error: n-b runs 0.4.0"],
   },
   {
     name: "an etcd that has grown to its quota",
-    facts: says("etcd-full", "the API takes no writes"),
+    facts: withProblem("etcd-full", "the API takes no writes"),
     expected: ["etcd-full error: the API takes no writes"],
   },
   {
     name: "a mesh that sends smaller packets than its interface is set to",
-    facts: says("path-too-narrow", "packets of 8920 bytes do not reach n-b"),
+    facts: withProblem("path-too-narrow", "packets of 8920 bytes do not reach n-b"),
     expected: ["path-too-narrow warning: do not reach n-b"],
   },
   {
     name: "a local network that overlaps the address plan",
-    facts: says("address-plan-overlap", "10.86.0.0/24 on eth0 overlaps the mesh"),
+    facts: withProblem("address-plan-overlap", "10.86.0.0/24 on eth0 overlaps the mesh"),
     expected: ["address-plan-overlap error: 10.86.0.0/24 on eth0"],
   },
   {
-    name: "what it has no name for",
-    facts: says("initialiser-lost", "bring it back"),
+    name: "a problem of an unknown kind",
+    facts: withProblem("initialiser-lost", "bring it back"),
     expected: ["other warning: bring it back"],
   },
   {
     name: "a clock an hour ahead of the servers', once",
-    facts: says("clock-skew", "far", {
+    facts: withProblem("clock-skew", "far", {
       clockOffsets: [
         { name: "n-b", offsetMs: 3_600_000 },
         { name: "n-c", offsetMs: 3_599_000 },
@@ -423,7 +423,7 @@ const CASES: readonly Case[] = [
     expected: ["clock-skew warning: some seconds behind n-b"],
   },
   {
-    name: "a clock that follows nothing",
+    name: "a clock without a time source",
     facts: facts({
       clock: {
         tracking: { source: undefined, isOwnClock: false, stratum: 0, offsetMs: 0 },
@@ -469,7 +469,7 @@ const CASES: readonly Case[] = [
     expected: ["disk-short error: / has 1 MiB left"],
   },
   {
-    name: "nothing of a large disk with room for years",
+    name: "nothing in a large disk with plenty of free space",
     facts: facts({ disks: [{ path: "/", sizeBytes: 4000 * GIB, availableBytes: 300 * GIB }] }),
     expected: [],
   },
@@ -484,12 +484,12 @@ const CASES: readonly Case[] = [
     expected: ["memory-short warning: 256 MiB of 8.0 GiB"],
   },
   {
-    name: "a mesh in a program, though the kernel has WireGuard",
+    name: "userspace WireGuard although the kernel has WireGuard",
     facts: kernel({ hasWireGuard: true }),
     expected: ["mesh-in-program warning: the kernel has WireGuard"],
   },
   {
-    name: "a living member behind a closed port",
+    name: "a live member behind a closed port",
     facts: facts({
       status: nodeStatus(1, {
         mesh: {
@@ -513,7 +513,7 @@ const CASES: readonly Case[] = [
     expected: ["path-too-narrow error: n-b replies to small packets, but not to packets of 8920 bytes"],
   },
   {
-    name: "nothing of the path to a peer that answers nothing",
+    name: "no MTU problem for a peer that does not respond at all",
     facts: facts({ paths: [{ peer: "n-b", bytes: 1420, carries: "none" }] }),
     expected: [],
   },
@@ -523,34 +523,34 @@ const CASES: readonly Case[] = [
     expected: ["member-failed warning: one member"],
   },
   {
-    name: "an API that does not answer",
+    name: "an unreachable API",
     facts: facts({ api: { isReady: false, answer: "connection refused" } }),
     expected: ["api-unreachable error: connection refused"],
   },
   {
-    name: "one voter of three that does not answer",
+    name: "one unresponsive voter of three",
     facts: facts({ cluster: clusterStatus(2) }),
     expected: ["etcd-unhealthy warning: n-bbbbbbbbbb"],
   },
   {
-    name: "a majority that is lost",
+    name: "a lost quorum",
     facts: facts({ cluster: clusterStatus(2, 3) }),
     expected: ["etcd-unhealthy error: n-bbbbbbbbbb", "etcd-unhealthy error: n-cccccccccc"],
   },
   {
-    name: "a certificate that ended",
+    name: "an expired certificate",
     facts: facts({ certificates: [{ path: "/a.crt", validFrom: 0, validTo: NOW_MS - 1 }] }),
     expected: ["certificate-invalid error: /a.crt expired"],
   },
   {
-    name: "a certificate of the future",
+    name: "a certificate that is not valid yet",
     facts: facts({
       certificates: [{ path: "/a.crt", validFrom: NOW_MS + 3_600_000, validTo: NOW_MS + 365 * DAY_MS }],
     }),
     expected: ["certificate-invalid error: valid only from"],
   },
   {
-    name: "a certificate near its end",
+    name: "a certificate that expires soon",
     facts: facts({
       certificates: [{ path: "/a.crt", validFrom: NOW_MS - 360 * DAY_MS, validTo: NOW_MS + 5 * DAY_MS }],
     }),
@@ -568,7 +568,7 @@ const CASES: readonly Case[] = [
 ];
 
 describe("doctor reads", () => {
-  it("the kernel's neighbours: who answers, who was asked for in vain, and who is a router", () => {
+  it("the kernel's neighbour table: responding hosts, failed hosts and routers", () => {
     const router = "52:54:00:00:00:01";
     const table = JSON.stringify([
       { dst: "fe80::1", dev: "eth0", lladdr: router, router: null, state: ["REACHABLE"] },
@@ -587,7 +587,7 @@ describe("doctor reads", () => {
     ]);
   });
 
-  it("who answers when all are asked, without itself; the gateway is a router by all its addresses", () => {
+  it("the replies to multicast pings, except its own, and marks all of the gateway's addresses as a router", () => {
     const hardware = "52:54:00:00:00:01";
     const from = (...addresses: readonly string[]) =>
       addresses.map((one) => `64 bytes from ${one}%eth0: icmp_seq=1 ttl=64 time=0.1 ms\n`).join("");
@@ -607,7 +607,7 @@ describe("doctor reads", () => {
     expect(readNeighbours({ table, routes }).map(({ isRouter }) => isRouter)).to.deep.equal([true, true]);
   });
 
-  it("which interfaces are radios", () => {
+  it("which interfaces are wireless", () => {
     const link = { flags: ["UP", "LOWER_UP"], addr_info: [{ local: "fe80::1" }] };
     const text = JSON.stringify([
       { ifname: "eth0", ...link },
@@ -616,7 +616,7 @@ describe("doctor reads", () => {
     expect(parseInterfaces(text, { wireless: ["wlan0"], used: [] })).to.deep.equal([ETH0, WLAN0]);
   });
 
-  it("which bridges are networks: by their ports, and by bootstrap's own word", () => {
+  it("which bridges lead to a network, from their ports and from bootstrap's interfaces", () => {
     const up = { flags: ["UP", "LOWER_UP"], addr_info: [{ local: "fe80::1" }] };
     const bridge = (ifname: string) => ({ ifname, ...up, linkinfo: { info_kind: "bridge" } });
     const port = (ifname: string, master: string, kind?: string) => ({
@@ -653,9 +653,9 @@ describe("doctor finds", () => {
     });
   }
 
-  it("everything that it has a name for: no name without a case", () => {
+  it("every kind in the catalogue in at least one test case", () => {
     const proven = new Set(CASES.flatMap(({ expected }) => expected.map((line) => line.split(" ")[0])));
-    // What needs no facts of the machine: the command itself says it.
+    // The command reports this itself, without gathering facts.
     proven.add("machine-off");
     // Advice is not a diagnosis: see storage.test.ts.
     proven.add("fixed-job-share");
@@ -665,10 +665,10 @@ describe("doctor finds", () => {
     expect([...proven].sort()).to.deep.equal(Object.keys(CATALOGUE).sort());
   });
 
-  it("nothing where nothing could be read, but a silent bootstrap", () => {
+  it("only an unresponsive bootstrap if nothing could be read", () => {
     const nothing: MachineFacts = {
       status: undefined,
-      silence: undefined,
+      statusError: undefined,
       cluster: undefined,
       units: undefined,
       interfaces: undefined,
@@ -686,11 +686,11 @@ describe("doctor finds", () => {
     expect(diagnose(nothing).map(({ kind }) => kind)).to.deep.equal(["bootstrap-silent"]);
   });
 
-  it("what the reference explains", () => {
+  it("exactly the kinds that the reference documents", () => {
     const path = join(import.meta.dirname, "../../../docs/reference/doctor.md");
     const pages = readFileSync(path, "utf8").split(/(?<=start -->\n)[^]*(?=<!-- prettier-ignore-end)/);
     const written = pages.join(catalogueTable());
     if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(path, written);
-    expect(readFileSync(path, "utf8"), "written anew by UPDATE_GOLDEN=1").to.equal(written);
+    expect(readFileSync(path, "utf8"), "regenerate it with UPDATE_GOLDEN=1").to.equal(written);
   });
 });

@@ -16,7 +16,7 @@ describe("env: bundles", function () {
   const store = (capture = captureIn(file(""))) => new ImageStore({ ...thisMachine, capture }, "cluster-os");
   const bundle = async (image: string) => readBundle(await makeBundle(file, image));
 
-  it("refuses a bundle with any byte changed or missing", async () => {
+  it("rejects a bundle with any byte changed or missing", async () => {
     const bytes = readFileSync(await makeBundle(file, "image"));
     for (let at = 0; at < bytes.length; at += 1)
       for (const damaged of [bytes.map((byte, i) => (i === at ? byte ^ 1 : byte)), bytes.subarray(0, at)])

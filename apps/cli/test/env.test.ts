@@ -35,7 +35,7 @@ describe("env: input", () => {
     "env create science -f x --cuda yes": "such as 12.4",
     "env build science -f x -o science.bundle": "--to",
   })) {
-    it(`refuses \`${line}\``, async () => {
+    it(`rejects \`${line}\``, async () => {
       const { exitCode, stderr } = await type(line);
       expect(exitCode).to.equal(2);
       expect(stderr.split("\n")[0]).to.include(message);
@@ -66,7 +66,7 @@ describe("env: progress and status", () => {
       const metadata = { name: "science", generation: 2 };
       return answer({ items: [{ metadata, status: { observedGeneration: 2, ...status } }] });
     };
-    return { lab: new FakeLab(server), secondsPerLook: 10 };
+    return { lab: new FakeLab(server), secondsPerClockRead: 10 };
   }
 
   it("follows a build through an API outage, and ignores the result of the previous spec", async () => {
@@ -80,7 +80,7 @@ describe("env: progress and status", () => {
     expectGolden("env-show.txt", stderr + stdout);
   });
 
-  it("reports a failure in the solver's words, and as JSON", async () => {
+  it("reports a failure with the solver's message, also as JSON", async () => {
     const failed = { stage: "Failed", id: ID, message: "Cannot solve:\nno nunpy" };
     const { exitCode, stdout, stderr } = await type("env show science --wait -o json", labWith(failed));
     expect(exitCode).to.equal(1);
@@ -88,7 +88,7 @@ describe("env: progress and status", () => {
     expect(JSON.parse(stdout)).to.include(failed);
   });
 
-  it("does not wait for ever", async () => {
+  it("does not wait forever", async () => {
     expect((await type("env show science --wait", labWith({}))).stderr).to.include("no progress");
     expect((await type("env show science --wait", labWith({}, undefined))).stderr).to.include(
       "connection refused",

@@ -20,7 +20,7 @@ describe("cluster-os firewall", () => {
   };
   const lab = new FakeLab(machine);
 
-  it("shows the rules that are there, what was refused, and that something would change", async () => {
+  it("shows the active rules, their counters and the number of pending changes", async () => {
     expect((await type("firewall m1", { lab })).stdout).to.equal(
       [
         "firewall: on",
@@ -33,7 +33,7 @@ describe("cluster-os firewall", () => {
     );
   });
 
-  it("lists what would change, and nothing else, in a dry run", async () => {
+  it("lists only the pending changes in a dry run", async () => {
     expect((await type("firewall m1 --dry-run", { lab })).stdout).to.equal(
       [
         "firewall: on; at the next start of cluster-os-bootstrap:",
@@ -59,14 +59,14 @@ describe("cluster-os firewall", () => {
     expect(stdout).to.include("open port 443/tcp: JupyterHub\n");
   });
 
-  it("says why there are none", async () => {
+  it("reports why no rules are in place", async () => {
     const bare = new FakeMachine(1);
     bare.firewall = { ...bare.firewall, error: "there is no nft on this machine" };
     const { stdout } = await type("firewall m1", { lab: new FakeLab(bare) });
     expect(stdout).to.equal("firewall: on, and no rules are in place\n  there is no nft on this machine\n");
   });
 
-  it("gives all of it as JSON", async () => {
+  it("prints the whole report as JSON", async () => {
     const { stdout } = await type("firewall m1 -o json", { lab });
     expect(JSON.parse(stdout)).to.deep.equal(machine.firewall);
   });

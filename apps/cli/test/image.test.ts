@@ -83,7 +83,7 @@ describe("cluster-os image", function () {
     expect(fullName("example.org:5000/app")).to.equal("example.org:5000/app:latest");
   });
 
-  it("refuses archives that are cut off or overwritten", async () => {
+  it("rejects archives that are truncated or overwritten", async () => {
     const [oci, docker] = [await tarOf(ociFiles(image, NAME)), await tarOf(dockerFiles(image, NAME))];
     for (const whole of [oci, docker, gzipSync(oci), zstdCompressSync(docker)])
       for (const at of [0, 100, 1_200_000])
@@ -91,7 +91,7 @@ describe("cluster-os image", function () {
           expect(await failure(read(bytes)), `at ${at}`).to.match(/damaged.*nothing was changed/);
   });
 
-  it("says what else is wrong with an archive", async () => {
+  it("explains other problems with an archive", async () => {
     const { [blobPath(image.layer)]: _layer, ...incomplete } = ociFiles(image, NAME);
     for (const [files, message] of [
       [incomplete, "is missing"],

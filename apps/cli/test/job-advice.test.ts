@@ -3,7 +3,7 @@ import { adviseConfinement } from "../src/doctor/checks/confinement.ts";
 import { adviseGpus } from "../src/doctor/checks/gpus.ts";
 
 describe("doctor's advice about jobs", () => {
-  it("names only the cards without a compute device", () => {
+  it("names only the GPUs without a compute device", () => {
     const card = { node: "n-a", address: "0000:01:00.0", vendor: "NVIDIA", device: "0x2204" } as const;
     const gpus = [
       card,

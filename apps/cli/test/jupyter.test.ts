@@ -64,7 +64,7 @@ describe("JupyterHub on the command line", function () {
     expect(await forwardPage(portOf(server), context).catch(describeError)).to.include("--port 0");
   });
 
-  it("open says why there is no page", async () => {
+  it("open reports why there is no page", async () => {
     expect((await type("open")).stderr).to.include("no lab machine is running");
     expect((await type("open", { lab: new FakeLab(new FakeMachine(1)) })).stderr).to.include(
       "without the package",

@@ -20,7 +20,7 @@ function labOf(...reports: readonly RingKeyReport[]): FakeLab {
 }
 
 describe("cluster-os key", () => {
-  it("rotates on a server, and waits until all seal with the new key", async () => {
+  it("rotates on a server, and waits until all members encrypt with the new key", async () => {
     const lab = labOf(report("staged", [1, 2, 1]), report("staged", [2, 2, 1]), report("active", [2, 2, 2]));
     const { exitCode, stdout } = await type("key rotate", { lab });
     expect(exitCode).to.equal(0);
@@ -32,10 +32,10 @@ describe("cluster-os key", () => {
         "",
       ].join("\n"),
     );
-    expect(lab.present[0]!.looks, "asks the server").to.equal(0);
+    expect(lab.present[0]!.polls, "asks the server").to.equal(0);
   });
 
-  it("says how things stand when that takes long", async () => {
+  it("reports the progress if the rotation takes too long", async () => {
     const { stdout } = await type("key rotate", { lab: labOf(report("staged", [2, 2, 1])) });
     expect(stdout).to.include("Ring key 2 is being distributed; 2 of 3 live members have it");
   });
@@ -45,18 +45,18 @@ describe("cluster-os key", () => {
     expect(JSON.parse(stdout)).to.deep.equal(report("active", [2, 2, 1]));
   });
 
-  it("asks no machine that was revoked: it knows of no later key", async () => {
+  it("does not query a revoked node, which knows no newer key", async () => {
     const lab = labOf(report("active", [2, 2, 2]));
     const [first] = lab.present as [FakeMachine, FakeMachine];
     first.ringKeys = [{ ...report("active", [1, 1, 1]), number: 1 }];
-    first.answer = revoked(nodeStatus(1));
+    first.response = revoked(nodeStatus(1));
     const { stdout } = await type("key status -o json", { lab });
     expect(JSON.parse(stdout)).to.deep.equal(report("active", [2, 2, 2]));
     await type("key rotate", { lab });
-    expect(first.looks).to.equal(0);
+    expect(first.polls).to.equal(0);
   });
 
-  it("of a machine that is alone and revoked, says what that machine knows", async () => {
+  it("shows a revoked node's own view when run on that node", async () => {
     const thisMachine = new FakeMachine(1, revoked(nodeStatus(1)));
     thisMachine.ringKeys = [report("active", [1, 1, 1])];
     const { exitCode } = await type("key status", { lab: new FakeLab(), thisMachine });
@@ -70,7 +70,7 @@ describe("cluster-os key", () => {
     expect(stderr).to.include("only a server can rotate the ring key");
   });
 
-  it("is not understood with another word", async () => {
+  it("rejects an unknown or missing subcommand", async () => {
     expect((await type("key turn", { lab: labOf() })).exitCode).to.equal(2);
     expect((await type("key", { lab: labOf() })).exitCode).to.equal(2);
   });

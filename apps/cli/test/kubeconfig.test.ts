@@ -28,7 +28,7 @@ describe("cluster-os kubeconfig", () => {
     ["--user ada --close", "takes no other option"],
     ["--user ada --revoke --address none", "takes only --user"],
   ] as const) {
-    it(`refuses "${args}"`, async () => {
+    it(`rejects "${args}"`, async () => {
       const { exitCode, stderr } = await type(`kubeconfig ${args}`);
       expect(exitCode).to.equal(2);
       expect(stderr).to.contain(message);
@@ -40,7 +40,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
   this.timeout(600_000);
   const machine = new FakeMachine(1);
   let api: ApiServer;
-  let folder: string;
+  let directory: string;
   /** The result of the program api-address. */
   let network: Captured;
 
@@ -62,13 +62,13 @@ describe("cluster-os kubeconfig, on a real API server", function () {
       (await api.kubectl(["get", "clusterconfiguration/cluster", "-o=jsonpath={.spec}"])).stdout,
     ) as ClusterConfigurationSpec;
   async function listPods(kubeconfig: string): Promise<string> {
-    const path = join(folder, "kubeconfig");
+    const path = join(directory, "kubeconfig");
     await writeFile(path, kubeconfig.replaceAll(/https:\S+/g, api.url));
     return (await api.kubectl([`--kubeconfig=${path}`, "get", "pods"])).stderr;
   }
 
   before(async function () {
-    folder = await mkdtemp(join(tmpdir(), "kubeconfig-"));
+    directory = await mkdtemp(join(tmpdir(), "kubeconfig-"));
     const found = await findHyperkube();
     if ("missing" in found) {
       console.log(`      skipped: ${found.missing}`);
@@ -114,7 +114,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
 
   after(async () => {
     await api?.[Symbol.asyncDispose]();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
   it("opens the port, and prints a kubeconfig that works until it is revoked", async () => {
@@ -137,7 +137,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
     });
   });
 
-  it("an expired kubeconfig is refused", async () => {
+  it("an expired kubeconfig is rejected", async () => {
     const { stdout } = await run("--user ada --expires-in 2h");
     const [token = "", header = "", payload = ""] = /(eyJ[\w-]+)\.([\w-]+)\.[\w-]+/.exec(stdout) ?? [];
     const claims = JSON.parse(Buffer.from(payload, "base64url").toString()) as { iat: number; exp: number };
@@ -163,7 +163,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
     expect((await readSpec()).apiAccess).to.deep.equal({});
   });
 
-  it("a refused request prints no kubeconfig and opens nothing", async () => {
+  it("a rejected request prints no kubeconfig and opens nothing", async () => {
     network = { exitCode: 1, stdout: "", stderr: "192.0.2.1 is in use\n" };
     for (const [args, message] of [
       ["--user adaa", "there is no user adaa"],

@@ -5,7 +5,7 @@ describe("cluster-os revoke", () => {
   const ready = (number: number, role: "server" | "worker") =>
     new FakeMachine(number, { ...nodeStatus(number), role, kubernetes: { state: "ready", epoch: 0 } });
 
-  it("asks a server of the lab, by the node's name or the machine's", async () => {
+  it("sends the request to a lab server, given a node name or a machine", async () => {
     for (const word of [NAMES[2], "m3", "3"]) {
       const machines = [ready(1, "worker"), ready(2, "server"), ready(3, "worker")] as const;
       const { exitCode, stdout } = await type(`revoke ${word}`, { lab: new FakeLab(...machines) });
@@ -17,7 +17,7 @@ describe("cluster-os revoke", () => {
     }
   });
 
-  it("asks another server than the one that goes, and says what is left to do", async () => {
+  it("prefers a server other than the revoked one, and prints the remaining steps", async () => {
     const machines = [ready(1, "server"), ready(2, "server")] as const;
     machines[1].revoked = {
       ...machines[1].revoked,
@@ -30,7 +30,7 @@ describe("cluster-os revoke", () => {
     expect(stdout).to.include("wait for approval").and.include("docs/guides/revoking-nodes.md");
   });
 
-  it("on a node asks that node's own bootstrap, which knows better", async () => {
+  it("uses the node's own bootstrap when run on a node", async () => {
     const thisMachine = ready(1, "worker");
     const key = `ed25519:${"c".repeat(64)}`;
     const { stdout } = await type(`revoke ${key} -o json`, { lab: new FakeLab(), thisMachine });
@@ -38,7 +38,7 @@ describe("cluster-os revoke", () => {
     expect(JSON.parse(stdout)).to.deep.equal(thisMachine.revoked);
   });
 
-  it("names what is not a node name, and a lab without a server", async () => {
+  it("reports an invalid node name, and a lab without a server", async () => {
     const unknown = await type("revoke rack4", { lab: new FakeLab(ready(1, "server")) });
     expect(unknown.exitCode).to.equal(1);
     expect(unknown.stderr).to.include('"rack4" is not a node name');

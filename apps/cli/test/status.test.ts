@@ -17,7 +17,7 @@ describe("status", () => {
     );
   });
 
-  it("reports an unknown etcd leader only if a server was asked", async () => {
+  it("reports an unknown etcd leader only if a server was queried", async () => {
     const cluster = clusterStatus();
     const { voters, learners } = cluster.controlPlane;
     const headOn = async (role: "server" | "worker") => {
@@ -29,7 +29,7 @@ describe("status", () => {
     expect(await headOn("worker")).to.match(/3 of 3 voters healthy$/);
   });
 
-  it("says what happened when a machine lost its power", async () => {
+  it("reports a machine that has lost power", async () => {
     const machines = three();
     if (machines[0]) machines[0].on = false;
     expectGolden(
@@ -38,7 +38,7 @@ describe("status", () => {
     );
   });
 
-  it("says when the quorum is lost, who is silent, and what a machine complains of", async () => {
+  it("reports a lost quorum, an unresponsive node and a node's problems", async () => {
     const machines = [
       new FakeMachine(1, new Error("bootstrap did not answer within 5 s")),
       new FakeMachine(2),
@@ -54,7 +54,7 @@ describe("status", () => {
     );
   });
 
-  it("says how a machine that has left comes back", async () => {
+  it("shows how to bring back a node that has left", async () => {
     const machines = [new FakeMachine(1), new FakeMachine(2, new Error("bootstrap is not running"))];
     const cluster = clusterStatus();
     const nodes = cluster.nodes.map((node) => ({ ...node, status: node.index === 2 ? "left" : node.status }));
@@ -88,14 +88,14 @@ describe("status", () => {
     expect(stdout).to.include("3 of 3 voters healthy").and.include("n-cccccccccc");
   });
 
-  it("for programs is the schema's shape, from a member that serves", async () => {
+  it("prints JSON that matches the schema, from a running member", async () => {
     const machines = three();
-    if (machines[0]) machines[0].answer = new Error("still booting");
+    if (machines[0]) machines[0].response = new Error("still booting");
     const { stdout } = await type("status -o json", { lab: know(machines, clusterStatus(1)) });
     expect(ClusterStatus.parse(JSON.parse(stdout))).to.deep.equal(clusterStatus(1));
   });
 
-  it("fails where nobody answers", async () => {
+  it("fails if no node responds", async () => {
     expect((await type("status")).exitCode).to.equal(1);
     const machine = new FakeMachine(1);
     machine.on = false;

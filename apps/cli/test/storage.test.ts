@@ -28,7 +28,7 @@ describe("drain with shared storage", () => {
   it("never calls the node safe to power off while Ceph needs it, even with --yes", async () => {
     const { exitCode, stdout, stderr } = await type(`drain ${SECOND} --yes`, {
       ...cluster(BUSY),
-      secondsPerLook: 200,
+      secondsPerClockRead: 200,
     });
     expect(exitCode).to.equal(1);
     expect(stdout).not.to.include("can be powered off");
@@ -68,9 +68,9 @@ describe("leave with shared storage", () => {
     ["the API is down", [new Error("connection refused")], "connection refused"],
     ["the SharedFilesystem is missing", [], "the node has Ceph data"],
   ] as const) {
-    it(`is refused if ${when}`, async () => {
+    it(`is rejected if ${when}`, async () => {
       const { lab, machine } = cluster(...filesystems);
-      const { exitCode, stderr } = await type("leave m1 --anyway", { lab, secondsPerLook: 30 });
+      const { exitCode, stderr } = await type("leave m1 --anyway", { lab, secondsPerClockRead: 30 });
       expect(exitCode).to.equal(1);
       expect(stderr).to.include(message);
       expect(machine.ran).to.deep.equal([]);

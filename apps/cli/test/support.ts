@@ -35,26 +35,26 @@ import type { Captured, LabControl, LabMachine, LabUpOptions, LogChoice, Machine
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;
 
-/** A machine as a test wants it. */
+/** A machine whose responses a test configures. */
 export class FakeMachine implements LabMachine {
   readonly name: string;
   readonly number: number;
   on = true;
-  answer: NodeStatus | Error;
+  response: NodeStatus | Error;
   cluster: ClusterStatus = { nodes: [], controlPlane: { voters: [], learners: [] } };
   firewall: FirewallReport = { mode: "on", isInPlace: false, rules: [], changes: [], sshPorts: [22] };
-  /** What it says of ring keys, one look after the other. */
+  /** Its successive ring key reports. */
   ringKeys: RingKeyReport[] = [];
-  looks = 0;
-  /** What was run here, each with its words joined. */
+  polls = 0;
+  /** The commands that ran here, each as one string. */
   readonly ran: string[] = [];
   exitCode = 0;
   recovery: RecoverAnswer = { state: "3 of 3 voters are healthy", lost: [], isDone: false };
-  /** What it says of an upgrade, one look after the other. */
+  /** Its successive reports on a Kubernetes upgrade. */
   upgrades: UpgradeReport[] = [];
-  /** Its answers about an upgrade of Cluster-OS, in order. Undefined is no answer. */
+  /** Its successive reports on an upgrade of Cluster-OS. Undefined is a failed request. */
   releases: (ReleaseReport | undefined)[] = [];
-  /** How a departure goes, until it is through. */
+  /** Runs during `leave`, which completes when it resolves. */
   leaving: () => Promise<void> = () => Promise.resolve();
   captured: Captured = { exitCode: 1, stdout: "", stderr: "" };
   waiting: readonly PendingNodeEntry[] = [];
@@ -74,17 +74,17 @@ export class FakeMachine implements LabMachine {
   hasJupyter = false;
   /** Whether the package cluster-os-environments is installed. */
   hasEnvironments = false;
-  /** What certain programs write, by their first words; others write `captured`. */
+  /** The output of commands, by prefix. Other commands return `captured`. */
   readonly outputs = new Map<string, string>();
 
-  constructor(number: number, answer: NodeStatus | Error = nodeStatus(number)) {
+  constructor(number: number, response: NodeStatus | Error = nodeStatus(number)) {
     this.number = number;
     this.name = `m${number}`;
-    this.answer = answer;
+    this.response = response;
   }
 
-  /** What it says at the next looks; the last of them, or `answer`, from then on. */
-  readonly answersInTurn: (NodeStatus | Error)[] = [];
+  /** The responses to the next status requests. The last one, or `response`, then repeats. */
+  readonly queuedResponses: (NodeStatus | Error)[] = [];
 
   isRunning = (): Promise<boolean> => Promise.resolve(this.on);
   api = () =>
@@ -93,7 +93,7 @@ export class FakeMachine implements LabMachine {
       cluster: () => Promise.resolve(this.cluster),
       members: () => Promise.resolve(MEMBERS),
       firewall: () => Promise.resolve(this.firewall),
-      ringKeys: () => Promise.resolve(this.ringKeys[Math.min(this.looks++, this.ringKeys.length - 1)]!),
+      ringKeys: () => Promise.resolve(this.ringKeys[Math.min(this.polls++, this.ringKeys.length - 1)]!),
       rotateRingKey: () => Promise.resolve(this.ringKeys[0]!),
       leave: (request?: LeaveRequest) => {
         this.ran.push(`leave ${JSON.stringify(request)}`);
@@ -156,9 +156,9 @@ export class FakeMachine implements LabMachine {
     Promise.resolve(void socket.end(`${this.name}:${port}`));
   kill = (): Promise<void> => Promise.resolve(void (this.on = false));
   start = (): Promise<void> => Promise.resolve(void (this.on = true));
-  /** What its kernel said last, if it stopped. */
-  lastWords: string | undefined;
-  fault = (): Promise<string | undefined> => Promise.resolve(this.lastWords);
+  /** The kernel's last message, if it has halted. */
+  kernelMessage: string | undefined;
+  fault = (): Promise<string | undefined> => Promise.resolve(this.kernelMessage);
   places = () => Promise.resolve([{ name: "console", value: `/lab/${this.name}/console.log` }]);
   logs = (choice: LogChoice): Promise<number> =>
     Promise.resolve(void this.ran.push(JSON.stringify(choice))).then(() => 0);
@@ -180,15 +180,15 @@ export class FakeMachine implements LabMachine {
     return report ? Promise.resolve(report) : Promise.reject(new Error("bootstrap is restarting"));
   }
 
-  /** The next look; the last one again and again. */
+  /** Returns the next report. The last one repeats. */
   #upgrade(): Promise<UpgradeReport> {
     const report = this.upgrades.length > 1 ? this.upgrades.shift() : this.upgrades[0];
     return report ? Promise.resolve(report) : Promise.reject(new Error("bootstrap starts anew"));
   }
 
   #status(): Promise<NodeStatus> {
-    this.answer = this.answersInTurn.shift() ?? this.answer;
-    return this.answer instanceof Error ? Promise.reject(this.answer) : Promise.resolve(this.answer);
+    this.response = this.queuedResponses.shift() ?? this.response;
+    return this.response instanceof Error ? Promise.reject(this.response) : Promise.resolve(this.response);
   }
 }
 
@@ -221,7 +221,7 @@ export class FakeLab implements LabControl {
     this.present = Array.from({ length: options.nodes }, (_, index) => new FakeMachine(index + 1));
     return Promise.resolve(this.present);
   };
-  /** As machines are grouped; undefined while the partition is removed. */
+  /** The partition's groups, or undefined without a partition. */
   groups: readonly (readonly number[])[] | undefined;
   partition = (groups: readonly (readonly number[])[]): Promise<void> =>
     Promise.resolve(void (this.groups = groups));
@@ -244,20 +244,20 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** Runs a command line against a fake lab, time passing at each look at the clock. */
+/** Runs a command line against a fake lab. The clock advances each time it is read. */
 export async function type(
   line: string,
   {
     lab = new FakeLab(),
     thisMachine = absent(),
     isTerminal = false,
-    secondsPerLook = 1,
+    secondsPerClockRead = 1,
     confirm = () => Promise.resolve(false),
   }: {
     lab?: LabControl;
     thisMachine?: Machine;
     isTerminal?: boolean;
-    secondsPerLook?: number;
+    secondsPerClockRead?: number;
     confirm?: (question: string) => Promise<boolean>;
   } = {},
 ): Promise<Ended> {
@@ -277,7 +277,7 @@ export async function type(
     thisMachine,
     readFile: readFileStart,
     confirm,
-    clock: { now: () => (seconds += secondsPerLook) * 1000, wallTime: () => NOW_MS },
+    clock: { now: () => (seconds += secondsPerClockRead) * 1000, wallTime: () => NOW_MS },
     rng: seededRng(7),
     pollMs: 1,
   };
@@ -339,7 +339,7 @@ export function nodeStatus(number: number, change: Partial<NodeStatus> = {}): No
   };
 }
 
-/** The cluster of these three, some of them not healthy. */
+/** The cluster of these three nodes, of which `failed` are unhealthy. */
 export function clusterStatus(...failed: readonly number[]): ClusterStatus {
   return {
     clusterId: "00112233445566778899aabbccddeeff",
@@ -359,7 +359,7 @@ export function clusterStatus(...failed: readonly number[]): ClusterStatus {
   };
 }
 
-/** The same machine once it was revoked and knows it: it goes on telling what it last saw. */
+/** The status of a node that knows it was revoked. It keeps reporting its last view of the cluster. */
 export function revoked(status: NodeStatus): NodeStatus {
   return { ...status, problems: [{ kind: "revoked", message: "this node was revoked" }] };
 }
@@ -381,7 +381,7 @@ export const MEMBERS: MemberList = [
   },
 ];
 
-/** What kubectl gives for ClusterNodes of which the first `ready` are Ready. */
+/** kubectl's list of ClusterNodes, of which the first `ready` are Ready. */
 export function clusterNodes(ready: number): Captured {
   const items = NAMES.map((name, index) => ({
     metadata: { name },
@@ -398,7 +398,7 @@ function voters(...failed: readonly number[]) {
   }));
 }
 
-/** A host that is no node: nothing answers on its socket. */
+/** A host that is not a node, so nothing listens on its socket. */
 function absent(): Machine {
   return new FakeMachine(0, new Error("bootstrap is not running on this machine"));
 }

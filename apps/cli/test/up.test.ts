@@ -1,10 +1,10 @@
 import { parseConfigFile } from "@cluster-os/api";
 import { expect } from "chai";
-import { remember, whatHappened } from "../src/formation.ts";
+import { remember, describeChanges } from "../src/formation.ts";
 import { openProgress } from "../src/output/progress.ts";
 import { clusterNodes, expectGolden, FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
 
-/** A lab whose machines become Ready one after the other, a step at each look. */
+/** A lab whose machines become Ready one after the other, one step per poll. */
 class FormingLab extends FakeLab {
   override machines = () => Promise.resolve(this.present);
   override up = (options: Parameters<FakeLab["up"]>[0]) => {
@@ -12,16 +12,16 @@ class FormingLab extends FakeLab {
     options.onStep("checked this host");
     this.present = [1, 2, 3].slice(0, options.nodes).map((number) => {
       const machine = new FakeMachine(number, new Error("not yet"));
-      let looks = 0;
+      let polls = 0;
       machine.isRunning = () => {
-        looks += 1;
-        if (looks === 2)
-          machine.answer = nodeStatus(number, {
+        polls += 1;
+        if (polls === 2)
+          machine.response = nodeStatus(number, {
             kubernetes: { state: "joining", epoch: 0 },
             steps: [{ name: "searching", atMs: 5 }],
           });
-        if (looks === 3) machine.answer = nodeStatus(number);
-        machine.captured = clusterNodes(Math.max(0, looks - 2));
+        if (polls === 3) machine.response = nodeStatus(number);
+        machine.captured = clusterNodes(Math.max(0, polls - 2));
         return Promise.resolve(true);
       };
       return machine;
@@ -40,7 +40,7 @@ describe("up", () => {
     expect(config.expect).to.equal(3);
   });
 
-  it("puts the nodes behind a router unless a link-local network is asked for", async () => {
+  it("puts the nodes behind a router unless a link-local network is requested", async () => {
     const lanOf = async (flags: string) => {
       const lab = new FormingLab();
       expect(await type(`up ${flags}`, { lab })).to.include({ exitCode: 0, stderr: "" });
@@ -60,7 +60,7 @@ describe("up", () => {
     ["--network link-local --lease-delay 5", "need a router"],
     ["--config-line nonsense", "the nodes' config file"],
   ] as const) {
-    it(`refuses ${flags} before it boots anything`, async () => {
+    it(`rejects ${flags} before it boots anything`, async () => {
       const lab = new FormingLab();
       const { exitCode, stderr } = await type(`up ${flags}`, { lab });
       expect({ exitCode, booted: lab.booted }).to.deep.equal({ exitCode: 2, booted: [] });
@@ -74,7 +74,7 @@ describe("up", () => {
     expect(lab.ranOnLaptop).to.deep.equal([["curl", "x"]]);
   });
 
-  it("gives emulated machines patience, and boots no others than nspawn's and QEMU's", async () => {
+  it("scales the timeouts for QEMU, and rejects an unknown driver", async () => {
     const lab = new FormingLab();
     expect(await type("up --driver qemu", { lab })).to.include({ exitCode: 0, stderr: "" });
     expect(lab.booted[0]?.driver).to.equal("qemu");
@@ -84,7 +84,7 @@ describe("up", () => {
     expect(stderr).to.include('--driver must be nspawn or qemu, not "xen"');
   });
 
-  it("tells machines how many of them serve, if that was said", async () => {
+  it("passes --max-servers to the nodes", async () => {
     const lab = new FormingLab();
     expect(await type("up --max-servers 1", { lab })).to.include({ exitCode: 0, stderr: "" });
     expect(parseConfigFile(lab.booted[0]?.config ?? "").maxServers).to.equal(1);
@@ -93,7 +93,7 @@ describe("up", () => {
     expect(stderr).to.include('--max-servers must be 1, 3 or 5, not "2"');
   });
 
-  it("tells machines how many of them found the cluster: all, or as many as that was said", async () => {
+  it("sets expect to the number of nodes, or to --expect", async () => {
     const expected = async (words: string): Promise<number | undefined> => {
       const lab = new FormingLab();
       expect(await type(`up --nodes 3 --no-wait ${words}`, { lab })).to.include({ exitCode: 0 });
@@ -106,13 +106,13 @@ describe("up", () => {
     expect(stderr).to.include("--expect");
   });
 
-  it("only boots them, if it is not to wait", async () => {
+  it("only boots the machines with --no-wait", async () => {
     const { exitCode, stdout } = await type("up --nodes 2 --no-wait", { lab: new FormingLab() });
     expect(exitCode).to.equal(0);
     expect(stdout).to.include("checked this host").and.not.include("Ready");
   });
 
-  it("ends the wait when a kernel stops, with its last words", async () => {
+  it("stops waiting when a kernel halts, and shows its last message", async () => {
     const lab = new FormingLab();
     const boot = lab.up;
     lab.up = async (options) => {
@@ -120,7 +120,7 @@ describe("up", () => {
       const [, second] = lab.present;
       if (second) {
         second.isRunning = () => Promise.resolve(false);
-        second.lastWords = "Kernel panic - not syncing: Fatal exception";
+        second.kernelMessage = "Kernel panic - not syncing: Fatal exception";
       }
       return machines;
     };
@@ -129,7 +129,7 @@ describe("up", () => {
     expect(stderr).to.include("the kernel of m2 stopped").and.include("Fatal exception");
   });
 
-  it("tells each step with its time, then shows the cluster and what to try", async () => {
+  it("prints each step with its time, then the cluster and suggested commands", async () => {
     expectGolden("up.txt", (await type("up", { lab: new FormingLab() })).stdout);
   });
 
@@ -164,7 +164,7 @@ describe("up", () => {
     ]);
   });
 
-  it("keeps a board below the steps on a terminal, and takes it away at the end", async () => {
+  it("shows live status lines below the steps on a terminal, and removes them at the end", async () => {
     const { stdout } = await type("up", { lab: new FormingLab(), isTerminal: true });
     expect(stdout).to.include("m2  n-bbbbbbbbbb  serve  server  kubernetes joining");
     expect(stdout.split("\u001b[3F\u001b[J").at(-1)).to.match(/^\n\$ kubectl get clusternodes/);
@@ -185,7 +185,7 @@ describe("up", () => {
     });
   });
 
-  it("says how far each machine came when the time is up, and leaves them running", async () => {
+  it("reports each machine's state on a timeout, and leaves them running", async () => {
     const lab = new FakeLab(
       new FakeMachine(1),
       new FakeMachine(2, nodeStatus(2, { kubernetes: { state: "joining", epoch: 0 } })),
@@ -202,8 +202,8 @@ describe("up", () => {
     lab.up = async (options) => {
       const machines = await boot(options);
       const [, second] = lab.present;
-      let looks = 0;
-      if (second) second.isRunning = () => Promise.resolve((looks += 1) < 2);
+      let polls = 0;
+      if (second) second.isRunning = () => Promise.resolve((polls += 1) < 2);
       return machines;
     };
     const { exitCode, stderr } = await type("up", { lab });
@@ -213,7 +213,7 @@ describe("up", () => {
     );
   });
 
-  it("down ends it, and says so when there was nothing", async () => {
+  it("down stops the lab, and reports if it was already down", async () => {
     const lab = new FakeLab(new FakeMachine(1));
     expect(await type("down", { lab })).to.include({
       exitCode: 0,
@@ -223,13 +223,13 @@ describe("up", () => {
   });
 });
 
-describe("what happened between two looks", () => {
+describe("the changes between two polls", () => {
   const seen = (change: Parameters<typeof nodeStatus>[1], isRunning = true) => [
-    { machine: "m1", isRunning, status: nodeStatus(1, change), silence: undefined },
+    { machine: "m1", isRunning, status: nodeStatus(1, change), statusError: undefined },
   ];
   const cases = [
     { name: "nothing", before: seen({}), after: seen({}), expected: [] },
-    { name: "a first answer", before: [], after: seen({ steps: [] }), expected: ["m1 is n-aaaaaaaaaa"] },
+    { name: "a first response", before: [], after: seen({ steps: [] }), expected: ["m1 is n-aaaaaaaaaa"] },
     {
       name: "a step",
       before: seen({ steps: [] }),
@@ -242,18 +242,18 @@ describe("what happened between two looks", () => {
       after: seen({ problems: [{ kind: "clock", message: "the clock is late" }] }),
       expected: ["m1 reports: the clock is late"],
     },
-    { name: "its end", before: seen({}), after: seen({}, false), expected: ["m1 powered off"] },
+    { name: "a power-off", before: seen({}), after: seen({}, false), expected: ["m1 powered off"] },
   ];
   for (const { name, before, after, expected } of cases) {
-    it(name, () => expect(whatHappened(before, after)).to.deep.equal(expected));
+    it(name, () => expect(describeChanges(before, after)).to.deep.equal(expected));
   }
 });
 
-describe("a machine that is silent for a while", () => {
-  it("is not news when it speaks again", () => {
-    const speaking = { machine: "m1", isRunning: true, status: nodeStatus(1), silence: undefined };
-    const silent = { ...speaking, status: undefined, silence: "did not answer within 5 s" };
-    expect(whatHappened(remember([speaking], [silent]), [speaking])).to.deep.equal([]);
+describe("a temporarily unresponsive machine", () => {
+  it("is not reported as new when it responds again", () => {
+    const speaking = { machine: "m1", isRunning: true, status: nodeStatus(1), statusError: undefined };
+    const silent = { ...speaking, status: undefined, statusError: "did not answer within 5 s" };
+    expect(describeChanges(remember([speaking], [silent]), [speaking])).to.deep.equal([]);
   });
 });
 
@@ -261,7 +261,7 @@ describe("progress on a terminal", () => {
   it("cuts lines that would wrap, because wrapped ones could not be erased", () => {
     let written = "";
     const output = { write: (text: string) => void (written += text), isTerminal: true, columns: 10 };
-    openProgress(output, () => 0).board(["0123456789abc"]);
+    openProgress(output, () => 0).statusLines(["0123456789abc"]);
     expect(written).to.equal("012345678\n");
   });
 });

@@ -24,7 +24,7 @@ function serverWith(...reports: readonly UpgradeReport[]): FakeMachine {
 describe("cluster-os upgrade", () => {
   const none = new FakeLab();
 
-  it("shows what would be done, and does nothing", async () => {
+  it("shows the plan and changes nothing without --yes", async () => {
     const thisMachine = serverWith(report({ state: "planned" }, "v1.34.4", "v1.34.4"));
     const { exitCode, stdout } = await type("upgrade kubernetes new.deb", { lab: none, thisMachine });
     expect(exitCode).to.equal(0);
@@ -43,7 +43,7 @@ describe("cluster-os upgrade", () => {
     );
   });
 
-  it("tells a program how it ended, and nothing before", async () => {
+  it("prints only the final result as JSON", async () => {
     const thisMachine = serverWith(
       report({ what: "asked" }, "v1.34.4"),
       report({ what: "all machines run it", state: "done" }, "v1.35.4"),
@@ -52,7 +52,7 @@ describe("cluster-os upgrade", () => {
     expect(JSON.parse(stdout)).to.include({ state: "done" });
   });
 
-  it("watches until all are through, and tells what changes", async () => {
+  it("follows the upgrade to its end, and prints each change", async () => {
     const thisMachine = serverWith(
       report({ what: "asked" }, "v1.34.4"),
       report({ what: "n-b is upgraded" }, "v1.34.4"),
@@ -75,7 +75,7 @@ describe("cluster-os upgrade", () => {
     );
   });
 
-  it("ends with 1 where a machine failed", async () => {
+  it("exits with 1 if a node failed", async () => {
     const stopped = report({ state: "stopped", what: "n-b: no space left" }, "v1.34.4");
     const { exitCode, stdout } = await type("upgrade kubernetes new.deb --yes", {
       lab: none,
@@ -95,13 +95,13 @@ describe("cluster-os upgrade", () => {
     expect(JSON.parse(stdout)).to.deep.equal(now);
   });
 
-  it("asks a server of the lab", async () => {
+  it("queries a server of the lab", async () => {
     const worker = new FakeMachine(2, nodeStatus(2, { role: "worker" }));
     const lab = new FakeLab(worker, serverWith(report({ what: "all machines run it", state: "done" })));
     expect((await type("upgrade status", { lab })).stdout).to.include("all machines run it");
   });
 
-  it("is not understood with other words", async () => {
+  it("rejects invalid arguments", async () => {
     for (const words of ["upgrade", "upgrade everything", "upgrade kubernetes", "upgrade status now"])
       expect((await type(words, { lab: none })).exitCode, words).to.equal(2);
   });
@@ -152,7 +152,7 @@ describe("cluster-os upgrade BUNDLE", () => {
     expect((await run("cancel", release("none", "cancelled"))).ran).to.deep.equal(["cancel"]);
   });
 
-  it("refuses a bad timeout before it contacts the server", async () => {
+  it("rejects a bad timeout before it contacts the server", async () => {
     for (const timeout of ["5", "10m", "1e3", "999999"])
       expect(await run(`/new.tar --timeout ${timeout}`)).to.deep.include({ exitCode: 2, ran: [] });
   });

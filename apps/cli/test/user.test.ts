@@ -43,7 +43,7 @@ describe("user: input", function () {
     "user add ada --password secret": "unknown option",
     "user passwd ada secret": "unexpected argument",
   })) {
-    it(`refuses \`${line}\` before it contacts the cluster`, async () => {
+    it(`rejects \`${line}\` before it contacts the cluster`, async () => {
       const { exitCode, stderr } = await type(line);
       expect(exitCode).to.equal(2);
       expect(stderr).to.include(message);
@@ -61,7 +61,7 @@ describe("user: input", function () {
     ["", "contains no key"],
     ["secret".repeat(20_000), "too large"],
   ] as const) {
-    it(`refuses a key file without quoting it: ${message}`, async () => {
+    it(`rejects a key file without quoting it: ${message}`, async () => {
       expect(await failure(readSshKeys(["key"], fileOf(text))))
         .to.include(message)
         .and.not.include("secret");
@@ -82,7 +82,7 @@ describe("user: input", function () {
     expect(await failure(prompt("abc\u0003"))).to.include("nothing was changed");
   });
 
-  it("refuses passwords that are short, have two lines, or would be cut off by bcrypt", async () => {
+  it("rejects passwords that are short, have two lines, or would be cut off by bcrypt", async () => {
     const pipe = (text: string) => failure(readPasswordHash("stdin", Readable.from([text]), outputTo([])));
     expect(await pipe("short\n")).to.include("too short");
     expect(await pipe("first line\nsecond line\n")).to.include("line break");

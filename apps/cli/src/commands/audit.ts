@@ -54,7 +54,7 @@ async function examine(context: Context) {
   const { clusterId } = await api.status();
   const { genesis, entries, head } = await api.audit();
   const record = bytesOf(genesis);
-  // The log proves nothing of a cluster that is another one.
+  // Another cluster's log proves nothing about this one.
   if (clusterIdOf(record) !== clusterId)
     throw new CommandError(
       `the audit log belongs to cluster ${clusterIdOf(record)}, but this node is in ${clusterId ?? "no cluster"}`,

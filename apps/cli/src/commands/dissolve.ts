@@ -45,17 +45,20 @@ export const dissolve: Command = {
       );
       return 0;
     }
-    const exitCode = await waitForApi(context, () => giveUp(server, clusterId, context));
+    const exitCode = await waitForApi(context, () => abandon(server, clusterId, context));
     if (exitCode === 0)
       context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
     return exitCode;
   },
 };
 
-/** An attempt without an answer may have been applied. The next one must then not reach the cluster that the node has joined. */
-async function giveUp(server: Machine, clusterId: string, context: Context): Promise<number> {
+/**
+ * An attempt without a response may have been applied. A retry must then not reach the cluster that the node
+ * has joined.
+ */
+async function abandon(server: Machine, clusterId: string, context: Context): Promise<number> {
   const [seen] = await observe([server]);
-  if (seen?.status === undefined) throw new ApiOutageError(seen?.silence ?? `${server.name} is off`);
+  if (seen?.status === undefined) throw new ApiOutageError(seen?.statusError ?? `${server.name} is off`);
   if (seen.status.clusterId !== clusterId) return 0;
   const change = `${GIVEN_UP_ANNOTATION}=by-hand`;
   const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];

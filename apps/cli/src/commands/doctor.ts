@@ -48,7 +48,7 @@ async function choose(word: string | undefined, context: Context): Promise<reado
 /** Returns undefined for a machine that is powered off. */
 async function gather(machine: Machine, { clock, pollMs }: Context): Promise<MachineFacts | undefined> {
   if (!(await machine.isRunning())) return undefined;
-  return gatherFacts(machine, { nowMs: clock.wallTime(), againMs: 3 * pollMs });
+  return gatherFacts(machine, { nowMs: clock.wallTime(), retryMs: 3 * pollMs });
 }
 
 function report(

@@ -12,7 +12,7 @@ import type { Observation } from "../machines.ts";
 /** Covers a promotion, a demotion, and the time for which a candidate must be healthy. */
 const HAND_OVER_TIMEOUT_MS = 600_000;
 /** After a role change, no worker is a candidate until it reports again. So a lack of candidates counts only after this time. */
-const HELD_MS = 15_000;
+const BLOCKED_MS = 15_000;
 
 export const drain: Command = {
   name: "drain",
@@ -36,11 +36,11 @@ export const drain: Command = {
     } as const;
     const { positionals, values } = parseWords(args, options, { names: ["NODE"] });
     const node = await findNode(positionals[0] ?? "", context);
-    if (values.end === true) return want(node, undefined, context);
+    if (values.end === true) return setRetiring(node, undefined, context);
     const storage = new StopGuard(node, values.yes === true, context);
     await storage.confirmOutage();
     const progress = openProgress(context.stdout, () => context.clock.now());
-    await want(node, values.anyway === true ? "anyway" : "when-replaced", context);
+    await setRetiring(node, values.anyway === true ? "anyway" : "when-replaced", context);
     progress.step(`${node} is cordoned`);
     await evict(node, context);
     progress.step("its pods are evicted");
@@ -70,12 +70,12 @@ export const uncordon: Command = {
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["NODE"] });
-    return want(await findNode(positionals[0] ?? "", context), undefined, context);
+    return setRetiring(await findNode(positionals[0] ?? "", context), undefined, context);
   },
 };
 
 /** Writes the desired state into the node's ClusterNode; the servers and the operator apply it. */
-async function want(node: string, retiring: Retiring | undefined, context: Context): Promise<number> {
+async function setRetiring(node: string, retiring: Retiring | undefined, context: Context): Promise<number> {
   const patch = {
     metadata: { labels: { [RETIRING_LABEL]: retiring ?? null } },
     spec: { unschedulable: retiring === undefined ? null : true },
@@ -111,25 +111,25 @@ function kubectlFailure(verb: string, exitCode: number): CommandError {
 async function handOver(
   node: string,
   context: Context,
-  tell: (what: string) => void,
+  report: (what: string) => void,
 ): Promise<readonly string[]> {
   const { machines } = await findSite(context);
   const deadline = context.clock.now() + HAND_OVER_TIMEOUT_MS;
-  let told: string | undefined;
-  let heldSince: number | undefined;
+  let reported: string | undefined;
+  let blockedSince: number | undefined;
   for (;;) {
     const seen = await observe(machines);
     if (isOut(node, seen)) return votersOf(seen);
     const autopilots = seen.flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
     const autopilot = autopilots.find(({ isLeader }) => isLeader) ?? autopilots[0];
-    heldSince = autopilot?.held === node ? (heldSince ?? context.clock.now()) : undefined;
-    if (autopilot && heldSince !== undefined && context.clock.now() - heldSince >= HELD_MS) {
-      throw heldBack(node, autopilot.reason, context);
+    blockedSince = autopilot?.held === node ? (blockedSince ?? context.clock.now()) : undefined;
+    if (autopilot && blockedSince !== undefined && context.clock.now() - blockedSince >= BLOCKED_MS) {
+      throw cannotDemote(node, autopilot.reason, context);
     }
-    if (autopilot !== undefined && autopilot.reason !== told) tell((told = autopilot.reason));
+    if (autopilot !== undefined && autopilot.reason !== reported) report((reported = autopilot.reason));
     if (context.clock.now() > deadline) {
       throw new CommandError(
-        `${node} is still a control-plane node: ${told ?? "no server reported a reason"}`,
+        `${node} is still a control-plane node: ${reported ?? "no server reported a reason"}`,
         {
           hint: `${context.program} plan`,
         },
@@ -161,7 +161,7 @@ function isOut(node: string, seen: readonly Observation[]): boolean {
   );
 }
 
-function heldBack(node: string, reason: string, { program }: Context): CommandError {
+function cannotDemote(node: string, reason: string, { program }: Context): CommandError {
   return new CommandError(`${node} cannot be demoted: ${reason}`, {
     hint: `${program} drain ${node} --anyway, which leaves fewer etcd voters (three become one); or cancel with ${program} uncordon ${node}`,
   });

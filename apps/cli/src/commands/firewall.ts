@@ -31,7 +31,7 @@ export const firewall: Command = {
   },
 };
 
-/** The rules that are there, with what they met, and how they come to be. */
+/** Renders the active rules with their counters, and the source of each open port. */
 function renderFirewall(report: FirewallReport): string {
   const { mode, isInPlace, rules, changes, error } = report;
   const heading = isInPlace ? `firewall: ${mode}` : `firewall: ${mode}, and no rules are in place`;

@@ -15,7 +15,7 @@ import { uploadBlobs } from "./image/upload.ts";
 import { Server } from "./kubeconfig/server.ts";
 
 const LEAST_WAIT_MS = 180_000;
-/** A slow WiFi, which decides how much longer the command waits for a large image. */
+/** The throughput of slow WiFi, which determines the extra wait for a large image. */
 const BYTES_PER_MS = 2000;
 
 type ImageState = ImportedImage & { readonly nodes: readonly NodeState[] };
@@ -63,7 +63,7 @@ async function importArchive(args: readonly string[], context: Context): Promise
   const before = await listImages(server);
   stderr.write(`Checking ${file}\n`);
   const images = await readImages(file, values.name);
-  // Refuses a full list before anything is copied.
+  // Fails on a full list before anything is copied.
   withImages(before, images);
   await uploadBlobs(file, images, { machine: server.machine, program });
   await changeImages(server, (current) => withImages(current, images));
@@ -90,7 +90,8 @@ async function list(args: readonly string[], context: Context): Promise<void> {
 
 async function remove(args: readonly string[], context: Context): Promise<void> {
   const name = fullName(parseWords(args, {}, { names: ["NAME"] }).positionals[0] ?? "");
-  // The change is computed again after a conflict, when an attempt without an answer may have removed the image.
+  // The change is recomputed after a conflict, and an attempt without a response may have removed the image
+  // by then.
   let wasListed = false;
   await changeImages(await Server.find(context), (images) => {
     const rest = images.filter((one) => one.name !== name);

@@ -2,7 +2,7 @@ import { parseWords } from "../arguments.ts";
 import { CommandError, type Command } from "../command.ts";
 import { findMachine } from "../site.ts";
 
-/** Is there while a machine is out of its cluster; bootstrap's unit asks for its absence. */
+/** Exists while a node has left its cluster. bootstrap's unit starts only if it is absent. */
 const DEPARTURE = "/var/lib/cluster-os/left";
 
 export const join: Command = {

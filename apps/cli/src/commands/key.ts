@@ -5,10 +5,10 @@ import { CommandError, UsageError, type Command, type Context } from "../command
 import { renderTable } from "../output/table.ts";
 import { findSite, observe } from "../site.ts";
 import type { Machine } from "../machines.ts";
-import { isMember, pickWitness } from "../witness.ts";
+import { isMember, pickBestInformed } from "../best-informed.ts";
 
 /** A staged key becomes active after 15 s at the latest. */
-const PATIENCE_MS = 30_000;
+const ROTATION_TIMEOUT_MS = 30_000;
 
 export const key: Command = {
   name: "key",
@@ -30,7 +30,7 @@ export const key: Command = {
     const [word] = positionals;
     if (word !== "rotate" && word !== "status")
       throw new UsageError(`unknown subcommand "${word}": expected "rotate" or "status"`);
-    const report = word === "rotate" ? await rotate(context) : await look(context);
+    const report = word === "rotate" ? await rotate(context) : await readStatus(context);
     context.stdout.write(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : render(report));
     return 0;
   },
@@ -39,7 +39,7 @@ export const key: Command = {
 async function rotate(context: Context): Promise<RingKeyReport> {
   const server = await find(context, "server");
   let report = await (await server.api()).rotateRingKey();
-  const end = context.clock.now() + PATIENCE_MS;
+  const end = context.clock.now() + ROTATION_TIMEOUT_MS;
   while (report.stage === "staged" && context.clock.now() < end) {
     await delay(context.pollMs);
     report = await (await server.api()).ringKeys();
@@ -47,16 +47,16 @@ async function rotate(context: Context): Promise<RingKeyReport> {
   return report;
 }
 
-async function look(context: Context): Promise<RingKeyReport> {
+async function readStatus(context: Context): Promise<RingKeyReport> {
   return (await (await find(context)).api()).ringKeys();
 }
 
-/** `key status` for people. */
+/** Renders `key status` as text. */
 function render({ number, stage, members }: RingKeyReport): string {
-  const living = members.filter(({ status }) => status === "healthy" || status === "suspect");
-  const having = living.filter(({ isNewest }) => isNewest).length;
+  const live = members.filter(({ status }) => status === "healthy" || status === "suspect");
+  const having = live.filter(({ isNewest }) => isNewest).length;
   const state = stage === "active" ? "is active" : "is being distributed";
-  const head = `Ring key ${number} ${state}; ${having} of ${living.length} live members have it\n`;
+  const head = `Ring key ${number} ${state}; ${having} of ${live.length} live members have it\n`;
   const rows = members.map((member) => [
     member.name,
     member.status,
@@ -68,11 +68,11 @@ function render({ number, stage, members }: RingKeyReport): string {
 async function find(context: Context, role?: "server"): Promise<Machine> {
   const { machines } = await findSite(context);
   const observations = await observe(machines);
-  const able = observations.filter(
+  const eligible = observations.filter(
     ({ status }) =>
       status?.clusterId !== undefined && (role === undefined || (status.role === role && isMember(status))),
   );
-  const machine = pickWitness(machines, able);
+  const machine = pickBestInformed(machines, eligible);
   if (machine) return machine;
   const [only] = observations;
   if (observations.length === 1 && only?.status?.role === "worker") {
@@ -81,7 +81,7 @@ async function find(context: Context, role?: "server"): Promise<Machine> {
       hint: `run it on a server: ${names}`,
     });
   }
-  throw new CommandError(only?.silence ?? "no reachable node is a member of a cluster", {
+  throw new CommandError(only?.statusError ?? "no reachable node is a member of a cluster", {
     hint: `${context.program} status`,
   });
 }

@@ -51,7 +51,7 @@ export const kubeconfig: Command = {
   },
 };
 
-/** The port opens last, so a refused request opens nothing. */
+/** The port opens last, so a rejected request opens nothing. */
 async function issue(
   server: Server,
   name: string,

@@ -30,15 +30,15 @@ export const leave: Command = {
     const api = await machine.api();
     await requireOtherCopies(machine, context);
     if (values.anyway === true) warnOfSingleVoter(await api.status(), context);
-    const answered = new AbortController();
-    const telling = tellWhatItWaitsFor(machine, context, answered.signal);
+    const finished = new AbortController();
+    const progressTask = showProgress(machine, context, finished.signal);
     try {
-      const { name, clusterId } = await ask(api, values.anyway ?? false);
+      const { name, clusterId } = await requestLeave(api, values.anyway ?? false);
       context.stdout.write(`${name} has left cluster ${clusterId}\n`);
       return 0;
     } finally {
-      answered.abort();
-      await telling;
+      finished.abort();
+      await progressTask;
     }
   },
 };
@@ -52,21 +52,21 @@ function warnOfSingleVoter({ name, controlPlane: { voters } }: NodeStatus, conte
   );
 }
 
-function ask(api: LocalApi, anyway: boolean) {
+function requestLeave(api: LocalApi, anyway: boolean) {
   return api.leave(anyway ? { anyway } : {});
 }
 
 /** Shows progress, because the promotion of a replacement takes half a minute. */
-async function tellWhatItWaitsFor(machine: Machine, context: Context, signal: AbortSignal): Promise<void> {
+async function showProgress(machine: Machine, context: Context, signal: AbortSignal): Promise<void> {
   const progress = openProgress(context.stderr, () => context.clock.now());
-  let told: string | undefined;
+  let reported: string | undefined;
   while (!signal.aborted) {
     await delay(context.pollMs, signal).catch(() => undefined);
     if (signal.aborted) break;
     const status = await (await machine.api()).status(signal).catch(() => undefined);
-    if (status?.leaving === undefined || status.leaving === told) continue;
-    told = status.leaving;
-    progress.step(told);
+    if (status?.leaving === undefined || status.leaving === reported) continue;
+    reported = status.leaving;
+    progress.step(reported);
   }
   progress.end();
 }

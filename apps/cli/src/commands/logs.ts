@@ -2,7 +2,10 @@ import { parseWhole, parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { findLabMachine } from "../site.ts";
 
-/** journalctl matches units by pattern: bootstrap, node-agent, balancer, image import. */
+/**
+ * A journalctl pattern for all Cluster-OS units, such as bootstrap, node-agent, the balancer and the image
+ * import.
+ */
 const OURS = "cluster-os-*";
 
 export const logs: Command = {

@@ -3,7 +3,7 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
 import { findSite, observe } from "../site.ts";
 import { renderMembers } from "../views.ts";
-import { pickWitness } from "../witness.ts";
+import { pickBestInformed } from "../best-informed.ts";
 
 export const members: Command = {
   name: "members",
@@ -13,18 +13,18 @@ export const members: Command = {
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
     const format = parseFormat(values.output);
-    const list = await ask(context);
+    const list = await readMembers(context);
     context.stdout.write(format === "json" ? `${JSON.stringify(list, undefined, 2)}\n` : renderMembers(list));
     return 0;
   },
 };
 
-async function ask(context: Context): Promise<MemberList> {
+async function readMembers(context: Context): Promise<MemberList> {
   const { machines } = await findSite(context);
   const observations = await observe(machines);
-  const machine = pickWitness(machines, observations);
+  const machine = pickBestInformed(machines, observations);
   if (machine !== undefined) return (await machine.api()).members();
-  const reason = observations[0]?.silence ?? "all lab machines are off";
+  const reason = observations[0]?.statusError ?? "all lab machines are off";
   throw new CommandError(`cannot get the member list from any node: ${reason}`, {
     hint: `${context.program} status`,
   });

@@ -17,7 +17,7 @@ export const plan: Command = {
   async run(args, context) {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
     const format = parseFormat(values.output);
-    const autopilot = await ask(context);
+    const autopilot = await readPlan(context);
     context.stdout.write(
       format === "json" ? `${JSON.stringify(autopilot, undefined, 2)}\n` : renderPlan(autopilot),
     );
@@ -61,10 +61,10 @@ async function annotate(change: string, done: string, context: Context): Promise
 }
 
 /** Returns the leader's plan, or else that of any server. */
-async function ask(context: Context): Promise<AutopilotStatus> {
+async function readPlan(context: Context): Promise<AutopilotStatus> {
   const { machines } = await findSite(context);
-  const told = (await observe(machines)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
-  const found = told.find(({ isLeader }) => isLeader) ?? told[0];
+  const plans = (await observe(machines)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
+  const found = plans.find(({ isLeader }) => isLeader) ?? plans[0];
   if (found) return found;
   throw new CommandError("cannot get autopilot's plan: no server responded with one", {
     hint: `${context.program} status`,

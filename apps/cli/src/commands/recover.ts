@@ -24,16 +24,16 @@ export const recover: Command = {
     );
     const machine = await findMachine(positionals[0], context);
     const confirmed = values.yes === true;
-    const answer = await (
+    const response = await (
       await machine.api()
     ).recover({ confirmed, ...(values.from !== undefined && { source: values.from }) });
-    context.stdout.write(`${describe(answer, context).join("\n")}\n`);
-    return answer.refusal === undefined ? 0 : 1;
+    context.stdout.write(`${describe(response, context).join("\n")}\n`);
+    return response.refusal === undefined ? 0 : 1;
   },
 };
 
-function describe(answer: RecoverAnswer, { program }: Context) {
-  const { state, refusal, source, takenAtMs, holders, lost, isDone } = answer;
+function describe(response: RecoverAnswer, { program }: Context) {
+  const { state, refusal, source, takenAtMs, holders, lost, isDone } = response;
   if (refusal !== undefined) return [`${state}.`, `Cannot recover: ${refusal}`];
   const when = takenAtMs === undefined ? "" : ` of ${new Date(takenAtMs).toISOString()}`;
   const where = holders === undefined ? "" : ` (kept by ${holders.join(" and ")})`;

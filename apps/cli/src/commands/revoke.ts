@@ -23,8 +23,8 @@ export const revoke: Command = {
     );
     const format = parseFormat(values.output);
     const node = await findNode(positionals[0] ?? "", context);
-    const answer = await (await waitForServer(context, node)).revoke(node);
-    const text = format === "json" ? JSON.stringify(answer, undefined, 2) : describe(answer);
+    const response = await (await waitForServer(context, node)).revoke(node);
+    const text = format === "json" ? JSON.stringify(response, undefined, 2) : describe(response);
     context.stdout.write(`${text}\n`);
     return 0;
   },

@@ -6,8 +6,8 @@ import { describeJupyter } from "../jupyter/summary.ts";
 import { describeOverview } from "../overview.ts";
 import { findSite, observe, type Site } from "../site.ts";
 import { describeStorage } from "../storage/summary.ts";
-import { renderStatus, type Seen } from "../views.ts";
-import { pickWitness } from "../witness.ts";
+import { renderStatus, type NamedObservation } from "../views.ts";
+import { pickBestInformed } from "../best-informed.ts";
 import { describeRelease } from "./upgrade-release.ts";
 
 export const status: Command = {
@@ -24,32 +24,32 @@ export const status: Command = {
     const { values } = parseWords(args, { output: { type: "string", short: "o" } });
     const format = parseFormat(values.output);
     const site = await findSite(context);
-    const seen = await see(site);
-    const cluster = await askCluster(site, seen);
+    const seen = await observeWithNames(site);
+    const cluster = await readCluster(site, seen);
     if (format === "json") {
-      if (cluster === undefined) throw nobodyAnswers(seen, context);
+      if (cluster === undefined) throw noResponseError(seen, context);
       context.stdout.write(`${JSON.stringify(cluster, undefined, 2)}\n`);
       return 0;
     }
-    if (site.kind === "node" && cluster === undefined) throw nobodyAnswers(seen, context);
+    if (site.kind === "node" && cluster === undefined) throw noResponseError(seen, context);
     context.stdout.write(
       renderStatus(seen, cluster, { nowMs: context.clock.wallTime(), program: context.program }),
     );
-    const release = await describeRelease(pickWitness(site.machines, seen));
+    const release = await describeRelease(pickBestInformed(site.machines, seen));
     if (release !== "") context.stdout.write(`\n${release}`);
     const storage = await describeStorage(site.machines, seen);
     if (storage !== "") context.stdout.write(`\n${storage}`);
-    const environments = await describeEnvironments(pickWitness(site.machines, seen));
+    const environments = await describeEnvironments(pickBestInformed(site.machines, seen));
     if (environments !== "") context.stdout.write(`\n${environments}`);
-    const jupyter = await describeJupyter(pickWitness(site.machines, seen));
+    const jupyter = await describeJupyter(pickBestInformed(site.machines, seen));
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
-    const overview = await describeOverview(pickWitness(site.machines, seen), context.clock.wallTime());
+    const overview = await describeOverview(pickBestInformed(site.machines, seen), context.clock.wallTime());
     if (overview !== "") context.stdout.write(`\n${overview}`);
     return 0;
   },
 };
 
-async function see(site: Site): Promise<readonly Seen[]> {
+async function observeWithNames(site: Site): Promise<readonly NamedObservation[]> {
   const observations = await observe(site.machines);
   return Promise.all(
     observations.map(async (observation) => {
@@ -61,14 +61,17 @@ async function see(site: Site): Promise<readonly Seen[]> {
   );
 }
 
-/** What the machine says of the cluster that knows most of it. */
-async function askCluster(site: Site, seen: readonly Seen[]): Promise<ClusterStatus | undefined> {
-  return (await pickWitness(site.machines, seen)?.api())?.cluster();
+/** Queries the cluster status from the best-informed node. */
+async function readCluster(
+  site: Site,
+  seen: readonly NamedObservation[],
+): Promise<ClusterStatus | undefined> {
+  return (await pickBestInformed(site.machines, seen)?.api())?.cluster();
 }
 
-function nobodyAnswers(seen: readonly Seen[], { program }: Context): CommandError {
+function noResponseError(seen: readonly NamedObservation[], { program }: Context): CommandError {
   const [first] = seen;
-  const reason = first?.silence ?? "all lab machines are off";
+  const reason = first?.statusError ?? "all lab machines are off";
   return new CommandError(`cannot get the cluster status from any node: ${reason}`, {
     hint: `${program} doctor`,
   });

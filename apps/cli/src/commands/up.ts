@@ -3,7 +3,7 @@ import { quantity } from "@cluster-os/std";
 import { clusterConfig } from "../cluster-config.ts";
 import { parseWhole, parseWords } from "../arguments.ts";
 import { UsageError, CommandError, type Command, type Context } from "../command.ts";
-import { describeMachine, isFormed, readyNodes, remember, whatHappened } from "../formation.ts";
+import { describeMachine, isFormed, readyNodes, remember, describeChanges } from "../formation.ts";
 import { showFirstLogin } from "../jupyter/summary.ts";
 import { kubectlCommand, listClusterNodes, pickServer, waitForServer } from "../kubectl.ts";
 import { useLabMirror } from "../lab-mirror.ts";
@@ -16,25 +16,24 @@ import type { LabDriver, LabMachine, LabUpOptions, Machine, Observation } from "
 import { renderMesh } from "../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 
-const MOST_NODES = 50;
+const MAX_NODES = 50;
 
 /**
- * What differs between kinds of machines: how long they may take, how often to look, and what their file says of their
- * patience. A look costs an emulated machine seconds of its processor, so it is left in peace, and asked for its
- * ClusterNodes only when there may be some.
+ * The timeout, polling period and timeout scale for each driver. A poll costs an emulated machine seconds of
+ * CPU time, so it is polled less often, and its ClusterNodes are queried only once they may exist.
  */
 const PACE: Record<LabDriver, Pace> = {
-  nspawn: { timeoutS: 600, looksPerPoll: 1, patience: 1, asksEarly: true },
-  qemu: { timeoutS: 3600, looksPerPoll: 10, patience: 10, asksEarly: false },
+  nspawn: { timeoutS: 600, pollFactor: 1, patience: 1, queriesEarly: true },
+  qemu: { timeoutS: 3600, pollFactor: 10, patience: 10, queriesEarly: false },
 };
 
 interface Pace {
   readonly timeoutS: number;
-  /** Time between two looks, as a multiple of the context's. */
-  readonly looksPerPoll: number;
+  /** The polling period, as a multiple of the context's. */
+  readonly pollFactor: number;
   readonly patience: number;
-  /** Whether to ask for ClusterNodes before bootstrap says that all machines are in. */
-  readonly asksEarly: boolean;
+  /** Whether to query ClusterNodes before bootstrap reports that all nodes have joined. */
+  readonly queriesEarly: boolean;
 }
 
 export const up: Command = {
@@ -86,7 +85,7 @@ export const up: Command = {
       throw new UsageError(
         "--mpi and --no-wait cannot be combined, because the MPI job needs a ready cluster",
       );
-    const nodes = parseWhole(values.nodes ?? "3", "--nodes", 1, MOST_NODES);
+    const nodes = parseWhole(values.nodes ?? "3", "--nodes", 1, MAX_NODES);
     const expect = parseWhole(values.expect ?? String(nodes), "--expect", 0, nodes);
     const driver = parseDriver(values.driver) ?? context.lab.defaultDriver;
     const pace = PACE[driver];
@@ -102,7 +101,7 @@ export const up: Command = {
       ...(maxServers !== undefined && { maxServers }),
       extraLines: values["config-line"] ?? [],
     });
-    const { patience = 1 } = checkConfig(config);
+    const { patience: timeoutScale = 1 } = checkConfig(config);
     requireLab(context);
     const progress = openProgress(context.stdout, () => context.clock.now());
     const { features } = values;
@@ -126,8 +125,8 @@ export const up: Command = {
     const server = await waitForServer(machines, context);
     await showCluster(server, context);
     await useLabMirror(server, context);
-    if (values.mpi) await runMpiJob(machines, patience, context);
-    await waitForSharedHome(machines, patience, context);
+    if (values.mpi) await runMpiJob(machines, timeoutScale, context);
+    await waitForSharedHome(machines, timeoutScale, context);
     await showFirstLogin(server, context);
     suggest(context);
     return 0;
@@ -168,7 +167,8 @@ async function bootOrFind(
   const found = await context.lab.machines();
   const running = (await observe(found)).filter(({ isRunning }) => isRunning).length;
   if (running === 0 || running < found.length) {
-    // Also the remains of an `up` that was killed: the lab sweeps them away, or says that it is up.
+    // This also covers the remains of a killed `up`: the lab cleans them up, or reports that it is already
+    // running.
     return context.lab.up({ ...options, onStep: (what) => progress.step(what) });
   }
   if (found.length !== nodes) {
@@ -180,7 +180,7 @@ async function bootOrFind(
   return found;
 }
 
-/** Tells what happens on the machines until all of them are Ready nodes of one cluster. */
+/** Reports the machines' progress until all of them are Ready nodes of one cluster. */
 async function becomeReady(
   machines: readonly LabMachine[],
   {
@@ -198,14 +198,14 @@ async function becomeReady(
   let last: readonly Observation[] = [];
   const ready = new Set<string>();
   let death: CommandError | undefined;
-  const look = async (): Promise<boolean> => {
+  const poll = async (): Promise<boolean> => {
     const now = await observe(machines);
-    whatHappened(last, now).forEach((line) => progress.step(line));
-    progress.board(now.map(describeMachine));
+    describeChanges(last, now).forEach((line) => progress.step(line));
+    progress.statusLines(now.map(describeMachine));
     last = remember(last, now);
     death = firstDeath(now, context);
     if (death !== undefined) return true;
-    if (!pace.asksEarly && !isFormed(now)) return false;
+    if (!pace.queriesEarly && !isFormed(now)) return false;
     const server = pickServer(machines, now);
     if (server === undefined) return false;
     for (const name of readyNodes((await listClusterNodes(server)) ?? [])) {
@@ -214,8 +214,8 @@ async function becomeReady(
     }
     return isFormed(now) && ready.size === machines.length;
   };
-  const everyMs = context.pollMs * pace.looksPerPoll;
-  await waitFor(look, { what: "the cluster", timeoutMs, everyMs }).catch((cause: unknown) => {
+  const everyMs = context.pollMs * pace.pollFactor;
+  await waitFor(poll, { what: "the cluster", timeoutMs, everyMs }).catch((cause: unknown) => {
     throw tooSlow(last, { cause, timeoutMs, context });
   });
   if (death !== undefined) throw death;

@@ -96,17 +96,17 @@ async function upgradeKubernetes(
 }
 
 /**
- * Until all is through or stopped; writes what changes, for programs only how it ended. What it was told by is upgraded, too: silence
- * is not the end.
+ * Follows the upgrade until it is done or stopped. Text output shows each change, and JSON only the result.
+ * The queried server is upgraded too, so a failed request is retried.
  */
 async function watch(format: "text" | "json", context: Context): Promise<number> {
-  let told = "";
+  let reported = "";
   for (;;) {
     const report = await findServer(context)
       .then((server) => server.upgrade())
       .catch(() => undefined);
-    if (report && report.what !== told && format === "text") {
-      told = report.what;
+    if (report && report.what !== reported && format === "text") {
+      reported = report.what;
       context.stdout.write(`${lineOf(report)}\n`);
     }
     if (report?.state === "done" || report?.state === "stopped") return show(report, format, context);

@@ -329,7 +329,7 @@ export const CATALOGUE = {
 
 export interface CatalogueEntry {
   readonly severity: "error" | "warning";
-  /** Why it matters; completes "this means that". */
+  /** Why it matters. Completes "this means that". */
   readonly means: string;
   readonly remedy: string;
 }
@@ -339,13 +339,13 @@ export type FindingKind = keyof typeof CATALOGUE;
 export interface Finding {
   readonly kind: FindingKind;
   readonly severity: "error" | "warning";
-  /** What is so, on this machine. */
+  /** What was observed on this node. */
   readonly what: string;
   readonly why: string;
   readonly remedy: string;
 }
 
-/** A finding of that kind; `change` replaces what the catalogue says. */
+/** Creates a finding. `change` overrides the catalogue's entry. */
 export function finding(
   kind: FindingKind,
   what: string,

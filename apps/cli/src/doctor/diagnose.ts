@@ -15,7 +15,7 @@ import { checkUnits } from "./checks/units.ts";
 import { checkAccounts } from "./checks/users.ts";
 import type { MachineFacts } from "./facts.ts";
 
-/** From the bottom up: what is found first is often the cause of what comes after it. */
+/** Ordered from the lowest layer up, because an earlier finding often causes the later ones. */
 const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) => readonly Finding[])[] = [
   checkKernel,
   checkResources,

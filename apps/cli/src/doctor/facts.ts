@@ -13,7 +13,7 @@ import type { PathCarries } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
 import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
 
-/** A systemd unit as systemd sees it. */
+/** The state of a systemd unit. */
 export interface UnitFacts {
   readonly name: string;
   /** active, inactive, failed, activating ... */
@@ -22,40 +22,39 @@ export interface UnitFacts {
   readonly subState: string;
   /** success, exit-code, signal ... */
   readonly result: string;
-  /** Whether systemd knows the unit at all. */
+  /** Whether systemd has loaded the unit. */
   readonly isLoaded: boolean;
-  /** Its last line in the journal, if it is down and has one. */
+  /** Its last journal line, if the unit is not active. */
   readonly lastLine?: string;
 }
 
-/** A network interface that may lead to other machines. */
+/** A network interface that may reach other nodes. */
 export interface InterfaceFacts {
   readonly name: string;
   readonly isUp: boolean;
-  /** Whether a cable, or an access point, is at the other end. */
+  /** Whether it is connected by a cable or to an access point. */
   readonly hasCarrier: boolean;
-  /** Whether it is a radio. */
   readonly isWireless: boolean;
   readonly addresses: readonly string[];
 }
 
-/** A machine on the same link, as the kernel's table of neighbours has it (`ip neighbour`). */
+/** A host on the same link, from the kernel's neighbour table (`ip neighbour`). */
 export interface NeighbourFacts {
   readonly interface: string;
   readonly address: string;
-  /** Whether it said lately that it is a router. */
+  /** Whether it has recently identified itself as a router. */
   readonly isRouter: boolean;
-  /** Whether it answered when it was last asked for; false for one that was asked for in vain. */
+  /** Whether it responded to the last probe. */
   readonly answers: boolean;
 }
 
-/** The way to a living peer through the mesh. */
+/** The mesh path to a live peer. */
 export interface PathFacts {
   /** The peer's name. */
   readonly peer: string;
-  /** The largest packet that the mesh interface lets out, in bytes with its IP header. */
+  /** The mesh interface's MTU, including the IP header. */
   readonly bytes: number;
-  /** Whether packets of that size were answered, or only small ones, or none. */
+  /** Whether packets of that size got a reply, or only small ones, or none. */
   readonly carries: PathCarries;
 }
 
@@ -78,7 +77,7 @@ export interface IptablesFacts {
 }
 
 export interface DiskFacts {
-  /** Where it is mounted. */
+  /** The mount point. */
   readonly path: string;
   readonly sizeBytes: number;
   readonly availableBytes: number;
@@ -108,18 +107,18 @@ export interface StorageFacts {
 }
 
 /**
- * Everything a diagnosis is made from, of one machine at one moment. Undefined: it could not be read, which is not a finding;
- * the report names it.
+ * The inputs for the diagnosis of one node. An undefined field could not be read. That is not a finding, but
+ * the report lists it.
  */
 export interface MachineFacts {
   readonly status: NodeStatus | undefined;
-  /** Why there is no status. */
-  readonly silence: string | undefined;
-  /** The cluster, as this machine sees it when it looks anew. */
+  /** Why the status could not be read. */
+  readonly statusError: string | undefined;
+  /** A fresh view of the cluster from this node. */
   readonly cluster: ClusterStatus | undefined;
   readonly units: readonly UnitFacts[] | undefined;
   readonly interfaces: readonly InterfaceFacts[] | undefined;
-  /** On all interfaces of the machine, those that bootstrap passes over too. */
+  /** From all interfaces, including those that bootstrap ignores. */
   readonly neighbours: readonly NeighbourFacts[] | undefined;
   /** Undefined without a mesh. */
   readonly paths: readonly PathFacts[] | undefined;
@@ -137,7 +136,9 @@ export interface MachineFacts {
   readonly kernel: KernelFacts | undefined;
   readonly clock: ClockObserved | undefined;
   readonly certificates: readonly CertificateFacts[] | undefined;
-  /** What the Kubernetes API answers through this machine's balancer; undefined where there is no Kubernetes yet. */
+  /**
+   * The response of the Kubernetes API through this node's balancer. Undefined before Kubernetes is set up.
+   */
   readonly api: { readonly isReady: boolean; readonly answer: string } | undefined;
   /** Absent without the package cluster-os-storage. */
   readonly storage?: StorageFacts | undefined;

@@ -4,12 +4,12 @@ import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
 import { KUBELET_KUBECONFIG } from "../kubectl.ts";
 import type { Machine } from "../machines.ts";
-import { isMember } from "../witness.ts";
+import { isMember } from "../best-informed.ts";
 import { UNITS } from "./checks/units.ts";
 import type { CertificateFacts, MachineFacts, UnitFacts } from "./facts.ts";
 import { parseControllers, parseDisks, parseInterfaces, parseMemory, parseUnits } from "./parse.ts";
-import { lookAtNeighbours } from "./neighbours.ts";
-import { lookAtPaths } from "./paths.ts";
+import { gatherNeighbours } from "./neighbours.ts";
+import { gatherPaths } from "./paths.ts";
 import { gatherFirewall } from "./firewall/gather.ts";
 import { readFrom } from "./read.ts";
 import { readSlurmHealth } from "./slurm-health.ts";
@@ -21,7 +21,7 @@ const CERTIFICATES = [
   "/etc/kubernetes/pki/etcd/server.crt",
   "/var/lib/kubelet/pki/kubelet-client-current.pem",
 ];
-const FOLDERS = ["/", "/var/lib/cluster-os", "/var/lib/etcd", "/var/lib/containerd", "/var/lib/kubelet"];
+const DIRECTORIES = ["/", "/var/lib/cluster-os", "/var/lib/etcd", "/var/lib/containerd", "/var/lib/kubelet"];
 const KERNEL = {
   tun: "/dev/net/tun",
   wireGuard: "/sys/module/wireguard",
@@ -33,39 +33,41 @@ const CAP_SYS_TIME = 25n;
 export interface GatherOptions {
   /** Unix milliseconds. */
   readonly nowMs: number;
-  /** How long to wait before what does not look well is looked at again, in milliseconds. */
-  readonly againMs: number;
+  /** The delay before an unhealthy result is checked again. */
+  readonly retryMs: number;
 }
 
-/** Looks at a machine that runs: its local API, its kernel's files, systemd, and what Kubernetes left on its disk. */
+/**
+ * Gathers the facts of a running node from its local API, the kernel's files, systemd and Kubernetes' files.
+ */
 export async function gatherFacts(
   machine: Machine,
-  { nowMs, againMs }: GatherOptions,
+  { nowMs, retryMs }: GatherOptions,
 ): Promise<MachineFacts> {
   const read = (...argv: readonly string[]) => readFrom(machine, argv);
-  // First and alone: what it takes to start all these programs could look like a silent bootstrap.
-  const bootstrap = await settled(
-    () => askBootstrap(machine, againMs),
+  // This runs first and alone, because the load of the other commands could make bootstrap time out.
+  const bootstrap = await retryUnhealthy(
+    () => queryBootstrap(machine, retryMs),
     ({ status }) => status !== undefined,
-    againMs,
+    retryMs,
   );
   const workspace = gatherWorkspace(machine, bootstrap.status);
   const [units, interfaces, neighbours, paths, firewall, memory, disks, kernel, clock, certificates, api] =
     await Promise.all([
       gatherUnits(machine),
       gatherInterfaces(machine, bootstrap.status?.discovery.interfaces ?? []),
-      lookAtNeighbours(machine, bootstrap.status),
-      lookAtPaths(machine, bootstrap.status?.mesh?.peers ?? []),
+      gatherNeighbours(machine, bootstrap.status),
+      gatherPaths(machine, bootstrap.status?.mesh?.peers ?? []),
       gatherFirewall(machine, bootstrap.status),
       read("cat", "/proc/meminfo").then((text) => text && parseMemory(text)),
-      // Paths that are not there are an error of df's, and the others are told all the same.
-      readFrom(machine, ["df", "--block-size=1", "--output=target,size,avail", ...FOLDERS], true).then(
+      // df fails on missing paths, but still reports the others.
+      readFrom(machine, ["df", "--block-size=1", "--output=target,size,avail", ...DIRECTORIES], true).then(
         (text) => text && parseDisks(text),
       ),
       gatherKernel(machine),
       gatherClock(machine),
       gatherCertificates(machine),
-      askApi(machine, againMs),
+      queryApi(machine, retryMs),
     ]);
   return {
     ...bootstrap,
@@ -86,7 +88,7 @@ export async function gatherFacts(
   };
 }
 
-/** Names of what could not be read, for the report. */
+/** Lists the facts that could not be read, for the report. */
 export function unread(facts: MachineFacts): readonly string[] {
   const wanted = ["units", "interfaces", "memory", "disks", "kernel"] as const;
   const { status, packetFilter, connections } = facts;
@@ -99,25 +101,25 @@ export function unread(facts: MachineFacts): readonly string[] {
   ];
 }
 
-async function askBootstrap(
+async function queryBootstrap(
   machine: Machine,
-  againMs: number,
-): Promise<Pick<MachineFacts, "status" | "silence" | "cluster">> {
+  retryMs: number,
+): Promise<Pick<MachineFacts, "status" | "statusError" | "cluster">> {
   try {
     const api = await machine.api();
     const status = await api.status();
     const isMember = status.clusterId !== undefined;
     const cluster = () => api.cluster().catch(() => undefined);
-    const isWell = (seen: ClusterStatus | undefined) =>
+    const isHealthy = (seen: ClusterStatus | undefined) =>
       seen?.controlPlane.voters.every(({ healthy }) => healthy) === true;
     return {
       status,
-      silence: undefined,
-      cluster: isMember ? await settled(cluster, isWell, againMs) : undefined,
+      statusError: undefined,
+      cluster: isMember ? await retryUnhealthy(cluster, isHealthy, retryMs) : undefined,
     };
   } catch (error) {
-    const silence = error instanceof Error ? error.message : String(error);
-    return { status: undefined, silence, cluster: undefined };
+    const statusError = error instanceof Error ? error.message : String(error);
+    return { status: undefined, statusError, cluster: undefined };
   }
 }
 
@@ -146,12 +148,12 @@ async function gatherInterfaces(
   machine: Machine,
   used: readonly string[],
 ): Promise<MachineFacts["interfaces"]> {
-  const [text, radios] = await Promise.all([
+  const [text, wirelessList] = await Promise.all([
     readFrom(machine, ["ip", "-json", "-details", "address"]),
-    // The kernel's own list of radios; its two first lines are headings.
+    // The kernel's list of wireless interfaces. Its first two lines are headings.
     readFrom(machine, ["cat", "/proc/net/wireless"]),
   ]);
-  const wireless = [...(radios ?? "").matchAll(/^\s*(\S+):/gm)].map(([, name = ""]) => name);
+  const wireless = [...(wirelessList ?? "").matchAll(/^\s*(\S+):/gm)].map(([, name = ""]) => name);
   return text === undefined ? undefined : parseInterfaces(text, { wireless, used });
 }
 
@@ -193,7 +195,7 @@ async function gatherCertificates(machine: Machine): Promise<readonly Certificat
   return found.flat();
 }
 
-/** The first certificate of a file; none of a file that holds none. */
+/** Parses the first certificate of a file. Returns an empty list if it has none. */
 export function parseCertificate(path: string, pem: string): readonly CertificateFacts[] {
   const first = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(pem)?.[0];
   if (first === undefined) return [];
@@ -201,7 +203,7 @@ export function parseCertificate(path: string, pem: string): readonly Certificat
   return [{ path, validFrom: Date.parse(validFrom), validTo: Date.parse(validTo) }];
 }
 
-async function askApi(machine: Machine, againMs: number): Promise<MachineFacts["api"]> {
+async function queryApi(machine: Machine, retryMs: number): Promise<MachineFacts["api"]> {
   if ((await readFrom(machine, ["ls", KUBELET_KUBECONFIG])) === undefined) return undefined;
   const argv = [
     "kubectl",
@@ -210,20 +212,24 @@ async function askApi(machine: Machine, againMs: number): Promise<MachineFacts["
     "get",
     "--raw=/readyz",
   ];
-  const look = async () => {
+  const check = async () => {
     const { exitCode, stdout, stderr } = await machine.capture(argv);
     const answer = (exitCode === 0 ? stdout : stderr).trim().split("\n").at(-1) ?? "";
     return { isReady: exitCode === 0 && stdout.trim() === "ok", answer };
   };
-  return settled(look, ({ isReady }) => isReady, againMs);
+  return retryUnhealthy(check, ({ isReady }) => isReady, retryMs);
 }
 
-/** A machine that is busy for a moment is not ill: what does not look well is looked at again, twice. */
-async function settled<T>(look: () => Promise<T>, isWell: (seen: T) => boolean, againMs: number): Promise<T> {
-  let seen = await look();
-  for (let again = 0; again < 2 && !isWell(seen); again += 1) {
-    await delay(againMs);
-    seen = await look();
+/** Retries an unhealthy result twice, so that a briefly overloaded node is not reported as faulty. */
+async function retryUnhealthy<T>(
+  check: () => Promise<T>,
+  isHealthy: (seen: T) => boolean,
+  retryMs: number,
+): Promise<T> {
+  let seen = await check();
+  for (let again = 0; again < 2 && !isHealthy(seen); again += 1) {
+    await delay(retryMs);
+    seen = await check();
   }
   return seen;
 }

@@ -3,10 +3,15 @@ import { waitFor } from "@cluster-os/std/drivers";
 import type { Machine } from "../machines.ts";
 import type { NeighbourFacts } from "./facts.ts";
 
-/** Groups of a link (RFC 4291 section 2.7.1): every machine with IPv6 answers to the first, and routers to the second. */
+/**
+ * Link-local multicast groups (RFC 4291 section 2.7.1). Every IPv6 host responds to the first, and routers to
+ * the second.
+ */
 const [ALL_NODES, ALL_ROUTERS] = ["ff02::1", "ff02::2"];
-/** Linux asks a neighbour three times, a second apart, before it gives it up (ucast_solicit, retrans_time_ms). */
-const GIVEN_UP_MS = 10_000;
+/**
+ * Linux probes a neighbour three times, a second apart, before it gives up (ucast_solicit, retrans_time_ms).
+ */
+const PROBE_TIMEOUT_MS = 10_000;
 const TABLE = ["ip", "-json", "neighbour", "show"];
 
 interface IpNeighbourEntry {
@@ -17,26 +22,31 @@ interface IpNeighbourEntry {
   readonly router?: null;
 }
 
-/** States of a neighbour that was heard (RFC 4861 section 7.3.2); of one that is only being asked for nothing is known. */
-const ANSWERED = ["REACHABLE", "STALE", "DELAY", "PROBE", "PERMANENT"];
+/**
+ * The states of a neighbour that has responded (RFC 4861 section 7.3.2). An INCOMPLETE entry proves nothing.
+ */
+const RESPONDED_STATES = ["REACHABLE", "STALE", "DELAY", "PROBE", "PERMANENT"];
 
-/** What programs say of the machines on the same links. */
+/** Command output about the hosts on this node's links. */
 export interface NeighbourTexts {
   /** `ip -json neighbour show`. */
   readonly table: string;
   /** `ip -json route show default`. */
   readonly routes?: string;
-  /** What `ping` wrote of each interface. */
+  /** The output of `ping` for each interface. */
   readonly answers?: readonly {
     readonly interface: string;
     readonly nodes: string;
     readonly routers: string;
   }[];
-  /** This machine's own addresses: it answers itself, too. */
+  /** This node's own addresses, because it also responds to its own pings. */
   readonly own?: readonly string[];
 }
 
-/** Who is there: by the kernel's table, and who answered when all were asked. A router is one by any of its addresses. */
+/**
+ * Merges the kernel's neighbour table with the replies to multicast pings. A host counts as a router if any
+ * of its addresses does.
+ */
 export function readNeighbours({
   table,
   routes = "",
@@ -47,14 +57,16 @@ export function readNeighbours({
   const gateways = (JSON.parse(routes || "[]") as readonly { readonly gateway?: string }[]).map(
     ({ gateway }) => gateway,
   );
-  const routers = new Set([...gateways, ...answers.flatMap((one) => whoAnswered(one.routers))]);
+  const routers = new Set([...gateways, ...answers.flatMap((one) => replyingHosts(one.routers))]);
   const hardware = new Set(
     entries
       .filter(({ dst, router }) => router !== undefined || routers.has(dst))
       .flatMap(({ lladdr }) => lladdr ?? []),
   );
   const known = entries
-    .filter(({ state = [] }) => state.includes("FAILED") || state.some((one) => ANSWERED.includes(one)))
+    .filter(
+      ({ state = [] }) => state.includes("FAILED") || state.some((one) => RESPONDED_STATES.includes(one)),
+    )
     .map(({ dst, dev, state = [], router, lladdr = "" }) => ({
       interface: dev,
       address: dst,
@@ -63,22 +75,22 @@ export function readNeighbours({
     }));
   const isKnown = (one: NeighbourFacts) =>
     known.some((other) => other.interface === one.interface && other.address === one.address);
-  const heard = answers.flatMap(({ interface: on, ...pings }) =>
-    [...new Set([pings.nodes, pings.routers].flatMap(whoAnswered))]
+  const replied = answers.flatMap(({ interface: on, ...pings }) =>
+    [...new Set([pings.nodes, pings.routers].flatMap(replyingHosts))]
       .filter((address) => !own.includes(address))
       .map((address) => ({ interface: on, address, isRouter: routers.has(address), answers: true })),
   );
-  return [...known, ...heard.filter((one) => !isKnown(one))];
+  return [...known, ...replied.filter((one) => !isKnown(one))];
 }
 
-/** Runs a program on the machine, and gives what it wrote. */
+/** Runs a command on the node and returns its output. */
 type Read = (...argv: readonly string[]) => Promise<string>;
 
 /**
- * Who is on the machine's links. The kernel knows only whom it has spoken to, and remembers them when they are long gone; so where
- * bootstrap hears nobody, all are asked anew first.
+ * Lists the hosts on the node's links. The kernel knows only hosts that it has communicated with, and keeps
+ * stale entries. If bootstrap has discovered no node, all hosts are therefore probed first.
  */
-export async function lookAtNeighbours(
+export async function gatherNeighbours(
   machine: Machine,
   status: NodeStatus | undefined,
 ): Promise<readonly NeighbourFacts[] | undefined> {
@@ -88,10 +100,10 @@ export async function lookAtNeighbours(
     if (table === "") return undefined;
     if (!status || !isAlone(status)) return readNeighbours({ table });
     const { interfaces } = status.discovery;
-    const remembered = readNeighbours({ table }).filter(
+    const cached = readNeighbours({ table }).filter(
       (one) => one.answers && interfaces.includes(one.interface),
     );
-    const [answers] = await Promise.all([askAll(read, interfaces), askAgain(read, remembered)]);
+    const [answers] = await Promise.all([pingAll(read, interfaces), probeCached(read, cached)]);
     const routes = await read("ip", "-json", "route", "show", "default");
     return readNeighbours({ table: await read(...TABLE), routes, answers, own: status.underlayAddresses });
   } catch {
@@ -99,12 +111,12 @@ export async function lookAtNeighbours(
   }
 }
 
-/** It has no cluster, and has heard no machine for a minute. */
+/** Whether the node has no cluster and has received no beacon for a minute. */
 function isAlone({ clusterId, discovery }: NodeStatus): boolean {
   return clusterId === undefined && (discovery.silentForMs ?? Infinity) > 60_000;
 }
 
-function askAll(read: Read, interfaces: readonly string[]): Promise<NonNullable<NeighbourTexts["answers"]>> {
+function pingAll(read: Read, interfaces: readonly string[]): Promise<NonNullable<NeighbourTexts["answers"]>> {
   const ping = (group: string, on: string) =>
     read("ping", "-n", "-c", "2", "-i", "0.3", "-W", "1", `${group}%${on}`);
   return Promise.all(
@@ -116,18 +128,18 @@ function askAll(read: Read, interfaces: readonly string[]): Promise<NonNullable<
   );
 }
 
-/** Has the kernel look whether those that it remembers are still there; its table says so afterwards. */
-async function askAgain(read: Read, remembered: readonly NeighbourFacts[]): Promise<void> {
-  const ask = ({ address, interface: on }: NeighbourFacts) =>
+/** Makes the kernel probe its cached neighbours, and waits until the table has the results. */
+async function probeCached(read: Read, cached: readonly NeighbourFacts[]): Promise<void> {
+  const probe = ({ address, interface: on }: NeighbourFacts) =>
     read("ip", "neighbour", "change", address, "dev", on, "nud", "probe");
-  await Promise.all(remembered.map(ask));
+  await Promise.all(cached.map(probe));
   await waitFor(async () => !(await read(...TABLE)).includes('"PROBE"'), {
     what: "the end of the kernel's questions",
-    timeoutMs: GIVEN_UP_MS,
+    timeoutMs: PROBE_TIMEOUT_MS,
     everyMs: 250,
   });
 }
 
-function whoAnswered(ping: string): readonly string[] {
+function replyingHosts(ping: string): readonly string[] {
   return [...ping.matchAll(/ bytes from ([0-9a-f:.]+)/g)].map(([, address = ""]) => address);
 }

@@ -27,8 +27,8 @@ interface IpAddressEntry {
 }
 
 /**
- * Reads `ip -json -details address`: only interfaces that may lead to other machines. `wireless` are the names of radios, `used`
- * those of the interfaces on which bootstrap looks for others.
+ * Parses `ip -json -details address`, keeping only interfaces that may reach other nodes. `wireless` names
+ * the wireless interfaces, and `used` those that bootstrap uses for discovery.
  */
 export function parseInterfaces(
   text: string,
@@ -46,7 +46,9 @@ export function parseInterfaces(
     }));
 }
 
-/** Its routes are not looked at: bootstrap uses a bridge that has the default route. */
+/**
+ * Routes are not checked, because a bridge with the default route is already among bootstrap's interfaces.
+ */
 function bridgeOf(link: IpAddressEntry, links: readonly IpAddressEntry[]): BridgeFacts | undefined {
   if (link.linkinfo?.info_kind !== "bridge") return undefined;
   const ports = links.filter(({ master }) => master === link.ifname);

@@ -4,14 +4,14 @@ import type { Machine } from "../machines.ts";
 import type { PathFacts } from "./facts.ts";
 
 const MTU_FILE = "/sys/class/net/cos0/mtu";
-/** A path too narrow shows at any peer behind it, and a doctor is no load test. */
-const MOST_PEERS = 16;
+/** An MTU problem shows at any peer behind it, and doctor should not generate much load. */
+const MAX_PEERS = 16;
 
 /**
- * Sends each living peer the largest packet that the mesh interface lets out, and a small one if that is not answered.
- * Undefined where there is no mesh, or no ping.
+ * Pings each live peer with a packet of the mesh's MTU, and with a small one if that gets no reply. Returns
+ * undefined without a mesh or without ping.
  */
-export async function lookAtPaths(
+export async function gatherPaths(
   machine: Machine,
   peers: MeshStatus["peers"],
 ): Promise<readonly PathFacts[] | undefined> {
@@ -19,11 +19,11 @@ export async function lookAtPaths(
     const mtu = await machine.capture(["cat", MTU_FILE]);
     const ping = await machine.capture(["ping", "-V"]);
     if (mtu.exitCode !== 0 || ping.exitCode !== 0) return undefined;
-    const living = peers.filter(({ isAlive }) => isAlive).slice(0, MOST_PEERS);
+    const live = peers.filter(({ isAlive }) => isAlive).slice(0, MAX_PEERS);
     const bytes = Number(mtu.stdout);
     const pingFrom: Ping = async (args) => (await machine.capture(["ping", ...args])).exitCode === 0;
     return await Promise.all(
-      living.map(async ({ name, address }) => ({
+      live.map(async ({ name, address }) => ({
         peer: name,
         bytes,
         carries: await lookAtPath(pingFrom, address, bytes),

@@ -1,7 +1,7 @@
 import type { DoctorReport } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
 
-/** `cluster-os doctor` for people: machine by machine, the worst first. */
+/** Renders doctor's report as text, node by node, with errors first. */
 export function renderReport(reports: DoctorReport): string {
   return reports.map(renderMachine).join("\n");
 }

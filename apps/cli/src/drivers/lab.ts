@@ -28,12 +28,12 @@ import { buildLab } from "./repository.ts";
 import { tunnel } from "./tunnel.ts";
 
 export interface RealLabOptions {
-  /** The checkout, for building what machines are made of; undefined in an installed package. */
+  /** The checkout in which the lab's artifacts are built. Undefined in an installed package. */
   readonly repository: string | undefined;
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** The lab of this host, by @cluster-os/lab. */
+/** Controls this host's lab through @cluster-os/lab. */
 export function realLab({ repository, env }: RealLabOptions): LabControl {
   const lab = new Lab(labOptionsFrom(env));
   return {
@@ -49,7 +49,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
           hint: "run it from a checkout",
         });
       }
-      // Before minutes of building.
+      // Validate before the build, which takes minutes.
       const choice = features ?? (env["CLUSTER_OS_FEATURES"] || undefined);
       const chosen = chooseFeatures(choice, await findFeatures(repository), driver);
       const { memoryMib } = machineSizeFrom(env);
@@ -150,7 +150,7 @@ class RealLabMachine implements LabMachine {
   }
 
   async lastNodeName(): Promise<string | undefined> {
-    // A machine takes its node's name as host name, which every line of its journal carries.
+    // The host name is the node name, and every journal line contains it.
     const { stdout } = await this.#machine.logs({ lines: 1, stdout: "capture" });
     return /^\S+ (n-[a-z2-7]{10}) /m.exec(stdout)?.[1];
   }

@@ -5,14 +5,14 @@ import { execa } from "execa";
 import { CommandError } from "../command.ts";
 import type { LabDriver } from "../machines.ts";
 
-/** The checkout this program runs from; undefined if it was installed as a package. */
+/** Returns the checkout that this program runs from, or undefined if it was installed as a package. */
 export function findRepository(from: string): string | undefined {
   if (existsSync(join(from, "tools/deb/build.ts"))) return from;
   const above = dirname(from);
   return above === from ? undefined : findRepository(above);
 }
 
-/** Brings the packages and the machines' Debian tree up to date; takes no time when they are. */
+/** Updates the packages and the machines' Debian root file system. It is fast if they are current. */
 export async function buildLab(
   repository: string,
   driver: LabDriver,
@@ -27,7 +27,7 @@ export async function buildLab(
 }
 
 async function build(repository: string, program: string, args: readonly string[]): Promise<void> {
-  // What is built, or the path of it, is of no interest here; what goes wrong, and how far a long build is, is.
+  // Standard output has only the artifact's path. Errors and progress go to standard error.
   const { failed, shortMessage, cause } = await execa(program, args, {
     cwd: repository,
     reject: false,

@@ -3,7 +3,7 @@ import { execa } from "execa";
 import { CommandError } from "../command.ts";
 import type { Captured, Machine, RunOptions } from "../machines.ts";
 
-/** The machine this program runs on, as a node of a cluster. */
+/** The local host, as a cluster node. */
 export const thisMachine: Machine = {
   name: "this machine",
   isRunning: () => Promise.resolve(true),

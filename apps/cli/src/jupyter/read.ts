@@ -15,7 +15,7 @@ export async function hasJupyter(machine: Machine): Promise<boolean> {
   return (await readFrom(machine, ["ls", "-d", JUPYTER_PACKAGE_PATH]))?.trim() === JUPYTER_PACKAGE_PATH;
 }
 
-/** What the node's console shows. Undefined without a JupyterHub, and for anyone but root. */
+/** Reads what the node's console shows. Returns undefined without a JupyterHub, and for any user but root. */
 export async function readConsole(machine: Machine): Promise<JupyterConsole | undefined> {
   const text = await readFrom(machine, ["cat", JUPYTER_CONSOLE_PATH]);
   try {
@@ -25,7 +25,7 @@ export async function readConsole(machine: Machine): Promise<JupyterConsole | un
   }
 }
 
-/** Undefined also if the API cannot tell, as on a worker. */
+/** Also returns undefined if the API cannot be read, as on a worker. */
 export function readJupyterHub(machine: Machine): Promise<JupyterHubObject | undefined> {
   const query = { resource: JupyterHub, name: JUPYTERHUB_NAME };
   return readObject<JupyterHubObject>(machine, query).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** What `status`, `up` and `open` say about JupyterHub. */
+/** The JupyterHub output of `status`, `up` and `open`. */
 import { findCondition, jupyterHubUrl, type JupyterConsole, type JupyterHubObject } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
 import type { Context } from "../command.ts";
@@ -39,7 +39,7 @@ export async function describeLogin(machine: Machine, { stdout, program }: Conte
     : `${login}The browser warns until you trust the cluster's CA (/hub/ca.crt). Its SHA-256 fingerprint:\n  ${caFingerprint}\n`;
 }
 
-/** The end of `up`. Only a person at a terminal waits for the hub, and a slow hub is not a failure. */
+/** The last step of `up`. It waits for the hub only on a terminal, and a slow hub is not a failure. */
 export async function showFirstLogin(server: Machine, context: Context): Promise<void> {
   if (!(await hasJupyter(server))) return;
   const { stdout, program, pollMs } = context;

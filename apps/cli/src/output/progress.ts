@@ -1,33 +1,35 @@
 import type { Output } from "../command.ts";
 
-/** Tells a person how far something long is. */
+/** Shows the progress of a long operation. */
 export interface Progress {
-  /** Something was done, for good. */
+  /** Prints a permanent line for a completed step. */
   step(what: string): void;
-  /** How things stand just now; only a terminal shows it. */
-  board(lines: readonly string[]): void;
-  /** Nothing more comes: the board goes away, the steps stay. */
+  /** Replaces the live status lines, which only a terminal shows. */
+  statusLines(lines: readonly string[]): void;
+  /** Removes the live status lines. The steps remain. */
   end(): void;
 }
 
-/** Steps with the time since the beginning, one a line. On a terminal the board stays below them. */
+/** Prints one line per step, with the elapsed time. On a terminal, the live status lines stay below them. */
 export function openProgress(output: Output, now: () => number): Progress {
   const startedAt = now();
   const line = (what: string): string =>
     `${((now() - startedAt) / 1000).toFixed(1).padStart(7)} s  ${what}\n`;
   if (!output.isTerminal) {
-    return { step: (what) => output.write(line(what)), board: () => {}, end: () => {} };
+    return { step: (what) => output.write(line(what)), statusLines: () => {}, end: () => {} };
   }
   let shown: readonly string[] = [];
-  const draw = (steps: string, board: readonly string[]): void => {
+  const draw = (steps: string, statusLines: readonly string[]): void => {
     output.write(
-      erase(shown.length) + steps + board.map((text) => `${text.slice(0, output.columns - 1)}\n`).join(""),
+      erase(shown.length) +
+        steps +
+        statusLines.map((text) => `${text.slice(0, output.columns - 1)}\n`).join(""),
     );
-    shown = board;
+    shown = statusLines;
   };
   return {
     step: (what) => draw(line(what), shown),
-    board: (lines) => draw("", lines),
+    statusLines: (lines) => draw("", lines),
     end: () => draw("", []),
   };
 }

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 300_000;
 /** For `up`: waits until every machine that has the storage package uses the shared /home. */
 export async function waitForSharedHome(
   machines: readonly Machine[],
-  patience: number,
+  timeoutScale: number,
   context: Context,
 ): Promise<void> {
   const installed = await Promise.all(machines.map(hasStorage));
@@ -20,7 +20,7 @@ export async function waitForSharedHome(
   if (filesystem?.spec?.disabled === true) return;
   const { stdout, program, pollMs } = context;
   stdout.write("\nWaiting for the shared /home ...\n");
-  const timeoutMs = TIMEOUT_MS * patience;
+  const timeoutMs = TIMEOUT_MS * timeoutScale;
   const isShared = async (): Promise<boolean> =>
     (await Promise.all(expected.map(readReport))).every((report) => report?.home?.state === "Shared");
   await waitFor(isShared, { what: "the shared /home", timeoutMs, everyMs: 2 * pollMs }).catch(

@@ -24,21 +24,21 @@ export class StopGuard {
     this.#context = context;
   }
 
-  /** Call it before anything is changed, so that a refusal leaves nothing to undo. */
+  /** Call it before anything is changed, so that declining leaves nothing to undo. */
   async confirmOutage(): Promise<void> {
     const { verdict, reason } = await waitForApi(this.#context, () => this.#verdict());
     if (verdict === "confirm") await this.#confirm(reason, "was not drained");
   }
 
-  async waitUntilSafe(tell: (what: string) => void): Promise<void> {
+  async waitUntilSafe(onWait: (what: string) => void): Promise<void> {
     const { program } = this.#context;
-    // The API may be away for a moment after a server was demoted.
-    const ask = (): Promise<StorageVerdict> =>
+    // The API may be briefly unavailable after a server was demoted.
+    const check = (): Promise<StorageVerdict> =>
       this.#verdict().catch((error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
         return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
       });
-    const { verdict, reason } = await settle(ask, { timeoutMs: STOP_TIMEOUT_MS, tell }, this.#context);
+    const { verdict, reason } = await settle(check, { timeoutMs: STOP_TIMEOUT_MS, onWait }, this.#context);
     if (verdict === "yes") return;
     if (verdict === "confirm") return this.#confirm(reason, "is cordoned, but still needed");
     throw new CommandError(`${this.#node} is cordoned, but must not be powered off yet: ${reason}`, {
@@ -73,7 +73,7 @@ export async function requireOtherCopies(machine: Machine, context: Context): Pr
   const status = (await observe([machine]))[0]?.status;
   // Without a running cluster to leave, bootstrap gives the better explanation.
   if (status?.clusterId === undefined) return;
-  const ask = async (): Promise<StorageVerdict> => {
+  const check = async (): Promise<StorageVerdict> => {
     const filesystem = await waitForApi(context, () => readFilesystem(machine, status.role)).catch(
       (cause: unknown) => {
         if (!(cause instanceof CommandError)) throw cause;
@@ -88,26 +88,26 @@ export async function requireOtherCopies(machine: Machine, context: Context): Pr
       return { verdict: "wait", reason: "the node has Ceph data, but there is no SharedFilesystem" };
     return mayLeave(filesystem, status.name, clock.wallTime());
   };
-  const tell = (what: string): void => stderr.write(`${what}\n`);
-  const { verdict, reason } = await settle(ask, { timeoutMs: LEAVE_TIMEOUT_MS, tell }, context);
+  const onWait = (what: string): void => stderr.write(`${what}\n`);
+  const { verdict, reason } = await settle(check, { timeoutMs: LEAVE_TIMEOUT_MS, onWait }, context);
   if (verdict === "yes") return;
   throw new CommandError(`${status.name} cannot leave: ${reason}`, {
     hint: `${program} kubectl describe sharedfilesystem`,
   });
 }
 
-/** Asks until the verdict is no longer `wait`, or the time is up. */
+/** Polls until the verdict is no longer `wait`, or the time is up. */
 async function settle(
-  ask: () => Promise<StorageVerdict>,
-  { timeoutMs, tell }: { readonly timeoutMs: number; readonly tell: (what: string) => void },
+  check: () => Promise<StorageVerdict>,
+  { timeoutMs, onWait }: { readonly timeoutMs: number; readonly onWait: (what: string) => void },
   { clock, pollMs }: Context,
 ): Promise<StorageVerdict> {
   const deadline = clock.now() + timeoutMs;
-  let told: string | undefined;
+  let reported: string | undefined;
   for (;;) {
-    const answer = await ask();
-    if (answer.verdict !== "wait" || clock.now() > deadline) return answer;
-    if (answer.reason !== told) tell(`waiting for shared storage: ${(told = answer.reason)}`);
+    const result = await check();
+    if (result.verdict !== "wait" || clock.now() > deadline) return result;
+    if (result.reason !== reported) onWait(`waiting for shared storage: ${(reported = result.reason)}`);
     await delay(4 * pollMs);
   }
 }

@@ -26,7 +26,7 @@ export async function readReport(machine: Machine): Promise<StorageNodeStatus | 
   }
 }
 
-/** Undefined if the cluster has no shared storage. Throws if the API cannot tell. */
+/** Returns undefined if the cluster has no shared storage. Throws if the API cannot be read. */
 export function readFilesystem(
   machine: Machine,
   role: string | undefined,

@@ -2,7 +2,7 @@
 import { findCondition, type SharedFilesystemObject, type StorageNodeStatus } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
 import type { Machine, Observation } from "../machines.ts";
-import { pickWitness } from "../witness.ts";
+import { pickBestInformed } from "../best-informed.ts";
 import { hasStorage, readFilesystem, readReport } from "./read.ts";
 
 /** Empty if the package is not installed. */
@@ -10,11 +10,11 @@ export async function describeStorage(
   machines: readonly Machine[],
   observations: readonly Observation[],
 ): Promise<string> {
-  const witness = pickWitness(machines, observations);
-  if (witness === undefined || !(await hasStorage(witness))) return "";
-  const role = observations.find(({ machine }) => machine === witness.name)?.status?.role;
+  const source = pickBestInformed(machines, observations);
+  if (source === undefined || !(await hasStorage(source))) return "";
+  const role = observations.find(({ machine }) => machine === source.name)?.status?.role;
   const [summary, ...mounts] = await Promise.all([
-    readFilesystem(witness, role).then(summarize, () => [
+    readFilesystem(source, role).then(summarize, () => [
       "Storage: its state is unknown, because the Kubernetes API is down or this command is not run as root",
     ]),
     ...machines.map(async (machine) => mountProblem(machine.name, await readReport(machine))),

@@ -76,7 +76,7 @@ export class EnvironmentApi {
     const live = await this.get(name);
     const object = { ...live, spec: { ...live.spec, ...fields } };
     const result = await captureKubectl(this.server, this.#context, ["replace", "--filename=-"], object);
-    // The operator wrote the status in the meantime, or an attempt without an answer was applied.
+    // The operator wrote the status in the meantime, or an attempt without a response was applied.
     if (result.stderr.includes("(Conflict)")) return this.change(name, fields);
     outputOf(`change ${name}`, result, this.#context.program);
   }

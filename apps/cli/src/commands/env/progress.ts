@@ -17,7 +17,7 @@ export async function withStages<T>(
       const line = `${stage.padEnd(13)} ${shortMessage(message)}`.trimEnd();
       if (line === last.line) return;
       const isStep = stage !== last.stage || WAITING.includes(stage);
-      progress.board(isStep ? [] : [`           ${line}`]);
+      progress.statusLines(isStep ? [] : [`           ${line}`]);
       if (isStep) progress.step(line);
       last = { stage, line };
     });

@@ -68,7 +68,7 @@ function ociImages(archive: Archive): readonly ArchivedImage[] {
   });
 }
 
-/** This format has no image manifest, so one is made. */
+/** This format has no image manifest, so one is generated. */
 function dockerImages(archive: Archive): readonly ArchivedImage[] {
   const describe = (type: string, { digest, size, compression }: ArchiveFile) => ({
     mediaType: `${MEDIA_TYPE}.${type}${compression ? `+${compression}` : ""}`,

@@ -21,32 +21,33 @@ export function fullName(name: string): string {
 
 /** Reads the whole archive, and throws unless all its images are intact and have names. `rename` is --name. */
 export async function readImages(file: string, rename?: string): Promise<readonly NamedImage[]> {
-  const refuse = (reason: string, hint: string) =>
+  const importError = (reason: string, hint: string) =>
     new CommandError(`cannot import ${file}: ${reason}; nothing was changed`, { hint });
   const checkName = (name: string | undefined): string => {
-    if (name === undefined) throw refuse("an image in it has no name", "--name NAME:TAG");
+    if (name === undefined) throw importError("an image in it has no name", "--name NAME:TAG");
     const problem = ImageName.safeParse(fullName(name)).error?.issues[0]?.message;
-    if (problem !== undefined) throw refuse(`the name ${JSON.stringify(name)} ${problem}`, "--name NAME:TAG");
+    if (problem !== undefined)
+      throw importError(`the name ${JSON.stringify(name)} ${problem}`, "--name NAME:TAG");
     return fullName(name);
   };
   const checkSize = (bytes: number): void => {
     if (bytes > MAX_IMAGE_BYTES)
-      throw refuse(
+      throw importError(
         `it is over the limit of ${imageSizeText(MAX_IMAGE_BYTES)}`,
         "keep data in a volume, outside the image",
       );
   };
   if (rename !== undefined) checkName(rename);
   await access(file, constants.R_OK).catch((error: unknown) => {
-    throw refuse(describeError(error), "check the path and its permissions");
+    throw importError(describeError(error), "check the path and its permissions");
   });
   const status = await stat(file);
-  if (!status.isFile()) throw refuse("it is not a regular file", "docker save --output FILE NAME:TAG");
+  if (!status.isFile()) throw importError("it is not a regular file", "docker save --output FILE NAME:TAG");
   checkSize(status.size);
   const found = await scanArchive(file)
     .then(findImages)
     .catch((error: unknown) => {
-      throw refuse(
+      throw importError(
         `it is damaged or not a usable image archive (${describeError(error)})`,
         "write it again with `docker save` or `podman save`, for linux/amd64; only gzip and zstd compression are read",
       );
@@ -56,7 +57,7 @@ export async function readImages(file: string, rename?: string): Promise<readonl
     const name = checkName(rename ?? image.name);
     checkSize(image.sizeBytes);
     if ((images.get(name) ?? image).digest !== image.digest)
-      throw refuse(`several images in it would be named ${name}`, "save each image in its own archive");
+      throw importError(`several images in it would be named ${name}`, "save each image in its own archive");
     images.set(name, { ...image, name });
   }
   return [...images.values()];

@@ -10,7 +10,7 @@ const ROOT = "cluster-os-support";
 
 export type AddReport = (directory: string, report: Report) => Promise<void>;
 
-/** Creates a .tar.gz that only its owner can read. It refuses an unusable path before `fill` runs. */
+/** Creates a .tar.gz that only its owner can read. It rejects an unusable path before `fill` runs. */
 export async function writeArchive(path: string, fill: (add: AddReport) => Promise<void>): Promise<void> {
   await using file = await open(path, "wx", 0o600).catch((cause: unknown) => {
     throw new CommandError(`cannot create ${path}: ${describeError(cause)}`, { hint: "another FILE" });

@@ -112,7 +112,7 @@ export class UserApi {
       [live ? "replace" : "create", "--filename=-"],
       object,
     );
-    // Another writer was faster, or an attempt without an answer was applied.
+    // Another writer was faster, or an attempt without a response was applied.
     if (/\((Conflict|AlreadyExists)\)/.test(result.stderr)) return this.updateSecret(what, name, change);
     outputOf(what, result, this.#context.program);
   }

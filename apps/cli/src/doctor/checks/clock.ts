@@ -2,12 +2,17 @@ import { describeOffset, judgeClock, LARGEST_SKEW_MS } from "@cluster-os/time";
 import { finding, type Finding } from "../catalogue.ts";
 import type { MachineFacts } from "../facts.ts";
 
-/** What two clocks may differ by before it is worth a word, in milliseconds; asking takes up to a second or so. */
-const WORTH_A_WORD_MS = 2_000;
+/** Smaller offsets are not reported, because the measurement itself takes up to about a second. */
+const MIN_REPORTED_OFFSET_MS = 2_000;
 
-/** Against the servers' clocks first, since that is what breaks; then what chrony says of itself. */
+/**
+ * Checks the offset from the servers' clocks first, because that is what causes failures, and then chrony's
+ * own status.
+ */
 export function checkClock({ status, clock }: MachineFacts): readonly Finding[] {
-  const off = (status?.clockOffsets ?? []).filter(({ offsetMs }) => Math.abs(offsetMs) > WORTH_A_WORD_MS);
+  const off = (status?.clockOffsets ?? []).filter(
+    ({ offsetMs }) => Math.abs(offsetMs) > MIN_REPORTED_OFFSET_MS,
+  );
   const worst = off.reduce((most, { offsetMs }) => Math.max(most, Math.abs(offsetMs)), 0);
   const [first] = off;
   if (first) {
@@ -21,16 +26,16 @@ export function checkClock({ status, clock }: MachineFacts): readonly Finding[] 
           }),
     ];
   }
-  // Before there is a cluster, and without outside sources, there is nothing to follow.
+  // A node without a cluster may have no time source to follow.
   if (!clock || status?.clusterId === undefined) return [];
-  const judged = judgeClock(clock);
-  return judged.status === "True"
+  const condition = judgeClock(clock);
+  return condition.status === "True"
     ? []
     : [
         finding(
           "clock-unsynchronized",
-          judged.message,
-          judged.reason === "ClockOff" ? { severity: "error" } : {},
+          condition.message,
+          condition.reason === "ClockOff" ? { severity: "error" } : {},
         ),
       ];
 }

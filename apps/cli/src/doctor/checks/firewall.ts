@@ -41,7 +41,7 @@ export function checkForeignFirewall(facts: MachineFacts): readonly Finding[] {
     const dropped = blocked.filter(({ isCertain }) => isCertain);
     if (dropped.length > 0) return [report(chain, node, "drops", dropped)];
     const doubtful = blocked.filter(({ flow }) => flow.path === "lan");
-    if (doubtful.length === 0 || !status || !isUnheard(status.discovery)) return [];
+    if (doubtful.length === 0 || !status || !receivesNoBeacons(status.discovery)) return [];
     const doubt = report(chain, node, "may drop", doubtful);
     return [
       { ...doubt, severity: "warning", what: `${doubt.what}, and no other node is discovered` } as const,
@@ -66,7 +66,7 @@ function report(chain: ForeignChain, node: string, verb: string, blocked: readon
 }
 
 /** The node has sent beacons for a while and received none for a minute. */
-function isUnheard({ beaconsSent, silentForMs = Infinity }: NodeStatus["discovery"]): boolean {
+function receivesNoBeacons({ beaconsSent, silentForMs = Infinity }: NodeStatus["discovery"]): boolean {
   return beaconsSent >= 20 && silentForMs > 60_000;
 }
 

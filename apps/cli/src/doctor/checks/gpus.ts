@@ -9,7 +9,9 @@ export function gpusOf(nodes: readonly ClusterNodeObject[] = []): readonly NodeG
   );
 }
 
-/** Cards that jobs cannot use. This is advice, because a card may be there only for a screen. */
+/**
+ * Reports GPUs that jobs cannot use. This is only advice, because a GPU may be installed just for a display.
+ */
 export function adviseGpus({ gpus = [] }: { readonly gpus?: readonly NodeGpu[] }): readonly Finding[] {
   return gpus
     .filter(({ file, integrated }) => file === undefined && integrated !== true)

@@ -3,18 +3,18 @@ import type { CertificateFacts, MachineFacts } from "../facts.ts";
 
 const DAY_MS = 86_400_000;
 
-/** Only what was there once can be missed: before, bootstrap is at it. */
+/** An unreachable API is not reported while bootstrap is still waiting to set up Kubernetes. */
 export function checkKubernetes({ status, cluster, api }: MachineFacts): readonly Finding[] {
   const { voters } = cluster?.controlPlane ?? { voters: [] };
-  const ill = voters.filter(({ healthy }) => !healthy);
+  const unhealthy = voters.filter(({ healthy }) => !healthy);
   const majority = Math.floor(voters.length / 2) + 1;
-  const healthy = voters.length - ill.length;
+  const healthy = voters.length - unhealthy.length;
   const stillWrites = `etcd still has quorum with ${healthy} of ${voters.length} voters`;
   return [
     ...(api && !api.isReady && status?.kubernetes.state !== "waiting"
       ? [finding("api-unreachable", `the Kubernetes API is unreachable: ${api.answer}`)]
       : []),
-    ...ill.map(({ name }) =>
+    ...unhealthy.map(({ name }) =>
       finding(
         "etcd-unhealthy",
         `the etcd voter ${name} is not responding`,
@@ -40,7 +40,7 @@ export function checkCertificates({ certificates, nowMs }: MachineFacts): readon
   });
 }
 
-/** Two weeks, or a tenth of a short life: those are renewed earlier than that. */
+/** Two weeks, or a tenth of a short lifetime. Renewal normally happens earlier than that. */
 function warningMs({ validFrom, validTo }: CertificateFacts): number {
   return Math.min(14 * DAY_MS, (validTo - validFrom) / 10);
 }

@@ -49,7 +49,7 @@ function checkMemory({
   totalBytes,
   availableBytes,
 }: NonNullable<MachineFacts["memory"]>): readonly Finding[] {
-  // kubeadm's own least for a server is 1700 MB.
+  // kubeadm's minimum for a control-plane node is 1700 MB.
   if (totalBytes < 1700e6)
     return [
       finding("memory-short", `the node has only ${amount(totalBytes)} of memory`, { severity: "error" }),
@@ -61,7 +61,10 @@ function checkMemory({
   return [];
 }
 
-/** The kubelet begins to remove images at 15 % and pods at 10 %; on large disks, that is still much. */
+/**
+ * The kubelet removes images below 15% of free space and evicts pods below 10%. On a large disk, that is
+ * still plenty.
+ */
 function isShort({
   sizeBytes,
   availableBytes,

@@ -1,12 +1,15 @@
 import { finding, type Finding } from "../catalogue.ts";
-import { whyNobodyIsHeard } from "./silence.ts";
+import { explainNoDiscovery } from "./no-discovery.ts";
 import type { MachineFacts } from "../facts.ts";
 
-/** So many beacons unanswered are no accident: ten seconds of a machine without a cluster. */
-const BEACONS_ENOUGH = 20;
-/** Members announce themselves every few seconds; none for so long means that none arrives. */
-const SILENCE_MS = 60_000;
-/** WireGuard gives a session up three minutes after its handshake (REJECT_AFTER_TIME). */
+/**
+ * This many beacons without a reply are not a coincidence. A node without a cluster sends them in ten
+ * seconds.
+ */
+const MIN_BEACONS = 20;
+/** Members send beacons every few seconds, so a gap this long means that none get through. */
+const BEACON_TIMEOUT_MS = 60_000;
+/** WireGuard expires a session three minutes after its handshake (REJECT_AFTER_TIME). */
 const SESSION_MS = 180_000;
 
 export function checkLinks({ interfaces }: MachineFacts): readonly Finding[] {
@@ -30,12 +33,13 @@ export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
   if (!status) return [];
   const { discovery, clusterId, members } = status;
   const hasLink = interfaces?.some((one) => one.hasCarrier && one.isUp) ?? true;
-  if (!hasLink || discovery.beaconsSent < BEACONS_ENOUGH) return [];
+  if (!hasLink || discovery.beaconsSent < MIN_BEACONS) return [];
   const on = discovery.interfaces.length === 0 ? "no interface" : discovery.interfaces.join(", ");
   const silentForMs = discovery.silentForMs ?? Infinity;
   const findings: Finding[] = [];
-  if (clusterId === undefined && silentForMs > SILENCE_MS) findings.push(...whyNobodyIsHeard(facts, on));
-  if (clusterId !== undefined && members.alive > 1 && silentForMs > SILENCE_MS)
+  if (clusterId === undefined && silentForMs > BEACON_TIMEOUT_MS)
+    findings.push(...explainNoDiscovery(facts, on));
+  if (clusterId !== undefined && members.alive > 1 && silentForMs > BEACON_TIMEOUT_MS)
     findings.push(
       finding(
         "multicast-filtered",

@@ -1,7 +1,7 @@
 import { finding, type Finding, type FindingKind } from "../catalogue.ts";
 import type { MachineFacts } from "../facts.ts";
 
-/** What bootstrap says of itself, by the word it says it with. */
+/** Maps the kinds of bootstrap's problems to findings. */
 const KINDS: Readonly<Record<string, FindingKind>> = {
   "foreign-tag": "other-join-key",
   "no-join-key": "no-join-key",
@@ -17,15 +17,17 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
 };
 
 export function checkProblems(facts: MachineFacts): readonly Finding[] {
-  const { status, silence } = facts;
+  const { status, statusError } = facts;
   if (!status)
-    return [finding("bootstrap-silent", silence ?? "cluster-os-bootstrap is not responding on this node")];
+    return [
+      finding("bootstrap-silent", statusError ?? "cluster-os-bootstrap is not responding on this node"),
+    ];
   return status.problems.flatMap(({ kind, message }) => {
-    // Said by the clocks themselves, with figures.
+    // checkClock reports this, with the offsets.
     if (kind === "clock-skew") return [];
-    // Somebody else's machines on the network are not this cluster's trouble once it is one.
+    // Once the cluster has formed, unrelated nodes on the network do not affect it.
     const isNeighbour = kind === "foreign-tag" && status.clusterId !== undefined;
-    // Bootstrap has the mesh send smaller packets, so nothing stalls any more.
+    // Bootstrap has lowered the mesh's packet size, so transfers no longer stall.
     const isMild = isNeighbour || kind === "path-too-narrow";
     return [finding(KINDS[kind] ?? "other", message, isMild ? { severity: "warning" } : {})];
   });

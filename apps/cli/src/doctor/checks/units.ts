@@ -1,7 +1,7 @@
 import { finding, type Finding } from "../catalogue.ts";
 import type { MachineFacts, UnitFacts } from "../facts.ts";
 
-/** When each unit has to run, by what the machine has become. Also the list of units that are looked at. */
+/** The units to check, and the node state from which each must be running. */
 const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "installed" | "when-failed">> = {
   "cluster-os-bootstrap.service": "always",
   // Only where the kernel has no WireGuard.
@@ -24,7 +24,7 @@ const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "inst
   "cluster-os-mdns.service": "when-failed",
 };
 
-/** Units of kubeadm's that k3s, which has all of it in one, does without. */
+/** kubeadm's units that k3s does not need, because it embeds those components. */
 const REPLACED_BY_K3S: readonly string[] = ["containerd.service", "kubelet.service"];
 
 export const UNITS: readonly string[] = Object.keys(NEEDED);
@@ -34,7 +34,7 @@ export function checkUnits(facts: MachineFacts): readonly Finding[] {
   const hasK3s = units.some(({ name, isLoaded }) => name === "k3s.service" && isLoaded);
   return units
     .filter(({ name }) => !(hasK3s && REPLACED_BY_K3S.includes(name)))
-    .filter((unit) => isNeeded(unit, facts) && !isWell(unit))
+    .filter((unit) => isNeeded(unit, facts) && !isHealthy(unit))
     .map((unit) => {
       const { name, lastLine } = unit;
       const why = lastLine === undefined ? {} : { why: `its last log line is: ${lastLine}` };
@@ -66,7 +66,7 @@ function isNeeded({ name, activeState, subState, isLoaded }: UnitFacts, { status
   }
 }
 
-function isWell({ activeState, subState }: UnitFacts): boolean {
+function isHealthy({ activeState, subState }: UnitFacts): boolean {
   return ["active", "reloading", "activating"].includes(activeState) && subState !== "auto-restart";
 }
 

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@cluster-os/api";
 import type { Machine } from "../../machines.ts";
-import { isMember } from "../../witness.ts";
+import { isMember } from "../../best-informed.ts";
 import type { ConnectionFacts } from "../facts.ts";
 import { readFrom } from "../read.ts";
 import { lanFlows, lanHostOf, MESH_FLOWS, POD_BRIDGE, POD_FLOW } from "./flows.ts";
@@ -10,7 +10,7 @@ import { isPathOpen, probe } from "./probe.ts";
 /** Long enough for TCP to repeat a lost SYN. */
 const TIMEOUT_MS = 2_500;
 /** Keeps the probe's sockets under the usual limit of 1024 open files. */
-const MOST_PEERS = 100;
+const MAX_PEERS = 100;
 
 /**
  * Connects to every peer on the LAN and through the mesh. Failures are tried a second time, so that a lost packet or a node
@@ -23,7 +23,7 @@ export async function tryConnections(
 ): Promise<readonly ConnectionFacts[] | undefined> {
   // Peers are supposed to ignore a revoked node.
   if (!isMember(status)) return undefined;
-  const peers = (status.mesh?.peers ?? []).slice(0, MOST_PEERS);
+  const peers = (status.mesh?.peers ?? []).slice(0, MAX_PEERS);
   const attempt = (some: readonly Peer[]) => connectTo(machine, some, ports, timeoutOf(status));
   const first = await attempt(peers);
   const doubtful = first?.filter(
@@ -41,8 +41,8 @@ export async function tryConnections(
   );
 }
 
-function timeoutOf({ patience = 1 }: NodeStatus): number {
-  return TIMEOUT_MS * Math.min(patience, 4);
+function timeoutOf({ patience: timeoutScale = 1 }: NodeStatus): number {
+  return TIMEOUT_MS * Math.min(timeoutScale, 4);
 }
 
 /** Keeps only the failures that both attempts saw. */
@@ -86,7 +86,7 @@ function targetsOf(
 ): readonly { peer: string; flow: Flow; host: string; port: number }[] {
   const target = (flow: Flow, host: string) => ({ peer: peer.name, flow, host, port: flow.port });
   const lan = lanHostOf(peer);
-  // A failed node's DHCP address may belong to another host by now; a link-local address stays its own.
+  // A failed node's DHCP address may belong to another host by now, but its link-local address cannot.
   const isItsOwn = lan !== undefined && (peer.isAlive || lan.startsWith("fe80:"));
   return [
     ...(isItsOwn ? [target(lanFlows(ports).gossipTcp, lan)] : []),

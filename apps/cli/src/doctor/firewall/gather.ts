@@ -54,7 +54,7 @@ async function readIptables(machine: Machine): Promise<readonly IptablesFacts[]>
   return found.flat();
 }
 
-/** The configured ports, taken from the rules that bootstrap made for them. */
+/** Reads the configured ports from bootstrap's firewall rules. */
 async function readPorts(machine: Machine): Promise<LanPorts> {
   try {
     const { rules } = await (await machine.api()).firewall();

@@ -2,22 +2,25 @@ import { finding, type Finding } from "../catalogue.ts";
 import type { InterfaceFacts, MachineFacts } from "../facts.ts";
 
 /**
- * Announcements go out and no machine is heard: the likeliest cause that the facts show, and beside it one that they only allow. `on`
- * are the interfaces on which this machine looks for others, in words.
+ * Explains why a node sends beacons but discovers no other node. Returns the most likely cause, or the
+ * symptom together with a possible cause. `on` lists the discovery interfaces.
  */
-export function whyNobodyIsHeard(facts: MachineFacts, on: string): readonly Finding[] {
+export function explainNoDiscovery(facts: MachineFacts, on: string): readonly Finding[] {
   const isolation = clientIsolation(facts);
   const cause = wrongInterface(facts) ?? (isolation?.severity === "error" ? isolation : undefined);
   if (cause) return [cause];
-  return [nobodyHeard(facts, on), ...(isolation ? [isolation] : [])];
+  return [noNodeDiscovered(facts, on), ...(isolation ? [isolation] : [])];
 }
 
-function nobodyHeard({ status }: MachineFacts, on: string): Finding {
+function noNodeDiscovered({ status }: MachineFacts, on: string): Finding {
   const sent = status?.discovery.beaconsSent ?? 0;
   return finding("nobody-heard", `${sent} beacons were sent on ${on}, and no other node was discovered`);
 }
 
-/** No machine answers where this one looks, and it has another interface, which has lost its link or was never switched on. */
+/**
+ * Detects that no host responds on the discovery interfaces while another interface has no link or is
+ * disabled.
+ */
 function wrongInterface(facts: MachineFacts): Finding | undefined {
   const { interfaces = [], neighbours = [], status } = facts;
   const used = status?.discovery.interfaces ?? [];
@@ -28,14 +31,14 @@ function wrongInterface(facts: MachineFacts): Finding | undefined {
   if (!dead || live.length === 0) return undefined;
   return finding(
     "wrong-interface",
-    `no node was discovered on ${words(live.map(({ name }) => name))}, and ${dead.name} is ${dead.isUp ? "without a link" : "switched off"}`,
+    `no node was discovered on ${listNames(live.map(({ name }) => name))}, and ${dead.name} is ${dead.isUp ? "without a link" : "switched off"}`,
     { severity: "warning" },
   );
 }
 
 /**
- * A router answers and no other machine does: an access point, or a switch's port, that lets its clients reach only the router. On a
- * cable, a network of one machine looks the same, unless another one was there before.
+ * Detects an access point or switch port that lets clients reach only the router: the router responds, but no
+ * other host does. On a wired network, a lone host looks the same unless another one was seen before.
  */
 function clientIsolation({ interfaces = [], neighbours = [], status }: MachineFacts): Finding | undefined {
   const used = status?.discovery.interfaces ?? [];
@@ -64,6 +67,6 @@ function isLive({ isUp, hasCarrier, addresses }: InterfaceFacts): boolean {
   return isUp && hasCarrier && addresses.length > 0;
 }
 
-function words(names: readonly string[]): string {
+function listNames(names: readonly string[]): string {
   return names.length === 0 ? "any interface" : names.join(", ");
 }

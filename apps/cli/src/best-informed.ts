@@ -1,23 +1,23 @@
 import type { NodeStatus } from "@cluster-os/api";
 import type { Machine, Observation } from "./machines.ts";
 
-/** Problems of machines that are in the cluster no longer and go on seeing it as it was. */
-const SHUT_OUT: readonly string[] = ["revoked", "identity-yielded"];
+/** Problems that mark a node that is no longer a member, and so has a stale view of the cluster. */
+const EXCLUDED_KINDS: readonly string[] = ["revoked", "identity-yielded"];
 
-/** The machine that can tell most of the cluster: a server with Kubernetes running, else a member, else who answers. */
-export function pickWitness(
+/** Picks the best-informed machine: a running server, otherwise a member, otherwise any that responds. */
+export function pickBestInformed(
   machines: readonly Machine[],
   observations: readonly Observation[],
 ): Machine | undefined {
-  const [witness] = observations
+  const [best] = observations
     .flatMap(({ machine, status }) => (status === undefined ? [] : [{ name: machine, rank: rank(status) }]))
     .sort((left, right) => right.rank - left.rank);
-  return machines.find(({ name }) => name === witness?.name);
+  return machines.find(({ name }) => name === best?.name);
 }
 
-/** Whether this machine is of the cluster that it tells of, as far as it knows. */
+/** Whether the node is still a member of its cluster, as far as it knows. */
 export function isMember({ clusterId, problems }: NodeStatus): boolean {
-  return clusterId !== undefined && !problems.some(({ kind }) => SHUT_OUT.includes(kind));
+  return clusterId !== undefined && !problems.some(({ kind }) => EXCLUDED_KINDS.includes(kind));
 }
 
 function rank(status: NodeStatus): number {
