@@ -79,7 +79,7 @@ describe("rescue-getty", () => {
       .stdout;
   }
 
-  it("offers a root shell while nobody can log in", () => {
+  it("offers a root shell while no administrator can log in", () => {
     expect(run(3)).to.match(/Press Enter for a root shell.\nagetty --skip-login/);
     expect(run(3, "login")).to.equal("login -f root\n");
   });

@@ -44,7 +44,7 @@ describe("setup: iwd's network file", () => {
 describe("setup: static addresses", () => {
   const mac = "aa:bb:cc:dd:ee:ff";
 
-  it("match a named card first, whether it is wired or wireless", () => {
+  it("match a named NIC first, whether it is wired or wireless", () => {
     const files = renderNetworkFiles([
       { address: "10.0.0.9/24" },
       { mac, address: "10.0.0.2/24", gateway: "10.0.0.1", nameServers: ["10.0.0.53"] },

@@ -24,8 +24,8 @@ export function chooseDisk(all: readonly InspectedDisk[], rule: DiskRule, reinst
   if (installed && !reinstall) return { action: "keep", disk: installed };
 
   const usable = disks.filter((disk) => obstacle(disk, rule) === undefined);
-  const refusal = rule.disk === undefined ? undefined : checkNamedDisk(disks, rule);
-  if (refusal) return refusal;
+  const namedDiskProblem = rule.disk === undefined ? undefined : checkNamedDisk(disks, rule);
+  if (namedDiskProblem) return namedDiskProblem;
   const [first] = usable;
   if (first === undefined) return noUsableDisk(disks);
 

@@ -15,9 +15,9 @@ import { printable, progressLines, type Screen } from "./screen.ts";
 
 export interface InstallerOptions {
   /** Where the stick or the ISO is mounted. */
-  readonly mediumFolder: string;
-  /** A folder for mount points. */
-  readonly workFolder: string;
+  readonly mediumDirectory: string;
+  /** A directory for mount points. */
+  readonly workDirectory: string;
   readonly devices: DeviceScope;
   readonly reinstall: boolean;
   readonly screen: Screen;
@@ -56,7 +56,7 @@ class Attempt {
       return printable(line);
     };
     this.#screen = {
-      say: (line) => options.screen.say(record(line)),
+      show: (line) => options.screen.show(record(line)),
       log: (line) => options.screen.log(record(line)),
       // The machine may be switched off at any prompt, so the log is saved first. Answers are not logged.
       ask: async (prompt, timeoutMs) => {
@@ -71,13 +71,13 @@ class Attempt {
     try {
       return await this.#install();
     } catch (error) {
-      this.#screen.say(`Installation stopped: ${messageOf(error)}`);
+      this.#screen.show(`Installation stopped: ${messageOf(error)}`);
       const advice =
         error instanceof InstallError
           ? error.advice
           : ["If this happens again, check the disk and the stick."];
-      for (const line of advice) this.#screen.say(line);
-      if (!this.#diskChanged) this.#screen.say("No disk was changed.");
+      for (const line of advice) this.#screen.show(line);
+      if (!this.#diskChanged) this.#screen.show("No disk was changed.");
       return "not-installed";
     } finally {
       await this.#saveLog();
@@ -85,23 +85,23 @@ class Attempt {
   }
 
   async #install(): Promise<"installed" | "not-installed"> {
-    const { mediumFolder, workFolder, devices, reinstall, bootLoader } = this.#options;
+    const { mediumDirectory, workDirectory, devices, reinstall, bootLoader } = this.#options;
     const screen = this.#screen;
-    screen.say("Cluster-OS installer");
-    const medium = await findMedium(mediumFolder, workFolder, devices);
+    screen.show("Cluster-OS installer");
+    const medium = await findMedium(mediumDirectory, workDirectory, devices);
     this.#medium = medium;
     let settings = await readSettings(medium);
     const rule = settings.config.install ?? {};
 
     const disks = await this.#inspectDisks(medium);
-    for (const disk of disks) screen.say(`Disk ${diskLine(disk, rule)}.`);
+    for (const disk of disks) screen.show(`Disk ${diskLine(disk, rule)}.`);
     const choice = chooseDisk(disks, rule, reinstall);
     if (choice.action === "stop") throw new InstallError(choice.problem, choice.advice);
     if (choice.action === "keep") {
-      screen.say(
+      screen.show(
         `Installation stopped: Cluster-OS is already installed on ${choice.disk.path}. Nothing was changed.`,
       );
-      screen.say(
+      screen.show(
         "To start it, restart without the stick. To replace it, choose Reinstall in the stick's boot menu.",
       );
       return "not-installed";
@@ -109,8 +109,8 @@ class Attempt {
 
     if (settings.config.joinKey === undefined) {
       settings = await addJoinKey(medium, settings);
-      screen.say("Created a join key and saved it in cluster-os.yaml on the stick.");
-      screen.say(
+      screen.show("Created a join key and saved it in cluster-os.yaml on the stick.");
+      screen.show(
         "The stick is now a password: anyone who has it can add a machine to your cluster. Keep it safe.",
       );
     }
@@ -121,7 +121,7 @@ class Attempt {
         : choice.action === "countdown"
           ? await countDownToErase(screen, choice.disk)
           : choice.disk;
-    const payload = await verifyPayload(mediumFolder, progressLines(screen, "Verifying the system image"));
+    const payload = await verifyPayload(mediumDirectory, progressLines(screen, "Verifying the system image"));
     const layout = planLayout(disk.bytes);
     if (payload.unpackedBytes + 2 * GIB > layout.root.bytes) {
       throw new InstallError(
@@ -134,12 +134,20 @@ class Attempt {
       throw new InstallError(`${disk.path} changed after it was chosen.`, "Check its cables and try again.");
     }
 
-    screen.say(`Installing on ${describeDisk(disk)}. Do not remove the stick.`);
+    screen.show(`Installing on ${describeDisk(disk)}. Do not remove the stick.`);
     await this.#saveLog();
     this.#diskChanged = true;
-    await writeSystem({ disk, layout, payload, configText: settings.text, workFolder, bootLoader, screen });
-    screen.say("Installation complete. This PC now restarts and becomes a node.");
-    screen.say("Once it has restarted, you can move the stick to the next PC.");
+    await writeSystem({
+      disk,
+      layout,
+      payload,
+      configText: settings.text,
+      workDirectory,
+      bootLoader,
+      screen,
+    });
+    screen.show("Installation complete. This PC now restarts and becomes a node.");
+    screen.show("Once it has restarted, you can move the stick to the next PC.");
     return "installed";
   }
 

@@ -15,9 +15,9 @@ if (!kernelArguments.includes("cluster-os.install")) {
 
 const screen = new Terminals(["/dev/tty1", "/dev/ttyS0"], (line) => console.log(line));
 const next = await runInstaller({
-  mediumFolder: "/run/live/medium",
-  workFolder: "/run/cluster-os-installer",
-  devices: { idFolder: "/dev/disk/by-id" },
+  mediumDirectory: "/run/live/medium",
+  workDirectory: "/run/cluster-os-installer",
+  devices: { idDirectory: "/dev/disk/by-id" },
   reinstall: kernelArguments.includes("cluster-os.reinstall"),
   screen,
   bootLoader: grub,

@@ -54,7 +54,7 @@ async function applyConfig({ root, reload, log }: SetupHost, config: ClusterConf
 async function writeSshKeys(root: string, keys: readonly string[]): Promise<boolean> {
   const link = join(root, "root/.ssh/authorized_keys");
   const path = await realpath(link).catch(() => link);
-  // Latin-1 keeps every byte of other people's lines, whatever their encoding.
+  // Latin-1 preserves every byte of the other lines, whatever their encoding.
   const before = (await readFileIfExists(path))?.toString("latin1") ?? "";
   const encoded = keys.map((key) => key.replace(/[^\s!-~]/gu, "?").replace(/\s/g, " "));
   const after = withConfiguredKeys(before, encoded);
@@ -65,15 +65,15 @@ async function writeSshKeys(root: string, keys: readonly string[]): Promise<bool
 }
 
 async function writeAddresses(root: string, { staticAddresses = [] }: ClusterConfigFile): Promise<boolean> {
-  const folder = join(root, "etc/systemd/network");
+  const directory = join(root, "etc/systemd/network");
   const files = renderNetworkFiles(staticAddresses);
-  const stale = (await list(folder)).filter(
+  const stale = (await list(directory)).filter(
     (name) => name.startsWith(NETWORK_FILE_PREFIX) && !files.has(name),
   );
   let isChanged = stale.length > 0;
   for (const [name, content] of files)
-    if (await writeFileIfChanged(join(folder, name), content, { mode: 0o644 })) isChanged = true;
-  for (const name of stale) await rm(join(folder, name));
+    if (await writeFileIfChanged(join(directory, name), content, { mode: 0o644 })) isChanged = true;
+  for (const name of stale) await rm(join(directory, name));
   return isChanged;
 }
 
@@ -88,7 +88,7 @@ async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<bo
   const wanted = wifi && renderIwdNetwork(wifi);
   const stale = (await list(copies)).filter((name) => name !== wanted?.name);
   for (const name of stale)
-    for (const folder of [networks, copies]) await rm(join(folder, name), { force: true });
+    for (const directory of [networks, copies]) await rm(join(directory, name), { force: true });
   if (wifi === undefined || wanted === undefined) {
     await rm(main, { force: true });
     return stale.length > 0;
@@ -98,18 +98,18 @@ async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<bo
     (await readFileIfExists(join(copies, name)))?.toString("utf8") === content &&
     Boolean((await readFileIfExists(join(networks, name)))?.length);
   if (!isCurrent) {
-    for (const folder of [networks, copies]) {
-      await mkdir(folder, { recursive: true, mode: 0o700 });
-      await writeFileAtomic(join(folder, name), content, { mode: 0o600 });
+    for (const directory of [networks, copies]) {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      await writeFileAtomic(join(directory, name), content, { mode: 0o600 });
     }
   }
   const isMainChanged = await writeFileIfChanged(main, renderIwdMain(wifi), { mode: 0o644 });
   return stale.length > 0 || !isCurrent || isMainChanged;
 }
 
-async function list(folder: string): Promise<string[]> {
+async function list(directory: string): Promise<string[]> {
   try {
-    return await readdir(folder);
+    return await readdir(directory);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
     throw error;

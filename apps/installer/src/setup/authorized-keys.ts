@@ -1,4 +1,7 @@
-/** Ends the comment of each key that comes from the config file. Other lines belong to cloud-init or to a person. */
+/**
+ * Ends the comment of each key that comes from the config file. Other lines belong to cloud-init or to an
+ * administrator.
+ */
 const MARK = " (from cluster-os.yaml)";
 
 /** Returns the content of an authorized_keys file in which the marked keys are exactly `keys`. */

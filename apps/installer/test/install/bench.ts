@@ -29,15 +29,15 @@ export interface RunOptions {
 }
 
 export class Bench {
-  readonly folder = fs.mkdtempSync(join(tmpdir(), "cluster-os-install-"));
-  readonly medium = join(this.folder, "medium");
-  readonly idFolder = join(this.folder, "by-id");
+  readonly directory = fs.mkdtempSync(join(tmpdir(), "cluster-os-install-"));
+  readonly medium = join(this.directory, "medium");
+  readonly idDirectory = join(this.directory, "by-id");
   readonly #created: Loop[] = [];
   #visible: Loop[] = [];
 
   /** Adds a blank disk, or one with the contents of `copyOf`. */
   disk(bytes: number, options: { sectorBytes?: number; copyOf?: string; id?: string } = {}): Loop {
-    const file = join(this.folder, `disk-${randomBytes(4).toString("hex")}`);
+    const file = join(this.directory, `disk-${randomBytes(4).toString("hex")}`);
     if (options.copyOf) fs.renameSync(options.copyOf, file);
     else sh("truncate", ["--size", String(bytes), file]);
     const sector = String(options.sectorBytes ?? 512);
@@ -48,8 +48,8 @@ export class Bench {
     this.#created.push(loop);
     this.#visible.push(loop);
     if (options.id) {
-      fs.mkdirSync(this.idFolder, { recursive: true });
-      fs.symlinkSync(loop.path, join(this.idFolder, options.id));
+      fs.mkdirSync(this.idDirectory, { recursive: true });
+      fs.symlinkSync(loop.path, join(this.idDirectory, options.id));
     }
     return loop;
   }
@@ -91,13 +91,13 @@ export class Bench {
   }
 
   /** Mounts a device for the duration of `work`. */
-  within<T>(device: string, work: (folder: string) => T): T {
-    const folder = fs.mkdtempSync(join(this.folder, "mount-"));
-    sh("mount", [device, folder]);
+  within<T>(device: string, work: (directory: string) => T): T {
+    const directory = fs.mkdtempSync(join(this.directory, "mount-"));
+    sh("mount", [device, directory]);
     try {
-      return work(folder);
+      return work(directory);
     } finally {
-      sh("umount", [folder]);
+      sh("umount", [directory]);
     }
   }
 
@@ -113,15 +113,15 @@ export class Bench {
       onLine?.(line);
     };
     const next = await runInstaller({
-      mediumFolder: this.medium,
-      workFolder: join(this.folder, "work"),
-      devices: { only: [first, ...others], idFolder: this.idFolder },
+      mediumDirectory: this.medium,
+      workDirectory: join(this.directory, "work"),
+      devices: { only: [first, ...others], idDirectory: this.idDirectory },
       reinstall,
       // The small test system has no GRUB.
       bootLoader: bootLoader ?? { install: async () => undefined, register: async () => undefined },
       screen: {
         log,
-        say: (line) => {
+        show: (line) => {
           shown.push(line);
           log(line);
         },
@@ -141,11 +141,11 @@ export class Bench {
       .readFileSync("/proc/self/mounts", "utf8")
       .split("\n")
       .map((line) => line.split(" ")[1] ?? "")
-      .filter((target) => target.startsWith(`${this.folder}/`));
+      .filter((target) => target.startsWith(`${this.directory}/`));
     const commands = [
       ...mounts.reverse().map((target) => ["umount", "--lazy", target]),
       ...this.#created.map(({ path }) => ["losetup", "--detach", path]),
-      ["rm", "-rf", "--one-file-system", this.folder],
+      ["rm", "-rf", "--one-file-system", this.directory],
     ];
     const errors: unknown[] = [];
     for (const [program = "", ...args] of commands) {
@@ -159,7 +159,7 @@ export class Bench {
   }
 
   #format(device: string, label: string, files: Files): void {
-    const tree = fs.mkdtempSync(join(this.folder, "tree-"));
+    const tree = fs.mkdtempSync(join(this.directory, "tree-"));
     writeTree(tree, files);
     sh("mkfs.ext4", ["-q", "-L", label, "-d", tree, device]);
   }
@@ -167,39 +167,39 @@ export class Bench {
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
-export function writeTree(folder: string, files: Files): void {
+export function writeTree(directory: string, files: Files): void {
   for (const [path, content] of Object.entries(files)) {
-    fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
-    fs.writeFileSync(join(folder, path), content);
+    fs.mkdirSync(dirname(join(directory, path)), { recursive: true });
+    fs.writeFileSync(join(directory, path), content);
   }
 }
 
 let live: Files | undefined;
 
-/** The folder /live of a stick, with a very small system. */
+/** The directory /live of a stick, with a very small system. */
 export function liveFiles(): Files {
   if (live) return live;
-  const folder = fs.mkdtempSync(join(tmpdir(), "cluster-os-payload-"));
+  const directory = fs.mkdtempSync(join(tmpdir(), "cluster-os-payload-"));
   try {
-    const tree = join(folder, "tree");
+    const tree = join(directory, "tree");
     writeTree(tree, { "etc/machine-id": "", "boot/vmlinuz": randomBytes(200_000), "usr/lib/tool": "tool" });
     fs.chownSync(join(tree, "usr/lib/tool"), 12, 34);
     fs.chmodSync(join(tree, "usr/lib/tool"), 0o4750);
     fs.symlinkSync("usr/lib", join(tree, "lib"));
     sh("mksquashfs", [
       tree,
-      join(folder, "image"),
+      join(directory, "image"),
       "-quiet",
       "-no-progress",
       "-mkfs-time",
       String(BUILD_TIME),
     ]);
-    const image = fs.readFileSync(join(folder, "image"));
+    const image = fs.readFileSync(join(directory, "image"));
     const sha256 = createHash("sha256").update(image).digest("hex");
     const manifest = { version: 1, sha256, bytes: image.length, unpackedBytes: 300_000 };
     return (live = { "live/filesystem.squashfs": image, "live/filesystem.json": JSON.stringify(manifest) });
   } finally {
-    fs.rmSync(folder, { recursive: true });
+    fs.rmSync(directory, { recursive: true });
   }
 }
 

@@ -17,7 +17,7 @@ describe("inspecting a disk", function () {
   afterEach(() => bench.close());
 
   async function diskOf({ path }: Loop) {
-    const [disk] = await listDisks({ only: [path], idFolder: bench.idFolder });
+    const [disk] = await listDisks({ only: [path], idDirectory: bench.idDirectory });
     if (disk === undefined) throw new Error(`${path} is not listed`);
     return disk;
   }
@@ -30,7 +30,7 @@ describe("inspecting a disk", function () {
   };
   const unfinished = async (loop: Loop): Promise<void> => {
     await partitioned(loop);
-    await steps.formatRoot(await diskOf(loop), layout, bench.folder);
+    await steps.formatRoot(await diskOf(loop), layout, bench.directory);
     await steps.removeClaim(await diskOf(loop));
   };
   const finished = async (loop: Loop): Promise<void> => {

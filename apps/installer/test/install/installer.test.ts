@@ -14,19 +14,19 @@ describe("the installer on loop devices", function () {
   afterEach(() => bench.close());
 
   const read = (device: string, path: string): string =>
-    bench.within(device, (folder) => fs.readFileSync(join(folder, path), "utf8"));
+    bench.within(device, (directory) => fs.readFileSync(join(directory, path), "utf8"));
   const logs = (stick: Loop): string =>
-    bench.within(`${stick.path}p1`, (folder) =>
+    bench.within(`${stick.path}p1`, (directory) =>
       fs
-        .readdirSync(join(folder, "logs"))
-        .map((name) => fs.readFileSync(join(folder, "logs", name), "utf8"))
+        .readdirSync(join(directory, "logs"))
+        .map((name) => fs.readFileSync(join(directory, "logs", name), "utf8"))
         .join(""),
     );
   const tag = (device: string, name: string): string =>
     sh("blkid", ["-p", "-s", name, "-o", "value", device]);
 
   /** Runs the installer, and checks that it stopped and left every byte of the disks as it was. */
-  async function refused(disks: Loop[], options: Parameters<Bench["run"]>[0] = {}) {
+  async function expectStopped(disks: Loop[], options: Parameters<Bench["run"]>[0] = {}) {
     const before = disks.map(fingerprint);
     const result = await bench.run(options);
     expect(result.screen).to.contain("Installation stopped:").and.not.contain("Installing on ");
@@ -96,7 +96,7 @@ describe("the installer on loop devices", function () {
 
     it("shows a mistake with its line, also in the log on the stick", async () => {
       const stick = bench.stick(`${SETTINGS}\nexpct: 3\n`);
-      const { screen } = await refused([bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([bench.disk(20 * GB)]);
       expect(screen).to.match(/line 3: .*expct/);
       expect(logs(stick))
         .to.match(/line 3: .*expct/)
@@ -105,17 +105,17 @@ describe("the installer on loop devices", function () {
 
     it("names a settings file that an editor renamed", async () => {
       const stick = bench.stick(undefined);
-      bench.within(`${stick.path}p1`, (folder) =>
-        fs.writeFileSync(join(folder, "cluster-os.yaml.txt"), SETTINGS),
+      bench.within(`${stick.path}p1`, (directory) =>
+        fs.writeFileSync(join(directory, "cluster-os.yaml.txt"), SETTINGS),
       );
-      const { screen } = await refused([bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([bench.disk(20 * GB)]);
       expect(screen).to.contain("Rename cluster-os.yaml.txt to cluster-os.yaml");
     });
 
     it("stops on a read-only stick without a key", async () => {
       const stick = bench.stick("expect: 3\n");
       sh("blockdev", ["--setro", `${stick.path}p1`]);
-      const { screen } = await refused([bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([bench.disk(20 * GB)]);
       expect(screen).to.contain("has no join key, and a new one cannot be saved");
     });
 
@@ -129,13 +129,13 @@ describe("the installer on loop devices", function () {
     it("keeps the settings file whole on a full stick", async () => {
       const text = `# ${"comment ".repeat(4000)}\nexpect: 3\n`;
       const stick = bench.stick(text);
-      bench.within(`${stick.path}p1`, (folder) => {
+      bench.within(`${stick.path}p1`, (directory) => {
         const fill = (): void => {
-          for (;;) fs.appendFileSync(join(folder, "filler"), Buffer.alloc(16_384, 1));
+          for (;;) fs.appendFileSync(join(directory, "filler"), Buffer.alloc(16_384, 1));
         };
         expect(fill).to.throw("ENOSPC");
       });
-      const { screen } = await refused([bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([bench.disk(20 * GB)]);
       expect(screen).to.contain("a new one cannot be saved");
       expect(read(`${stick.path}p1`, "cluster-os.yaml")).to.equal(text);
     });
@@ -145,7 +145,7 @@ describe("the installer on loop devices", function () {
       sh("e2label", [`${stick.path}p1`, "RENAMED"]);
       const other = bench.dataDisk(20 * GB);
       sh("e2label", [`${other.path}p1`, "CLUSTER-OS"]);
-      const { screen } = await refused([other, bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([other, bench.disk(20 * GB)]);
       expect(screen).to.contain("the stick has no settings partition");
     });
   });
@@ -160,15 +160,15 @@ describe("the installer on loop devices", function () {
 
     it("stops without a key", async () => {
       bench.iso("expect: 3\n");
-      expect((await refused([bench.disk(20 * GB)])).screen).to.contain("the ISO is read-only");
+      expect((await expectStopped([bench.disk(20 * GB)])).screen).to.contain("the ISO is read-only");
     });
 
     it("prefers a settings volume, and never installs on its disk", async () => {
       bench.iso(SETTINGS);
       const volume = `${bench.dataDisk(500 * GB).path}p1`;
       sh("e2label", [volume, "CLUSTER-OS"]);
-      bench.within(volume, (folder) =>
-        fs.writeFileSync(join(folder, "cluster-os.yaml"), "install: { erase: always }\n"),
+      bench.within(volume, (directory) =>
+        fs.writeFileSync(join(directory, "cluster-os.yaml"), "install: { erase: always }\n"),
       );
       const disk = bench.dataDisk(20 * GB);
       const { screen } = await bench.run({ answers: [undefined, undefined, undefined] });
@@ -197,7 +197,7 @@ describe("the installer on loop devices", function () {
       it(`${name}: no disk is touched, even with consent`, async () => {
         bench.stick(SETTINGS);
         damage(join(bench.medium, "live"));
-        const { screen } = await refused([bench.dataDisk(20 * GB)], { answers: ["ERASE"] });
+        const { screen } = await expectStopped([bench.dataDisk(20 * GB)], { answers: ["ERASE"] });
         expect(screen).to.contain("system image on the stick is damaged").and.contain(message);
       });
     }
@@ -206,19 +206,21 @@ describe("the installer on loop devices", function () {
   describe("without a usable disk", () => {
     it("never takes the stick, even if it is named and may be erased", async () => {
       bench.stick(`${SETTINGS}install: { erase: always, disk: usb-Stick }\n`);
-      const { screen } = await refused([bench.disk(20 * GB)]);
+      const { screen } = await expectStopped([bench.disk(20 * GB)]);
       expect(screen).to.contain("holds the installer");
     });
 
     it("reports that there is no disk", async () => {
       bench.stick(SETTINGS);
-      expect((await refused([])).screen).to.contain("Installation stopped: no disk was found");
+      expect((await expectStopped([])).screen).to.contain("Installation stopped: no disk was found");
     });
 
     it("reports a disk that is too small, and Enter tries again", async () => {
       bench.stick(SETTINGS);
       const disk = bench.disk(16 * GB);
-      expect((await refused([disk])).screen).to.contain("Installation stopped: every disk is too small");
+      expect((await expectStopped([disk])).screen).to.contain(
+        "Installation stopped: every disk is too small",
+      );
       const replaceDisk = (): string => {
         fs.truncateSync(disk.file, 20 * GB);
         sh("losetup", ["--set-capacity", disk.path]);
@@ -230,7 +232,7 @@ describe("the installer on loop devices", function () {
 
     it("takes no other disk if the named one is missing", async () => {
       bench.stick(`${SETTINGS}install: { disk: ata-Missing }\n`);
-      expect((await refused([bench.disk(20 * GB)])).screen).to.contain("has no such disk");
+      expect((await expectStopped([bench.disk(20 * GB)])).screen).to.contain("has no such disk");
     });
   });
 
@@ -238,7 +240,7 @@ describe("the installer on loop devices", function () {
     it("stay unchanged without the typed word", async () => {
       bench.stick(SETTINGS);
       const disks = [bench.dataDisk(20 * GB), bench.dataDisk(30 * GB)];
-      const { screen, prompts } = await refused(disks, { answers: ["", "", "yes", "", "erase"] });
+      const { screen, prompts } = await expectStopped(disks, { answers: ["", "", "yes", "", "erase"] });
       expect(screen).to.contain("has data");
       expect(prompts.filter((prompt) => prompt.includes("ERASE"))).to.have.length(3);
     });
@@ -255,7 +257,7 @@ describe("the installer on loop devices", function () {
     it("are erased after a countdown with install.erase: always, unless it is canceled", async () => {
       bench.stick(`${SETTINGS}install: { erase: always, disk: ata-Small }\n`);
       const [small, large] = [bench.dataDisk(20 * GB, "ata-Small"), bench.dataDisk(30 * GB)];
-      await refused([small, large], { answers: [undefined, ""] });
+      await expectStopped([small, large], { answers: [undefined, ""] });
       const { screen } = await bench.run({ answers: [undefined, undefined, undefined] });
       expect(screen).to.contain(`Installing on ${small.path} `).and.contain("Installation complete");
     });
@@ -271,8 +273,8 @@ describe("the installer on loop devices", function () {
     it("are not erased while they are mounted", async () => {
       bench.stick(SETTINGS);
       const disk = bench.dataDisk(20 * GB);
-      const folder = fs.mkdtempSync(join(bench.folder, "in-use-"));
-      sh("mount", ["-o", "ro", `${disk.path}p1`, folder]);
+      const directory = fs.mkdtempSync(join(bench.directory, "in-use-"));
+      sh("mount", ["-o", "ro", `${disk.path}p1`, directory]);
       const before = fingerprint(disk);
       expect((await bench.run({ answers: ["erase"] })).screen).to.contain(`stopped: ${disk.path} is in use`);
       expect(fingerprint(disk)).to.equal(before);
@@ -287,15 +289,15 @@ describe("the installer on loop devices", function () {
       expect((await bench.run()).screen).to.contain("Installation complete");
     });
 
-    it("is kept, and no second one is made on a blank disk", async () => {
-      const { screen } = await refused([disk, bench.disk(50 * GB)]);
+    it("is kept, and no second one is created on a blank disk", async () => {
+      const { screen } = await expectStopped([disk, bench.disk(50 * GB)]);
       expect(screen).to.contain(`already installed on ${disk.path}`);
     });
 
     it("is replaced only with consent at the keyboard, including its data partition", async () => {
       sh("mkswap", [`${disk.path}p4`]);
       const uuid = tag(`${disk.path}p3`, "UUID");
-      const { prompts } = await refused([disk], { reinstall: true, answers: [""] });
+      const { prompts } = await expectStopped([disk], { reinstall: true, answers: [""] });
       expect(prompts[0]).to.contain("Type ERASE");
       expect((await bench.run({ reinstall: true, answers: ["ERASE"] })).screen).to.contain(
         "Installation complete",
@@ -316,7 +318,7 @@ describe("the installer on loop devices", function () {
         const onLine = (line: string): void => {
           if (line.startsWith("Marked the installation")) writing = false;
           if (writing) {
-            const file = join(bench.folder, `cut-${cuts.length}`);
+            const file = join(bench.directory, `cut-${cuts.length}`);
             sh("cp", ["--sparse=always", disk.file, file]);
             cuts.push({ line, file });
           }

@@ -41,7 +41,7 @@ describe("the installer's terminals", () => {
     await screen.shows(/erase\r\n/);
 
     // More than the kernel buffers for a terminal.
-    for (let line = 0; line < 500; line++) terminals.say(`line ${line} ${"x".repeat(70)}`);
+    for (let line = 0; line < 500; line++) terminals.show(`line ${line} ${"x".repeat(70)}`);
     const answer = terminals.ask("Erase?");
     await screen.shows(/line 499 x+\r\nErase\?/);
     await serial.shows(/line 499 x+\r\nErase\?/);
@@ -54,7 +54,7 @@ describe("the installer's terminals", () => {
   it("get one progress line for each new step of 10%", () => {
     const lines: string[] = [];
     [0, 0.05, 0.31, 0.39, 0.2, 1, 1.2].forEach(
-      progressLines({ say: (line) => lines.push(line) }, "Unpacking"),
+      progressLines({ show: (line) => lines.push(line) }, "Unpacking"),
     );
     expect(lines).to.deep.equal(["Unpacking: 0%", "Unpacking: 30%", "Unpacking: 100%"]);
   });

@@ -46,7 +46,7 @@ describe("the output of the installer's tools", () => {
     expect(ownEntries(listing.join("\n"))).to.deep.equal(["000A", "000B"]);
   });
 
-  it("update-grub: refuses a menu that cannot boot", () => {
+  it("update-grub: rejects a menu that cannot boot", () => {
     const linux = "\tlinux\t/boot/vmlinuz-6 root=UUID=abc ro\n";
     const initrd = "\tinitrd\t/boot/initrd.img-6\n";
     expect(() => checkMenu(linux + initrd, "abc")).not.to.throw();

@@ -10,8 +10,8 @@ import { failure, run, tryRun } from "./run.ts";
 export interface DeviceScope {
   /** Limits the installer to these devices. Default: every disk of the machine. */
   readonly only?: readonly [string, ...string[]];
-  /** The folder with stable names of disks: /dev/disk/by-id. */
-  readonly idFolder: string;
+  /** The directory with stable names of disks: /dev/disk/by-id. */
+  readonly idDirectory: string;
 }
 
 const Text = z
@@ -39,12 +39,12 @@ const Listing = z.object({
 /** Memory, floppy drives, and the firmware areas of eMMC chips. lsblk lists them as disks. */
 const NOT_A_DISK = /^\/dev\/(z?ram\d+|fd\d+|mmcblk\d+(boot\d+|rpmb))$/;
 
-export async function listDisks({ only, idFolder }: DeviceScope): Promise<Disk[]> {
+export async function listDisks({ only, idDirectory }: DeviceScope): Promise<Disk[]> {
   // Serial numbers and stable names come from udev. The timeout only bounds the wait for a device that hangs.
   if (only === undefined) await tryRun("udevadm", ["settle", "--timeout=180"]);
   const columns = "PATH,TYPE,SIZE,LOG-SEC,MODEL,SERIAL,TRAN,SUBSYSTEMS,RM,RO";
   const json = await run("lsblk", ["--json", "--bytes", "--nodeps", "--output", columns, ...(only ?? [])]);
-  const ids = await stableNames(idFolder);
+  const ids = await stableNames(idDirectory);
   const disks: Disk[] = [];
   for (const disk of parseDisks(json, only === undefined ? "disk" : undefined)) {
     disks.push({
@@ -79,10 +79,10 @@ async function isMemoryCard(path: string): Promise<boolean> {
   return type.trim() === "SD";
 }
 
-async function stableNames(folder: string): Promise<{ name: string; device: string }[]> {
-  const names = (await readdir(folder).catch(() => [])).sort();
+async function stableNames(directory: string): Promise<{ name: string; device: string }[]> {
+  const names = (await readdir(directory).catch(() => [])).sort();
   return Promise.all(
-    names.map(async (name) => ({ name, device: await realpath(join(folder, name)).catch(() => "") })),
+    names.map(async (name) => ({ name, device: await realpath(join(directory, name)).catch(() => "") })),
   );
 }
 

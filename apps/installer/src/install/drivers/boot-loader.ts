@@ -23,7 +23,7 @@ export interface BootLoader {
 
 const ENTRY_LABEL = "Cluster-OS";
 /** Debian's signed GRUB reads its configuration from /EFI/debian, wherever it was loaded from. */
-const EFI_FOLDER = "debian";
+const EFI_DIRECTORY = "debian";
 
 /** GRUB for both BIOS and UEFI with Secure Boot, from the packages of the installed system. */
 export const grub: BootLoader = {
@@ -39,7 +39,12 @@ export const grub: BootLoader = {
       await run("sync", ["--file-system", root]);
       await run("chroot", [
         ...[root, "grub-install", "--target=x86_64-efi", "--efi-directory=/boot/efi"],
-        ...[`--bootloader-id=${EFI_FOLDER}`, "--uefi-secure-boot", "--force-extra-removable", "--no-nvram"],
+        ...[
+          `--bootloader-id=${EFI_DIRECTORY}`,
+          "--uefi-secure-boot",
+          "--force-extra-removable",
+          "--no-nvram",
+        ],
       ]);
       await run("chroot", [root, "grub-install", "--target=i386-pc", disk.path]);
     }),
@@ -51,7 +56,7 @@ export const grub: BootLoader = {
     }
     await run("efibootmgr", [
       ...["--quiet", "--create", "--disk", disk.path, "--part", String(layout.esp.number)],
-      ...["--label", ENTRY_LABEL, "--loader", `\\EFI\\${EFI_FOLDER}\\shimx64.efi`],
+      ...["--label", ENTRY_LABEL, "--loader", `\\EFI\\${EFI_DIRECTORY}\\shimx64.efi`],
     ]);
   },
 };
@@ -78,10 +83,10 @@ async function withChroot(
   work: () => Promise<void>,
 ): Promise<void> {
   const mounted: string[] = [];
-  const mount = async (type: string, source: string, folder: string): Promise<void> => {
-    await mkdir(join(root, folder), { recursive: true });
-    await run("mount", ["-t", type, source, join(root, folder)]);
-    mounted.unshift(join(root, folder));
+  const mount = async (type: string, source: string, directory: string): Promise<void> => {
+    await mkdir(join(root, directory), { recursive: true });
+    await run("mount", ["-t", type, source, join(root, directory)]);
+    mounted.unshift(join(root, directory));
   };
   await withCleanUp(
     async () => {

@@ -15,19 +15,19 @@ export interface Medium {
   /** The settings partition. Undefined if the settings are in the root of the ISO. */
   readonly settingsDevice: string | undefined;
   /** Where the settings are while their partition is mounted. */
-  readonly settingsFolder: string;
+  readonly settingsDirectory: string;
 }
 
 export async function findMedium(
-  mediumFolder: string,
-  workFolder: string,
+  mediumDirectory: string,
+  workDirectory: string,
   scope: DeviceScope,
 ): Promise<Medium> {
-  const own = await devicesOf(mediumFolder);
+  const own = await devicesOf(mediumDirectory);
   // A stick uses only its own settings, so that a second stick cannot put the machine into another cluster.
   let volumes = await settingsVolumes(own);
   // Only the ISO has the settings next to /live. A volume on another device takes precedence over them.
-  const isIso = volumes.length === 0 && existsSync(join(mediumFolder, SETTINGS_FILE));
+  const isIso = volumes.length === 0 && existsSync(join(mediumDirectory, SETTINGS_FILE));
   if (isIso) volumes = await settingsVolumes((await listDisks(scope)).map(({ path }) => path));
   const [settingsDevice, ...others] = volumes;
   if (others.length > 0) {
@@ -38,9 +38,9 @@ export async function findMedium(
   }
   if (settingsDevice !== undefined) {
     const devices = [...own, ...(await withParents(settingsDevice))];
-    return { devices, settingsDevice, settingsFolder: join(workFolder, "settings") };
+    return { devices, settingsDevice, settingsDirectory: join(workDirectory, "settings") };
   }
-  if (isIso) return { devices: own, settingsDevice, settingsFolder: mediumFolder };
+  if (isIso) return { devices: own, settingsDevice, settingsDirectory: mediumDirectory };
   throw new InstallError(
     `the stick has no settings partition labeled ${SETTINGS_LABEL}.`,
     "If you renamed that volume, change its name back. Otherwise write the image to the stick again.",
@@ -48,22 +48,22 @@ export async function findMedium(
 }
 
 /** Goes by the device number: the source of the mount can be a link that two identical sticks share. */
-async function devicesOf(mediumFolder: string): Promise<string[]> {
+async function devicesOf(mediumDirectory: string): Promise<string[]> {
   const mount = await tryRun("findmnt", [
     "--noheadings",
     "--output",
     "MAJ:MIN",
     "--mountpoint",
-    mediumFolder,
+    mediumDirectory,
   ]);
   const number = /\d+:\d+/.exec(mount.stdout)?.[0] ?? "none";
-  const folder = await realpath(`/sys/dev/block/${number}`).catch(() => {
+  const directory = await realpath(`/sys/dev/block/${number}`).catch(() => {
     throw new InstallError(
-      `the stick or ISO that this machine was started from is not available at ${mediumFolder}.`,
+      `the stick or ISO that this machine was started from is not available at ${mediumDirectory}.`,
       "Plug in the stick and restart this machine.",
     );
   });
-  return withParents(`/dev/${basename(folder)}`);
+  return withParents(`/dev/${basename(directory)}`);
 }
 
 async function settingsVolumes(disks: readonly string[]): Promise<string[]> {

@@ -60,8 +60,8 @@ export async function partitionDisk(disk: Disk, layout: Layout): Promise<void> {
   // already, so the result is checked instead of its exit code. The lock keeps udev out until the check is done.
   const script = 'partx --delete "$1"; partx --add "$1"; shift; cat "$@"';
   const files = partitionsOf(layout).flatMap((partition) => {
-    const folder = `/sys/class/block/${basename(partitionPath(disk.path, partition))}`;
-    return [`${folder}/start`, `${folder}/size`];
+    const directory = `/sys/class/block/${basename(partitionPath(disk.path, partition))}`;
+    return [`${directory}/start`, `${directory}/size`];
   });
   const { stdout } = await tryRun("flock", [disk.path, "sh", "-c", script, "sh", disk.path, ...files]);
   // sysfs counts in units of 512 bytes on every disk.
@@ -84,8 +84,8 @@ export async function formatEsp(disk: Disk, layout: Layout): Promise<string> {
 }
 
 /** Creates the root file system with {@link INSTALLING_FILE} in it, and returns its UUID. */
-export async function formatRoot(disk: Disk, layout: Layout, workFolder: string): Promise<string> {
-  const skeleton = join(workFolder, "skeleton");
+export async function formatRoot(disk: Disk, layout: Layout, workDirectory: string): Promise<string> {
+  const skeleton = join(workDirectory, "skeleton");
   await mkdir(dirname(join(skeleton, INSTALLING_FILE)), { recursive: true, mode: 0o755 });
   await writeFile(
     join(skeleton, INSTALLING_FILE),

@@ -23,9 +23,9 @@ export interface Payload {
 
 type Progress = (fraction: number) => void;
 
-export async function verifyPayload(mediumFolder: string, progress: Progress): Promise<Payload> {
+export async function verifyPayload(mediumDirectory: string, progress: Progress): Promise<Payload> {
   try {
-    return await verify(join(mediumFolder, "live"), progress);
+    return await verify(join(mediumDirectory, "live"), progress);
   } catch (error) {
     throw new InstallError(
       `the system image on the stick is damaged: ${messageOf(error)}.`,
@@ -35,9 +35,9 @@ export async function verifyPayload(mediumFolder: string, progress: Progress): P
   }
 }
 
-async function verify(folder: string, progress: Progress): Promise<Payload> {
-  const manifest = await readManifest(join(folder, "filesystem.json"));
-  const path = join(folder, "filesystem.squashfs");
+async function verify(directory: string, progress: Progress): Promise<Payload> {
+  const manifest = await readManifest(join(directory, "filesystem.json"));
+  const path = join(directory, "filesystem.squashfs");
   const { size } = await stat(path);
   if (size !== manifest.bytes) throw new Error(`it has ${size} bytes instead of ${manifest.bytes}`);
   const hash = createHash("sha256");

@@ -29,7 +29,7 @@ export async function readSettings(medium: Medium): Promise<Settings> {
 
 /** Adds a new join key to the settings file, and returns the settings as read back from the device. */
 export async function addJoinKey(medium: Medium, settings: Settings): Promise<Settings> {
-  const { settingsDevice, settingsFolder } = medium;
+  const { settingsDevice, settingsDirectory } = medium;
   if (settingsDevice === undefined) {
     throw new InstallError(
       `${FILE} has no join key, and a new one cannot be saved because the ISO is read-only.`,
@@ -43,11 +43,11 @@ export async function addJoinKey(medium: Medium, settings: Settings): Promise<Se
     if (parse(bytes).config.joinKey !== joinKey) throw new Error("the key cannot be added to this file");
     await mounted(medium, "--read-write", async () => {
       // The rename changes one directory entry, so a power cut leaves the old or the new file.
-      const draft = join(settingsFolder, `${FILE}.new`);
+      const draft = join(settingsDirectory, `${FILE}.new`);
       await writeFile(draft, bytes, { flush: true });
-      await rename(draft, join(settingsFolder, FILE));
-      await using folder = await open(settingsFolder, "r");
-      await folder.sync();
+      await rename(draft, join(settingsDirectory, FILE));
+      await using directory = await open(settingsDirectory, "r");
+      await directory.sync();
     });
     // Unmounting dropped the cached file, and this drops the cached blocks.
     await run("blockdev", ["--flushbufs", settingsDevice]);
@@ -62,13 +62,16 @@ export async function addJoinKey(medium: Medium, settings: Settings): Promise<Se
   return parse(bytes);
 }
 
-/** Writes a log to the folder `logs`, with line ends that every editor shows. An ISO gets no log. */
+/**
+ * Writes a log to the directory `logs`, with CRLF line ends so that every editor shows it. An ISO gets no
+ * log.
+ */
 export async function saveLog(medium: Medium, name: string, lines: readonly string[]): Promise<void> {
   if (medium.settingsDevice === undefined) return;
   await mounted(medium, "--read-write", async () => {
-    const folder = join(medium.settingsFolder, "logs");
-    await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, name), lines.map((line) => `${line}\r\n`).join(""), { flush: true });
+    const directory = join(medium.settingsDirectory, "logs");
+    await mkdir(directory, { recursive: true });
+    await writeFile(join(directory, name), lines.map((line) => `${line}\r\n`).join(""), { flush: true });
   });
 }
 
@@ -87,7 +90,7 @@ function parse(bytes: Uint8Array): Settings {
 
 function readBytes(medium: Medium): Promise<Buffer> {
   return mounted(medium, "--read-only", async () => {
-    const names = await readdir(medium.settingsFolder);
+    const names = await readdir(medium.settingsDirectory);
     const name = names.find((one) => one.toLowerCase() === FILE);
     if (name === undefined) {
       // Editors add .txt, and Windows hides it.
@@ -96,7 +99,7 @@ function readBytes(medium: Medium): Promise<Buffer> {
         similar === undefined ? `Create ${FILE} there. It can be empty.` : `Rename ${similar} to ${FILE}.`;
       throw new InstallError(`the CLUSTER-OS volume has no ${FILE}.`, advice);
     }
-    const path = join(medium.settingsFolder, name);
+    const path = join(medium.settingsDirectory, name);
     if ((await stat(path)).size > MIB) throw new InstallError(`${FILE} is larger than 1 MiB.`, EDIT);
     return readFile(path);
   });
@@ -107,16 +110,16 @@ async function mounted<T>(
   mode: "--read-only" | "--read-write",
   work: () => Promise<T>,
 ): Promise<T> {
-  const { settingsDevice, settingsFolder } = medium;
+  const { settingsDevice, settingsDirectory } = medium;
   if (settingsDevice === undefined) return work();
-  await mkdir(settingsFolder, { recursive: true });
+  await mkdir(settingsDirectory, { recursive: true });
   // With dirsync, FAT writes the new directory entry of a renamed file before it removes the old one.
   await run("mount", [
     mode,
     "--options",
     "dirsync,noatime,nodev,nosuid,noexec",
     settingsDevice,
-    settingsFolder,
+    settingsDirectory,
   ]);
-  return withCleanUp(work, () => run("umount", [settingsFolder]));
+  return withCleanUp(work, () => run("umount", [settingsDirectory]));
 }

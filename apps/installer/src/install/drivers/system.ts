@@ -24,26 +24,26 @@ export interface Installation {
   readonly layout: Layout;
   readonly payload: Payload;
   readonly configText: string;
-  readonly workFolder: string;
+  readonly workDirectory: string;
   readonly bootLoader: BootLoader;
   readonly screen: Screen;
 }
 
 /** Writes the system to the disk. The order of the steps makes a power cut at any point recoverable. */
 export async function writeSystem(installation: Installation): Promise<void> {
-  const { disk, layout, payload, configText, workFolder, bootLoader, screen } = installation;
+  const { disk, layout, payload, configText, workDirectory, bootLoader, screen } = installation;
   await claimDisk(disk);
-  screen.say("Erasing the disk");
+  screen.show("Erasing the disk");
   await wipeDisk(disk, layout);
-  screen.say("Creating partitions");
+  screen.show("Creating partitions");
   await partitionDisk(disk, layout);
-  screen.say("Creating file systems");
+  screen.show("Creating file systems");
   const espUuid = await formatEsp(disk, layout);
   screen.log("Created the EFI system partition");
-  const rootUuid = await formatRoot(disk, layout, workFolder);
+  const rootUuid = await formatRoot(disk, layout, workDirectory);
   screen.log("Created the root file system");
 
-  const root = join(workFolder, "root");
+  const root = join(workDirectory, "root");
   const flush = (): Promise<string> => run("sync", ["--file-system", root]);
   await mkdir(root, { recursive: true });
   // noinit_itable leaves the zeroing of inode tables to the installed system, which does it in the background.
@@ -62,10 +62,10 @@ export async function writeSystem(installation: Installation): Promise<void> {
       await writeFileAtomic(join(root, "etc/fstab"), fstab(rootUuid, espUuid), { mode: 0o644 });
       await writeFileAtomic(join(root, CONFIG_FILE_PATH), configText, { mode: 0o600 });
       await setClockFloor(root, payload.builtAt);
-      screen.say("Writing everything to the disk");
+      screen.show("Writing everything to the disk");
       await flush();
       await removeClaim(disk);
-      screen.say("Installing the boot loader");
+      screen.show("Installing the boot loader");
       await bootLoader.install({ disk, layout, root, rootUuid });
       await flush();
       screen.log("Installed the boot loader");
@@ -77,8 +77,8 @@ export async function writeSystem(installation: Installation): Promise<void> {
   screen.log("Marked the installation as finished");
 
   await bootLoader.register(disk, layout).catch((error: unknown) => {
-    screen.say(`Warning: no firmware boot entry was added (${messageOf(error)}).`);
-    screen.say("If this PC does not start without the stick, choose its disk in the firmware's boot menu.");
+    screen.show(`Warning: no firmware boot entry was added (${messageOf(error)}).`);
+    screen.show("If this PC does not start without the stick, choose its disk in the firmware's boot menu.");
   });
 }
 

@@ -27,7 +27,7 @@ export class Terminals implements Screen {
     this.#timer = setInterval(() => this.#write(""), POLL_MS).unref();
   }
 
-  say(line: string): void {
+  show(line: string): void {
     this.log(line);
     this.#write(`${line}\n`);
   }
@@ -35,7 +35,7 @@ export class Terminals implements Screen {
   async ask(prompt: string, timeoutMs = Infinity): Promise<string | undefined> {
     // What was typed before the question is not an answer to it.
     for (const terminal of this.#terminals) terminal.discardInput();
-    this.say(prompt);
+    this.show(prompt);
     const deadline = performance.now() + timeoutMs;
     while (performance.now() < deadline) {
       await sleep(POLL_MS);
