@@ -51,7 +51,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.JupyterHub.template_paths = [str(Path(__file__).parent / "templates")]
     c.JupyterHub.tornado_settings = {"slow_spawn_timeout": 0, "cookie_options": {"secure": True}}
     # A restarted proxy has no routes until the hub's next check.
-    c.JupyterHub.last_activity_interval = round(10 * PATIENCE)
+    c.JupyterHub.last_activity_interval = 10
     c.JupyterHub.allow_named_servers = True
     c.JupyterHub.named_server_limit_per_user = 2
     c.ConfigurableHTTPProxy.should_start = False
@@ -76,7 +76,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.Spawner.start_timeout = START_SECONDS + 60
     # After a restart, the hub stops every server that does not answer within this time.
     c.Spawner.http_timeout = round(120 * PATIENCE)
-    c.Spawner.poll_interval = round(10 * PATIENCE)
+    c.Spawner.poll_interval = 10
 
     _add_services(c, cluster, environ)
     return c

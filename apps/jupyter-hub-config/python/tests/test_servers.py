@@ -131,7 +131,8 @@ def test_a_trial_leaves_nothing_in_the_home(hub):
     server = "servers/cluster-os-trial"
     assert hub.api("POST", f"/users/tried/{server}", {"profile": "slurm"}).ok
     assert hub.outcome("tried", server).get("ready")
-    assert hub.slurm.jobs[hub.slurm.last_id]["time_limit"]["number"] == 10
+    # Ten minutes, times the harness's timeout multiplier.
+    assert hub.slurm.jobs[hub.slurm.last_id]["time_limit"]["number"] == 50
     assert hub.api("DELETE", f"/users/tried/{server}", {"remove": True}).ok
     eventually(lambda: not hub.servers("tried"))
     assert (hub.slurm.alive(), list((hub.homes / "tried").iterdir())) == ([], [])
