@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { mock } from "node:test";
 import { expect } from "chai";
-import { programLines, runProgram } from "../src/index.ts";
+import { programLines, programOutput, runProgram } from "../src/index.ts";
 
 describe("programLines", () => {
   it("passes each line only to the subscribers that accept it, even if it arrives in pieces", async () => {
@@ -19,6 +21,28 @@ describe("programLines", () => {
     await last.promise;
     expect({ lines, firedByLines }).to.deep.equal({ lines: ["one", "two"], firedByLines: 1 });
   }).timeout(20_000);
+
+  it("reports a program that keeps exiting, and restarts it less and less often", async function () {
+    this.timeout(20_000);
+    const pauses: number[] = [];
+    const capped = Promise.withResolvers<void>();
+    const realTimeout = setTimeout;
+    // Shortens the pauses before restarts, which are the only timers of 5 s or more here.
+    const timers = mock.method(globalThis, "setTimeout", (run: () => void, ms: number, ...args: []) => {
+      if (ms < 5000) return realTimeout(run, ms, ...args);
+      if (pauses.push(ms) === 6) capped.resolve();
+      return realTimeout(run, 1, ...args);
+    });
+    try {
+      const warned = once(process, "warning");
+      using _subscription = programOutput("sh", ["-c", "echo $((6 * 7)) >&2; exit 1"])(() => undefined);
+      await capped.promise;
+      expect(String((await warned)[0])).to.match(/exit code 1.* 42/s);
+      expect(pauses).to.deep.equal([5000, 10_000, 20_000, 40_000, 50_000, 50_000]);
+    } finally {
+      timers.mock.restore();
+    }
+  });
 });
 
 describe("linkChanged", () => {
