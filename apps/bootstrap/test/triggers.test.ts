@@ -1,11 +1,11 @@
-import type { LineTriggers } from "@cluster-os/host";
+import { runProgram, type LineTriggers } from "@cluster-os/host";
 import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import type { LinkState } from "@cluster-os/mesh";
 import { Notifier } from "@cluster-os/reconcile";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { StatusProbe } from "../src/control-plane/status-probe.ts";
-import { firewallEvents } from "../src/firewall/events.ts";
+import { firewallEvents, NFT_MONITOR } from "../src/firewall/events.ts";
 import { kubernetesPeriodMs, type PaceInput } from "../src/kubernetes/pace.ts";
 import { CachedLink } from "../src/mesh/cached-link.ts";
 import { delayed } from "../src/triggers.ts";
@@ -36,20 +36,43 @@ describe("a delayed trigger", () => {
 });
 
 describe("the firewall's events", () => {
-  it("tell our table and the pods' chains from kube-proxy's rules", () => {
+  it("tell the deletion of our table and of the NAT table from other changes", () => {
     const filters: ((line: string) => boolean)[] = [];
-    const deletions: LineTriggers = (accepts) => {
+    const tables: LineTriggers = (accepts) => {
       filters.push(accepts);
       return new Notifier().trigger;
     };
-    firewallEvents(deletions);
+    firewallEvents(tables);
     const matches = (line: string) => filters.map((accepts) => accepts(line));
     expect(matches("delete table inet cluster_os")).to.deep.equal([true, false]);
-    expect(matches("delete rule inet cluster_os input handle 4")).to.deep.equal([true, false]);
-    expect(matches("delete rule ip nat POSTROUTING handle 2")).to.deep.equal([false, true]);
-    expect(matches("delete table ip filter")).to.deep.equal([false, true]);
-    expect(matches("delete rule ip nat KUBE-POSTROUTING handle 9")).to.deep.equal([false, false]);
+    expect(matches("delete table ip nat")).to.deep.equal([false, true]);
+    for (const line of [
+      "add table inet cluster_os",
+      "delete table inet cluster_os2",
+      "delete table ip filter",
+    ])
+      expect(matches(line), line).to.deep.equal([false, false]);
   });
+
+  it("come from a command that the real nft accepts, and that reports no rules", async function () {
+    if (process.getuid?.() !== 0) {
+      console.log("      skipped: needs root");
+      return this.skip();
+    }
+    // nft prints nothing when it has subscribed, so the change is repeated until it is reported.
+    const script = `
+      (while sleep 0.1; do
+        nft 'add table ip nat; add chain ip nat c; add rule ip nat c accept'
+        nft flush ruleset
+      done) &
+      nft "$@" | sed '/^delete table/q'`;
+    // The end of the PID namespace stops the processes.
+    const namespaces = ["--net", "--pid", "--kill-child"];
+    const output = await runProgram("unshare", [...namespaces, "sh", "-c", script, "sh", ...NFT_MONITOR], {
+      timeoutMs: 50_000,
+    });
+    expect(output).to.include("delete table ip nat").and.not.include("rule");
+  }).timeout(60_000);
 });
 
 describe("the cached state of the mesh interface", () => {

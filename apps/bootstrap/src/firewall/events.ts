@@ -6,35 +6,33 @@ import { delayed } from "../triggers.ts";
 /** Lets another program finish its change, and limits the rate if it keeps undoing ours. */
 const SETTLE_MS = 2_000;
 
-/** iptables' built-in chains that hold our rules for pods. kube-proxy rewrites its own chains often, and they do not count. */
-const POD_RULES =
-  /^delete (table ip (filter|nat)\b|(chain|rule) ip (filter FORWARD|nat (PREROUTING|POSTROUTING|OUTPUT))( |$))/;
+/**
+ * Only tables are monitored, because nft would decode every rule that kube-proxy rewrites. `nft monitor destroy` is a syntax
+ * error in nft 1.1.3.
+ */
+export const NFT_MONITOR = ["monitor", "tables"] as const;
 
-/** The host's changes that affect its packet rules. Added rules and iptables-legacy cause no event. */
+/** The host's changes that affect its packet rules. Changes within a table and iptables-legacy cause no event. */
 export interface FirewallEvents {
-  /** Fires after all or part of our nftables table was deleted. */
+  /** Fires after our nftables table was deleted. */
   readonly tableDamaged: Trigger;
-  /** Fires after iptables rules that pods may need were deleted. */
+  /** Fires after iptables' `nat` table was deleted. `filter` does not count, because kube-router may replace it at each sync. */
   readonly podRulesDamaged: Trigger;
   /** Fires after SSH's configuration has changed or its service has started. */
   readonly sshChanged: Trigger;
 }
 
-export function firewallEvents(
-  deletions: LineTriggers = programLines("nft", ["monitor", "destroy"]),
-): FirewallEvents {
+export function firewallEvents(tables: LineTriggers = programLines("nft", NFT_MONITOR)): FirewallEvents {
   const ssh = anyOf(
     directoryChanged("/etc/ssh"),
     directoryChanged("/etc/ssh/sshd_config.d"),
     systemUnits.changed("ssh.service", "sshd.service"),
   );
-  const isOfTable = (line: string): boolean => `${line} `.includes(` ${TABLE.family} ${TABLE.name} `);
+  const deleted = (table: string): Trigger =>
+    tables((line) => `${line} `.startsWith(`delete table ${table} `));
   return {
-    tableDamaged: delayed(deletions(isOfTable), SETTLE_MS),
-    podRulesDamaged: delayed(
-      deletions((line) => POD_RULES.test(line)),
-      SETTLE_MS,
-    ),
+    tableDamaged: delayed(deleted(`${TABLE.family} ${TABLE.name}`), SETTLE_MS),
+    podRulesDamaged: delayed(deleted("ip nat"), SETTLE_MS),
     sshChanged: delayed(ssh, SETTLE_MS),
   };
 }
