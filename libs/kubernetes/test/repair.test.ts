@@ -119,7 +119,7 @@ for (const { open, units } of DISTRIBUTIONS) {
 }
 
 describe("host repair", () => {
-  it("checks the packet rules every 50 s, and at the next check after some were deleted", async () => {
+  it("checks the packet rules every 25 s, and at the next check after some were deleted", async () => {
     const { node, distribution, wait } = await setUp(kubeadmDistribution);
     const checksRules = async (afterMs: number, mayLackRules = false) => {
       wait(afterMs);
@@ -128,7 +128,8 @@ describe("host repair", () => {
       return node.iptablesRuns > 0;
     };
     expect(await checksRules(50_000)).to.equal(true);
-    expect([await checksRules(25_000), await checksRules(25_000)]).to.deep.equal([false, true]);
+    expect(await checksRules(10_000)).to.equal(false);
+    expect(await checksRules(15_000), "leaves kube-proxy 30 s of the promised minute").to.equal(true);
     expect(await checksRules(1000, true), "too soon after the last check").to.equal(false);
     expect(await distribution.repair([], signal)).to.equal(7000);
     expect(await checksRules(7000)).to.equal(true);

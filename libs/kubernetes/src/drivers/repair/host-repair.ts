@@ -10,7 +10,8 @@ import { repairPodRules, setNodePorts } from "./packet-rules.ts";
 
 /** Files and /proc are cheap to read. Packet rules need a process for each chain, so they are checked less often. */
 const CHECK_MS = 8_000;
-const RULES_MS = 50_000;
+/** After `iptables -F`, kube-proxy needs up to 30 s more to write its rules, and Services must return within a minute. */
+const RULES_MS = 25_000;
 
 /** systemd keeps a link here for each service that is neither inactive nor failed. */
 const UNIT_LINKS = "/run/systemd/units";
@@ -52,7 +53,7 @@ export class HostRepair {
   async round(openPorts: readonly OpenPorts[], signal: AbortSignal, mayLackRules = false): Promise<number> {
     const { clock, host } = this.#context;
     const now = clock.now();
-    const checkMs = Math.min(CHECK_MS * host.patience, RULES_MS / 2);
+    const checkMs = Math.min(CHECK_MS * host.patience, RULES_MS);
     if (mayLackRules || !isDeepStrictEqual(openPorts, this.#openPorts)) this.#rulesCheckedAt = -Infinity;
     if (now - this.#checkedAt < checkMs) return this.#checkedAt + checkMs - now;
     this.#checkedAt = now;
@@ -63,7 +64,7 @@ export class HostRepair {
     await this.#check("units", signal, () => this.#units(signal));
     const hasFailed = this.#errors.has("pod rules") || this.#errors.has("node ports");
     // Up to one check early, because the next call that is not skipped would be late.
-    if (hasFailed || now - this.#rulesCheckedAt >= RULES_MS - CHECK_MS) {
+    if (hasFailed || now - this.#rulesCheckedAt >= RULES_MS - checkMs) {
       this.#openPorts = openPorts;
       this.#rulesCheckedAt = now;
       await this.#check("pod rules", signal, () => this.#podRules(placement, signal));
