@@ -37,6 +37,14 @@ describe("ClockWatch", () => {
     ]);
   });
 
+  it("stops waiting for a silent server even if the operation is called off", async () => {
+    const { watch, time } = watchOver([20, "silent"]);
+    await watch.mayBegin(never);
+    expect(watch.isIncomplete).to.equal(true);
+    time.now = 16_000;
+    expect(watch.isIncomplete).to.equal(false);
+  });
+
   it("waits while a clock is an hour off, however long, and goes on once it is set", async () => {
     const { watch, time, offsets } = watchOver([3_600_000, 3_599_000]);
     for (time.now = 0; time.now < 600_000; time.now += 60_000)

@@ -54,7 +54,8 @@ export class ClockWatch {
 
   /** Whether an answer is still waited for: to be asked again soon, for a machine's mesh comes up at any moment. */
   get isIncomplete(): boolean {
-    return this.#isIncomplete;
+    // The operation that waited may have been called off, and then nothing asks again.
+    return this.#isIncomplete && this.#options.now() - (this.#waitingSince ?? 0) <= PATIENCE_MS;
   }
 
   /** Asks all living servers; says how many of them did not answer. */
