@@ -1,8 +1,13 @@
 import type { StorageNodeStatus } from "@cluster-os/api";
 import type { Instant } from "@cluster-os/std";
 
-/** Well within STORAGE_REPORT_MAX_AGE_MS, so that the leader's report always counts as recent. */
-const LEADER_REFRESH_MS = 15_000;
+/**
+ * The leader queries Ceph every ten seconds, so every third result is published, as soon as it arrives. The published one then stays
+ * well within STORAGE_REPORT_MAX_AGE_MS.
+ */
+const OBSERVATION_GAP_MS = 25_000;
+/** If the next query is slow, the last result is published after this time. */
+const LEADER_REFRESH_MS = 35_000;
 const REFRESH_MS = 600_000;
 
 /** Fields that change all the time without any change of state. */
@@ -20,8 +25,17 @@ export function nextPublished(
   now: Instant,
 ): Published {
   const refreshMs = status.cluster || status.directories ? LEADER_REFRESH_MS : REFRESH_MS;
-  const isCurrent = last && now - last.at < refreshMs && essenceOf(last.status) === essenceOf(status);
+  const isCurrent =
+    last &&
+    now - last.at < refreshMs &&
+    observationGapMs(last.status, status) < OBSERVATION_GAP_MS &&
+    essenceOf(last.status) === essenceOf(status);
   return isCurrent ? last : { status, at: now };
+}
+
+/** Absolute, because the wall clock may have been stepped back. */
+function observationGapMs({ cluster: before }: StorageNodeStatus, { cluster }: StorageNodeStatus): number {
+  return before && cluster ? Math.abs(Date.parse(cluster.observedAt) - Date.parse(before.observedAt)) : 0;
 }
 
 function essenceOf(status: StorageNodeStatus): string {

@@ -1,6 +1,10 @@
-import type { StorageNodeStatus } from "@cluster-os/api";
+import {
+  STORAGE_REPORT_MAX_AGE_MS,
+  type StorageClusterReport,
+  type StorageNodeStatus,
+} from "@cluster-os/api";
 import { expect } from "chai";
-import { mountedCondition, nextPublished } from "../../src/status/index.ts";
+import { mountedCondition, nextPublished, type Published } from "../../src/status/index.ts";
 
 describe("the condition StorageMounted", () => {
   const cases = [
@@ -49,7 +53,22 @@ describe("publishing a node's storage status", () => {
     const at = (observedAt: string) => ({ ...status, directories: { observedAt, hasUserFiles: false } });
     const first = nextPublished(undefined, at("2026-01-01T00:00:00Z"), 0);
     expect(
-      [5000, 15_000].map((now) => nextPublished(first, at("2026-01-01T00:00:05Z"), now).at),
-    ).to.deep.equal([0, 15_000]);
+      [30_000, 35_000].map((now) => nextPublished(first, at("2026-01-01T00:00:05Z"), now).at),
+    ).to.deep.equal([0, 35_000]);
   });
+
+  for (const periodMs of [3000, 10_200, 15_000, 24_000])
+    it(`rewrites Ceph's report rarely, and keeps it recent, with a query every ${periodMs} ms`, () => {
+      const writes = new Set<Published>();
+      let published: Published | undefined;
+      for (let now = 0; now < 600_000; now += 100) {
+        const observedAt = new Date(now - (now % periodMs)).toISOString();
+        const cluster = { observedAt, usedBytes: now } as StorageClusterReport;
+        published = nextPublished(published, { ...status, cluster }, now);
+        writes.add(published);
+        const ageMs = now - Date.parse(published.status.cluster?.observedAt ?? "");
+        expect(ageMs).to.be.at.most(Math.min(25_000 + periodMs, STORAGE_REPORT_MAX_AGE_MS - 10_000));
+      }
+      expect(writes.size).to.be.at.most(24);
+    });
 });
