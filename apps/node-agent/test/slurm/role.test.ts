@@ -260,6 +260,15 @@ describe("slurm: the role", () => {
     expect(world.acts).to.deep.equal([]);
   });
 
+  it("renews the Lease but changes nothing until the logins are known", async () => {
+    const world = new World();
+    world.api = { ...seen(), areLoginsPending: true };
+    world.controller = RUNS;
+    await world.round();
+    await world.renew();
+    expect(world.acts).to.deep.equal(["renew", "extend 3 107500"]);
+  });
+
   it("brings up a bare machine and reports", async () => {
     const world = new World();
     await world.round();
@@ -663,12 +672,21 @@ describe("slurm: the role", () => {
       };
       await world.round();
       await run(60_000);
-      return { cluster, run };
+      return { world, cluster, run };
     }
 
     it("are rare while nothing changes", async () => {
       const { run } = await idle();
       expect(await run(600_000)).to.deep.equal({ view: 2, manage: 5 });
+    });
+
+    it("show that the local slurmctld hangs a minute after the first one fails", async () => {
+      const { world, run } = await idle();
+      while ((await run(1)).view === 0);
+      world.view = async () => "silence";
+      world.manage = () => Promise.reject(new Error("scontrol did not finish within 5 s"));
+      await run(120_000 + 75_000);
+      expect(world.role.report()?.view?.reason).to.include("has not responded");
     });
 
     it("keep their short periods while there are jobs", async () => {

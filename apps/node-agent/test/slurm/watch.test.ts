@@ -1,4 +1,10 @@
-import { NAMESPACE, SlurmCluster, slurmLeaseName, SLURM_CLUSTER_NAME } from "@cluster-os/api";
+import {
+  NAMESPACE,
+  SlurmCluster,
+  slurmLeaseName,
+  slurmMailLoginName,
+  SLURM_CLUSTER_NAME,
+} from "@cluster-os/api";
 import { KubeClient, KubeError, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer, type Faults } from "@cluster-os/kube/testing";
 import { silentLogger } from "@cluster-os/std";
@@ -24,6 +30,29 @@ function renewed(second: number): string {
 }
 
 describe("SLURM's objects as node-agent sees them", () => {
+  it("never shows a login as missing before its Secret has been listed", async () => {
+    await using fake = await FakeApiServer.start(WATCHED);
+    using client = new KubeClient(fake.connection);
+    const mail = { host: "relay.example.org", sender: "slurm@example.org" };
+    fake.world.create("slurmclusters", { metadata: { name: SLURM_CLUSTER_NAME }, spec: { mail } });
+    fake.world.create("secrets", {
+      metadata: { name: slurmMailLoginName(SLURM_CLUSTER_NAME), namespace: NAMESPACE },
+    });
+    using watches = new Watches({ clock: systemClock, rng: systemRng, logger: silentLogger });
+    const watch = new SlurmWatch({
+      watch: (resource, name) => watches.watch(resource, name),
+      useClient: (act) => act(client),
+    });
+    const complete: unknown[] = [];
+    using _subscription = watch.changed(() => {
+      const objects = watch.seen();
+      if (objects && objects.areLoginsPending !== true) complete.push(objects.mailLogin);
+    });
+    watches.connect(client);
+    await waitFor(() => complete.length > 0, { what: "all objects", timeoutMs: 5000, everyMs: 5 });
+    expect(complete).not.to.include(undefined);
+  });
+
   it("a renewal that came through after it was given up does not stand in the way of the next one", async () => {
     await using fake = await FakeApiServer.start(WATCHED);
     using client = new KubeClient(fake.connection);

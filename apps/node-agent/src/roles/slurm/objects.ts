@@ -15,6 +15,8 @@ export interface SlurmObjects {
   readonly databaseLogin?: object | undefined;
   /** The Secret with the login for the mail relay, if it needs one. */
   readonly mailLogin?: object | undefined;
+  /** True while a login that the spec needs has not been listed yet. Until then, a missing login does not mean that there is none. */
+  readonly areLoginsPending?: boolean;
 }
 
 export interface Renewal {

@@ -153,7 +153,7 @@ export class SlurmRole {
     const objects = kube.seen();
     const desired = await this.#compute(objects, signal);
     // Incomplete objects change nothing here. The fencer enforces the controller's deadline regardless.
-    if (!objects || desired === undefined) return RESYNC_MS;
+    if (!objects || objects.areLoginsPending === true || desired === undefined) return RESYNC_MS;
     this.#desired = desired === NOT_A_MEMBER ? undefined : desired;
     const now = clock.now();
     // Triggered rounds do not postpone the resynchronization. Timers are not exact.

@@ -172,6 +172,8 @@ export class SlurmStatus {
     } catch (error) {
       signal.throwIfAborted();
       logger.warn("slurmctld is not responding", { error: describeError(error) });
+      // Nothing else shows an idle node that slurmctld hangs.
+      this.#views.changed(now);
       // An outdated job usage would let the operator remove an environment that a new job needs.
       const last = this.#controllerView;
       this.#controllerView = last && { jobs: last.jobs, nodes: last.nodes, drains: last.drains };

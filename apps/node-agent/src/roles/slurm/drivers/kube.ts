@@ -67,6 +67,9 @@ export class SlurmWatch implements SlurmKube {
       // Fencing must not wait for these two.
       databaseLogin: this.#databaseLogin?.value,
       mailLogin: this.#mailLogin?.value,
+      areLoginsPending: [this.#databaseLogin, this.#mailLogin].some(
+        (login) => login !== undefined && !login.hasSynced && !login.isRefused,
+      ),
     };
   }
 
