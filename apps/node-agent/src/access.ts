@@ -7,7 +7,7 @@ import { requestCertificate } from "@cluster-os/std/drivers";
 import { renewalDelayMs } from "./certificate/renewal.ts";
 import type { AgentKube } from "./kube.ts";
 
-/** What it takes to talk to the API as this machine's agent. Lives in memory only. */
+/** The credentials of this node's agent for the Kubernetes API. They are never written to disk. */
 export interface Credentials {
   readonly server: string;
   readonly caPem: string;
@@ -17,7 +17,7 @@ export interface Credentials {
 }
 
 export interface AccessOptions {
-  /** This machine's node name, from bootstrap. */
+  /** Queries bootstrap for this node's name. */
   readonly nodeName: (signal: AbortSignal) => Promise<string>;
   readonly askForCertificate: (csrPem: string, signal: AbortSignal) => Promise<AgentCertificateAnswer>;
   readonly openKube: (credentials: Credentials) => AgentKube;
@@ -27,8 +27,8 @@ export interface AccessOptions {
 }
 
 /**
- * The way to the Kubernetes API: a client certificate of at most an hour, and a new one in time. A certificate that the
- * API refuses is replaced at once.
+ * Provides access to the Kubernetes API, and renews the client certificate, which is valid for at most an hour. A certificate that
+ * the API server rejects is replaced at once.
  */
 export class Access implements Disposable {
   readonly #options: AccessOptions;
@@ -44,7 +44,7 @@ export class Access implements Disposable {
     this.#options = options;
   }
 
-  /** What it has now; undefined before the first. */
+  /** The current credentials; undefined before the first certificate. */
   get credentials(): Credentials | undefined {
     return this.#credentials;
   }
@@ -63,7 +63,7 @@ export class Access implements Disposable {
 
   /** Resolves once there is access for the first time, or `signal` is aborted. */
   async opened(signal: AbortSignal): Promise<void> {
-    // An event that has been is not told again, and a promise that nobody resolves ends the process as if it had failed.
+    // A past abort is not signaled again, and a promise that never settles makes the process exit with an error.
     if (signal.aborted) return;
     const aborted = new Promise<void>((resolve) =>
       signal.addEventListener("abort", () => resolve(), { once: true }),
@@ -78,7 +78,7 @@ export class Access implements Disposable {
     try {
       return await act(kube);
     } catch (error) {
-      // Only the certificate it was refused with: another round may have brought a new one meanwhile.
+      // Another round may have replaced the rejected certificate already.
       if (error instanceof KubeError && error.isUnauthorized && this.#kube === kube) {
         this.#renewAt = 0;
         this.#rejections.notify();
@@ -102,7 +102,7 @@ export class Access implements Disposable {
     checkCertificate(answer.certificatePem, name, keyPem);
     const validity = { receivedAt: clock.wallTime(), expiresAt: answer.expiresAt };
     const renewInMs = renewalDelayMs(validity, rng);
-    // On the monotonic clock: a wall clock that is set must not keep an old certificate.
+    // Uses the monotonic clock, so that a step of the wall clock does not delay the renewal.
     this.#renewAt = clock.now() + renewInMs;
     logger.info("obtained a client certificate", {
       node: name,
@@ -115,7 +115,7 @@ export class Access implements Disposable {
   }
 }
 
-/** Refuses a certificate that is somebody else's or for another key: every later failure would be harder to read. */
+/** Rejects a certificate for another subject or key, which would otherwise cause obscure errors later. */
 export function checkCertificate(certificatePem: string, nodeName: string, keyPem: string): void {
   const certificate = new X509Certificate(certificatePem);
   const user = /^CN=(.*)$/m.exec(certificate.subject)?.[1];

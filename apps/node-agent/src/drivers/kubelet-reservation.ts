@@ -3,22 +3,25 @@ import { join } from "node:path";
 import { systemUnits } from "@cluster-os/host";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 
-/** Where the kubelet's unit has it look for additions to its configuration; emptied when Kubernetes leaves the machine. */
+/** The kubelet's drop-in directory. It is emptied when Kubernetes is removed from the node. */
 const FOLDER = "/var/lib/cluster-os/kubelet.conf.d";
-/** k3s' own. Its kubelet is a part of k3s, of which a server's API is another: that is not restarted, and reads this when it next starts. */
+/**
+ * The drop-in directory of k3s. Its kubelet shares a process with the API server, so it is not restarted, and reads this at its
+ * next start.
+ */
 const FOLDER_OF_K3S = "/var/lib/rancher/k3s/agent/etc/kubelet.conf.d";
 
 const ADDITION = "50-slurm-jobs.conf";
-/** The addition that the kubelet was started with, written after that: whatever is cut off in between, is done again. */
+/** The drop-in that the kubelet was started with. It is written after the restart, so an interrupted change is repeated. */
 const STARTED_WITH = "50-slurm-jobs.started-with";
 
 export interface Kubelet {
   readonly folder: string;
-  /** If it runs. Its pods run on meanwhile. */
+  /** Restarts the kubelet if it runs. Its pods keep running. */
   readonly restart: (signal: AbortSignal) => Promise<void>;
 }
 
-/** This machine's. With k3s there is none that could be restarted. */
+/** This node's kubelet. With k3s, it cannot be restarted separately. */
 export async function localKubelet(folderOfK3s = FOLDER_OF_K3S): Promise<Kubelet> {
   const isK3s = await stat(folderOfK3s).then(
     () => true,
@@ -31,7 +34,7 @@ export async function localKubelet(folderOfK3s = FOLDER_OF_K3S): Promise<Kubelet
   };
 }
 
-/** What the kubelet was told. Undefined where it was told nothing; empty where it has yet to be started anew. */
+/** The configured reservation. Undefined if there is none; empty if the kubelet has yet to be restarted with it. */
 export async function observeReservation({ folder }: Kubelet): Promise<string | undefined> {
   const [addition, startedWith] = await Promise.all(
     [ADDITION, STARTED_WITH].map((name) => readFileIfExists(join(folder, name))),
@@ -40,7 +43,7 @@ export async function observeReservation({ folder }: Kubelet): Promise<string | 
   return text === startedWith?.toString("utf8") ? text : "";
 }
 
-/** Tells the kubelet `text`, a part of a KubeletConfiguration. */
+/** Configures the kubelet with `text`, a partial KubeletConfiguration. */
 export async function reserve(
   { folder, restart }: Kubelet,
   text: string,

@@ -1,14 +1,11 @@
 import { get } from "node:http";
 
-/** The kubelet's own word on whether it works; it answers on this machine only. */
+/** The kubelet's health endpoint, which listens on loopback only. */
 export const KUBELET_HEALTH_URL = "http://127.0.0.1:10248/healthz";
 
 const TIMEOUT_MS = 2000;
 
-/**
- * Whether the kubelet answers its health check; where machines are slow it has `timeoutScale` times longer. No answer is an answer.
- * Not by fetch, which costs 5 MB of memory.
- */
+/** Whether the kubelet passes its health check. A timeout counts as a failure. It avoids fetch, which costs 5 MB of memory. */
 export async function isKubeletHealthy(url: string, signal: AbortSignal, timeoutScale = 1): Promise<boolean> {
   const ends = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS * timeoutScale)]);
   const isHealthy = await new Promise<boolean>((resolve) => {

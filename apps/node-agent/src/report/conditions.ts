@@ -1,7 +1,7 @@
 import type { Condition, KubernetesState, SlurmNodeStatus } from "@cluster-os/api";
 import type { MeshReach } from "./mesh.ts";
 
-/** A condition before it is dated. */
+/** A condition without its times. */
 export interface Judgement {
   readonly type: "MeshConnected" | "KubernetesReady" | "ClockSynchronized" | "SlurmRegistered";
   readonly status: Condition["status"];
@@ -9,7 +9,7 @@ export interface Judgement {
   readonly message: string;
 }
 
-/** `reach` is undefined while this machine's mesh is unknown: bootstrap is silent, or the interface is not up. */
+/** `reach` is undefined while the state of the mesh is unknown: bootstrap does not respond, or the interface is down. */
 export function judgeMesh(reach: MeshReach | undefined): Judgement {
   const type = "MeshConnected";
   if (!reach)
@@ -20,7 +20,7 @@ export function judgeMesh(reach: MeshReach | undefined): Judgement {
     return { type, status: "True", reason: "AllPeersConnected", message: "all live peers are connected" };
   }
   const message = `no WireGuard handshake for three minutes with ${listOf(silent)}`;
-  // One silent peer is that peer's trouble; most of them silent is this machine's.
+  // One unreachable peer suggests a fault on that peer. If most are unreachable, the fault is on this node.
   const isIsolated = silent.length * 2 > expected;
   return isIsolated
     ? { type, status: "False", reason: "MostPeersSilent", message }
@@ -29,14 +29,14 @@ export function judgeMesh(reach: MeshReach | undefined): Judgement {
 
 export interface KubeletObserved {
   readonly isHealthy: boolean;
-  /** How long it has been unhealthy, in milliseconds; endless if it never was healthy. */
+  /** How long it has been unhealthy, in milliseconds; Infinity if it has never been healthy. */
   readonly unhealthyForMs: number;
 }
 
-/** A kubelet that restarts answers again within this time; until then, nothing is said of it. */
+/** A restart of the kubelet takes less than this, so a shorter outage is not reported. */
 const RESTART_GRACE_MS = 15_000;
 
-/** Undefined means "as before": a restart of the kubelet is no news. */
+/** Undefined keeps the previous condition, so that a restart of the kubelet changes nothing. */
 export function judgeKubernetes(
   state: KubernetesState | undefined,
   kubelet: KubeletObserved,
@@ -61,10 +61,10 @@ export function judgeKubernetes(
   };
 }
 
-/** States of a node to which slurmctld gives no job, in the order in which they count. */
+/** The states in which slurmctld assigns no jobs to a node, in order of precedence. */
 const NOT_REGISTERED = ["DOWN", "NOT_RESPONDING", "FAIL", "UNKNOWN", "FUTURE"];
 
-/** Undefined where the machine takes no part in SLURM, or SLURM did not say: it may be moving its controller. */
+/** Undefined if the node does not participate in SLURM, or its state is unknown, as during a failover. */
 export function judgeSlurm(slurm: SlurmNodeStatus | undefined): Judgement | undefined {
   const type = "SlurmRegistered";
   if (!slurm) return undefined;
@@ -98,7 +98,7 @@ export function judgeSlurm(slurm: SlurmNodeStatus | undefined): Judgement | unde
   };
 }
 
-/** At most five names: a message is read by people. */
+/** Lists at most five names, to keep the message readable. */
 function listOf(names: readonly string[]): string {
   const shown = names.slice(0, 5).join(", ");
   return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;

@@ -1,7 +1,7 @@
 import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
 import { OWN_CONDITIONS } from "./status.ts";
 
-/** Whether the API already has all that `wanted` says, and nothing else that is this agent's to say. */
+/** Whether the fields of the stored status that this agent owns equal `wanted`. */
 export function isReported(wanted: ClusterNodeStatus, current: ClusterNodeStatus | undefined): boolean {
   if (!current) return false;
   const own = (current.conditions ?? []).filter(({ type }) => OWN_CONDITIONS.includes(type));
@@ -28,8 +28,8 @@ export function changedParts(
 }
 
 /**
- * What the API has, without the empty lists that nobody says any more, and what is empty without them: of a list with keys that was
- * applied empty, the empty list stays when its owner applies without it.
+ * Removes the empty lists that are no longer reported, and the objects that are empty without them. Server-side apply keeps an
+ * empty keyed list after its owner has stopped applying it.
  */
 function withoutLeftovers(current: unknown, wanted: unknown): unknown {
   if (!isObject(current)) return current;
@@ -48,7 +48,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The same text for the same value: fields and lists sorted, since the API keeps lists in an order of its own. */
+/** A canonical text for a value. Fields and lists are sorted, because the API server reorders lists. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).sort().join()}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";

@@ -1,31 +1,30 @@
 import type { ClusterNodeStatus, MeshStatus } from "@cluster-os/api";
 
 /**
- * WireGuard discards a session three minutes after its handshake (REJECT_AFTER_TIME, section 6.1 of its paper), and with
- * keepalives renews it before: an older handshake means that nothing gets through.
+ * WireGuard discards a session three minutes after its handshake (REJECT_AFTER_TIME, section 6.1 of its paper), and keepalives
+ * renew it before then. An older handshake therefore means that the peer is unreachable.
  */
 export const SESSION_MS = 180_000;
 
-/** How this machine reaches the others. */
+/** This node's connectivity to its peers. */
 export interface MeshReach {
-  /** Living members it should reach. */
+  /** The number of live members that it should reach. */
   readonly expected: number;
-  /** Names of those that it does not reach, sorted. */
+  /** The sorted names of the unreachable ones. */
   readonly silent: readonly string[];
 }
 
 /**
- * Every machine is a peer of every other, so all of them in every report would be a million entries for a thousand
- * machines: etcd, and whoever caches ClusterNodes, would hold hundreds of megabytes that nobody reads.
+ * The mesh is full, so listing all peers would take a million entries for a thousand nodes. etcd and every cache of ClusterNodes
+ * would hold hundreds of megabytes.
  */
 const LISTED_PEERS = 64;
 
 type MeshReport = NonNullable<ClusterNodeStatus["mesh"]>;
 
 /**
- * The mesh as the ClusterNode shows it. Ages and byte counts stay in the local API: they change without end, and a status
- * that changes without end is a write to etcd without end. A peer that is silent shows when it was last heard, which
- * stands still.
+ * The mesh as the ClusterNode shows it. Ages and byte counts stay in the local API, because each change would be a write to etcd.
+ * An unreachable peer shows the time of its last handshake, which does not change.
  */
 export function meshReport(mesh: MeshStatus, wallTimeMs: number): MeshReport {
   const peers = mesh.peers.map(({ name, address, lastHandshakeMs }) => {
@@ -34,7 +33,7 @@ export function meshReport(mesh: MeshStatus, wallTimeMs: number): MeshReport {
     const lastHandshakeTime = isKnown ? toSeconds(lastHandshakeMs) : undefined;
     return { node: name, address, connected, ...(lastHandshakeTime !== undefined && { lastHandshakeTime }) };
   });
-  // Whoever looks for trouble looks for those that are not connected.
+  // The disconnected peers matter most for troubleshooting.
   peers.sort((left, right) => {
     return Number(left.connected) - Number(right.connected) || (left.node < right.node ? -1 : 1);
   });

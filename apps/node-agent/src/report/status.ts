@@ -25,7 +25,7 @@ const ROLE_CONDITIONS: Readonly<Record<RoleName, readonly string[]>> = {
   storage: [STORAGE_MOUNTED_CONDITION],
 };
 
-/** Conditions that node-agent writes; the servers own the others. */
+/** The conditions that node-agent writes. The control plane owns the others. */
 export const OWN_CONDITIONS: readonly string[] = [
   ...NODE_CONDITIONS,
   ...Object.values(ROLE_CONDITIONS).flat(),
@@ -38,23 +38,23 @@ export interface RoleReport {
   readonly conditions: readonly RoleCondition[] | undefined;
 }
 
-/** Everything a report is made from, as it is now. */
+/** The inputs of a report. */
 export interface ReportObserved {
   readonly capabilities: NodeCapabilities;
   readonly versions: MachineVersions;
-  /** What bootstrap last said of this machine. */
+  /** The last status from bootstrap. */
   readonly node: NodeStatus;
-  /** Whether bootstrap was silent for so long that what it said of the mesh is not worth repeating. */
+  /** Whether bootstrap has been unresponsive for so long that its mesh status is outdated. */
   readonly isStale: boolean;
   readonly kubelet: KubeletObserved;
   readonly clock: ClockObserved;
   readonly roles: readonly RoleReport[];
-  /** Generation of the ClusterNode, and its status as the API has it. */
+  /** The generation and the stored status of the ClusterNode. */
   readonly generation: number;
   readonly current: ClusterNodeStatus | undefined;
 }
 
-/** This machine's part of its ClusterNode's status. The same observations give the same report. */
+/** Computes node-agent's part of the ClusterNode's status. The same observations give the same report. */
 export function planStatus(observed: ReportObserved, wallTimeMs: number): ClusterNodeStatus {
   const { node, capabilities, versions, generation } = observed;
   const { mesh } = node;
@@ -116,7 +116,7 @@ function keptConditions({ name, conditions }: RoleReport): readonly string[] {
   return conditions?.map(({ type }) => type) ?? ROLE_CONDITIONS[name];
 }
 
-/** What is not judged again this time stands as it was, for the spec as it is. */
+/** A condition that is not evaluated again keeps its value, with the current generation. */
 function carriedOver(own: readonly Condition[], generation: number): Condition[] {
   return OWN_CONDITIONS.flatMap((type) => findCondition(own, type) ?? []).map((condition) => ({
     ...condition,

@@ -1,19 +1,19 @@
-/** slurmctld's file of the jobs that have ended, as slurm.conf names it in the directory that is kept on several machines. */
+/** The name of slurmctld's job completion log, in the replicated state directory. */
 export const COMPLETIONS = "completions";
 
-/** Some 330 jobs: whenever one ends, this much is copied anew at most. */
+/** About 330 jobs. At most this much is replicated again when a job finishes. */
 const PART_BYTES = 128 * 1024;
-/** As many older parts are kept, which never change: with them, the last 10,000 jobs. */
+/** The number of rotated parts that are retained. They never change, and cover the last 10,000 jobs. */
 const PARTS = 32;
 
 export interface CompletionsPlan {
-  /** The name under which the present part is put aside. */
+  /** The new name of the current part. */
   readonly aside: string;
-  /** Older parts that are not kept any longer. */
+  /** The rotated parts to delete. */
   readonly remove: readonly string[];
 }
 
-/** What to do so that the file stays small; slurmctld has to begin another one after it. `bytes` is its size. */
+/** Plans the rotation of the log, whose size is `bytes`. slurmctld must reopen the log afterwards. */
 export function planCompletions(names: readonly string[], bytes: number): CompletionsPlan | undefined {
   if (bytes < PART_BYTES) return undefined;
   const parts = names.filter(isPart).sort();
@@ -22,7 +22,7 @@ export function planCompletions(names: readonly string[], bytes: number): Comple
   return { aside, remove: [...parts, aside].slice(0, -PARTS) };
 }
 
-/** Whether slurmctld goes on in the part that was put aside last: it begins another one as soon as it is told, and was not, or did not hear it. */
+/** Whether slurmctld still writes to the last rotated part, because the signal to reopen the log was not sent or was missed. */
 export function isPartOpen(names: readonly string[]): boolean {
   return !names.includes(COMPLETIONS) && names.some(isPart);
 }

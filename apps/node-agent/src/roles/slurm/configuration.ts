@@ -4,38 +4,38 @@ import type { FencerStatus } from "@cluster-os/fencer";
 import { signerOf, type ConfigRecord } from "@cluster-os/slurm";
 import type { Standing } from "./state.ts";
 
-/** Stands in place of a hash from when slurmctld is told to read its configuration until it has done so. */
+/** Replaces the hash from the request to reload until slurmctld has confirmed it. */
 export const UNKNOWN = "unknown";
 
 /** A configuration as slurmctld reads it. */
 export type ConfigFiles = Pick<SlurmConfig, "hash" | "files">;
 
-/** The configuration on this machine. */
+/** The configuration on this node. */
 export interface ConfigObserved {
-  /** Hash of the one that slurmctld took over last, or is to begin with; {@link UNKNOWN} where it did not say yet which one it has. */
+  /** The hash of the configuration that slurmctld last loaded, or will start with; {@link UNKNOWN} during an unconfirmed reload. */
   readonly configHash?: string | undefined;
-  /** What lies there is not that one: a change was cut off. */
+  /** The installed files do not match that hash, because a change was interrupted. */
   readonly isConfigTorn?: boolean;
   readonly configRecord?: ConfigRecord;
 }
 
 export type ConfigAction =
-  /** Have a slurmctld of its own try it, put it in place, and tell slurmctld if it runs. */
+  /** Validate it with a separate slurmctld, install it, and reload slurmctld if it runs. */
   | { readonly kind: "apply-config"; readonly config: ConfigFiles }
-  /** Put the last one with which slurmctld ran in place again, and tell slurmctld if it runs: that needs no trial. */
+  /** Install the last working configuration again without validation, and reload slurmctld if it runs. */
   | { readonly kind: "restore-config"; readonly config: ConfigFiles }
-  /** slurmctld runs with what lies there: whoever runs it next is to know, and what is still desired and refused. */
+  /** Record for the next controller that the installed configuration works, and which desired one was rejected. */
   | { readonly kind: "note-config"; readonly refused: ConfigRecord["refused"] };
 
 const { SIGKILL, SIGTERM } = constants.signals;
 
-/** A slurmctld that ended by itself so often will not run with what it has. */
+/** After this many failed starts, the configuration is considered the cause. */
 const FAILED_STARTS = 3;
 
 /**
- * What to do about the configuration. slurmctld begins with the last one with which it ran, wherever that was, and takes another one while
- * it runs: so whatever is desired, jobs have a controller, and a takeover waits for no trial. Only where nothing is known to have run is
- * what is desired put in place before a start.
+ * Plans the changes to the configuration. slurmctld starts with the last one that worked on any node, and loads the desired one
+ * while it runs. A bad configuration therefore never leaves the cluster without a controller, and a takeover waits for no
+ * validation. The desired configuration is installed before a start only if none is known to work.
  */
 export function planConfig(
   observed: ConfigObserved & { readonly fencer?: FencerStatus | undefined },
@@ -47,17 +47,17 @@ export function planConfig(
   const isRefused = refused?.hash === hash;
   const inPlace = isConfigTorn ? undefined : configHash;
   if (fencer?.state === "running") {
-    // slurmctld may have read what lies there, or do so yet.
+    // slurmctld may have loaded the installed files, or may still do so.
     if (isConfigTorn && ran && (isRefused || ran.hash === hash))
       return [{ kind: "restore-config", config: ran }];
     if (hash !== inPlace && !isRefused) return [apply];
-    // What is desired no longer may be desired again, and be tried anew.
+    // A rejected configuration is forgotten once it is no longer desired, so that it can be tried again later.
     const stillRefused = isRefused ? refused : undefined;
     if (ran?.hash !== configHash || refused !== stillRefused)
       return [{ kind: "note-config", refused: stillRefused }];
     return [];
   }
-  // Before that, the record is of another time.
+  // Until the state has been restored, the record may be outdated.
   if (standing !== "leads") return [];
   if (ran && signerOf(ran.files) === signerOf(files) && !isFailing(fencer))
     return ran.hash === inPlace ? [] : [{ kind: "restore-config", config: ran }];
@@ -69,8 +69,8 @@ function isFailing(fencer: FencerStatus | undefined): boolean {
 }
 
 /**
- * What became of a configuration that the slurmctld with this process ID was told to read: it runs with it, or ended over it. Undefined where
- * neither is known: it did not answer in time, which it may do yet, or somebody ended it.
+ * The result of a reload by the slurmctld with this process ID: it runs with the configuration, or exited because of it. Undefined
+ * if it has not responded yet, or another process killed it.
  */
 export function judgeReload(
   pid: number,

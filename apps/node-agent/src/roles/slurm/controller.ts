@@ -11,22 +11,22 @@ import { isUp as isUnitUp } from "./unit-state.ts";
 import { nominationOf, standingIn, type Standing, type StateObserved } from "./state.ts";
 import type { DesiredController } from "./desired.ts";
 
-/** SLURM's controller on this machine, or the lack of it. */
+/** The observed state of SLURM's controller on this node. */
 export interface ControllerObserved extends ConfigObserved {
   readonly unit: UnitState;
-  /** What the fencer says; undefined where it does not answer. */
+  /** The fencer's status; undefined if it does not respond. */
   readonly fencer?: FencerStatus | undefined;
-  /** What signs by that configuration. */
+  /** The authentication method of the installed configuration. */
   readonly signer?: SlurmClusterSpec["auth"] | undefined;
-  /** Digest of the key of the REST API's tokens that slurmctld has; undefined where there is none yet. */
+  /** The digest of the REST API's token key that slurmctld has loaded; undefined if there is none yet. */
   readonly tokenKeyDigest?: string | undefined;
-  /** slurmrestd, and the mesh address that it was last told to listen on. */
+  /** slurmrestd, and the mesh address that it is configured to listen on. */
   readonly rest?: { readonly unit: UnitState; readonly address?: string | undefined };
   /** slurmdbd. */
   readonly database?: DatabaseObserved;
   /** The settings of the mail relay, which may contain a password. */
   readonly mail?: string | undefined;
-  /** The copy here of what slurmctld saves. */
+  /** The local replica of slurmctld's state. */
   readonly state: StateObserved;
 }
 
@@ -34,19 +34,19 @@ export type ControllerAction =
   | ConfigAction
   | DatabaseAction
   | MailAction
-  /** Begin to bring the newest saved state here. */
+  /** Start restoring the newest saved state on this node. */
   | { readonly kind: "take-over"; readonly nomination: Nomination }
-  /** Put the key of the REST API's tokens in place, and tell slurmctld if it runs. */
+  /** Install the REST API's token key, and reload slurmctld if it runs. */
   | { readonly kind: "use-token-key"; readonly key: Uint8Array }
   | { readonly kind: "start-controller" }
-  /** Begin slurmrestd anew, on this mesh address. */
+  /** Restart slurmrestd on this mesh address. */
   | { readonly kind: "start-rest"; readonly address: string }
   | { readonly kind: "stop-rest" }
-  /** slurmctld saves everything before it ends. */
+  /** slurmctld saves its state before it exits. */
   | { readonly kind: "stop-controller"; readonly why: StopReason }
-  /** Wait until what slurmctld saved is on a majority's disks. */
+  /** Wait until the saved state is on the disks of a majority. */
   | { readonly kind: "save-state" }
-  /** slurmctld has ended: who leads next need not wait until its time is over. */
+  /** slurmctld has exited, so the next leader need not wait for its deadline. */
   | { readonly kind: "release-state" }
   /** Everything is saved, and the deadline is no longer extended: another node may be elected. */
   | { readonly kind: "give-lease-back" };
@@ -57,7 +57,7 @@ type StopReason =
   | "another leads"
   | "state not kept"
   | "release wanted"
-  /** slurmctld takes over everything of a configuration while it runs but this. */
+  /** This is the only setting that slurmctld cannot reload. */
   | "another signer";
 
 /** Plans the changes to the controller. fencing.ts decides its deadline. */
@@ -73,12 +73,12 @@ export function planController(
   const why = isUp ? whyStop(observed, desired, standing) : undefined;
   if (why !== undefined) return [{ kind: "stop-controller", why }];
   const configuration = planConfig(observed, config, standing);
-  // Without any configuration there is nothing to start; the refusal says why.
+  // slurmctld cannot start without a configuration. The status shows why it was rejected.
   const canStart = configuration.length > 0 || observed.configHash !== undefined;
   const isDown = !isUp && observed.unit !== "deactivating";
   return [
     ...planTakeOver(observed, lease, standing),
-    // A configuration that speaks of the key is refused without it.
+    // slurmctld rejects a configuration that refers to a missing key.
     ...(tokenKeyDigest(desired.tokenKey) === observed.tokenKeyDigest
       ? []
       : [{ kind: "use-token-key", key: desired.tokenKey } as const]),
@@ -91,18 +91,18 @@ export function planController(
 }
 
 /**
- * The Lease is another machine's, or nobody's. As long as a majority holds to this one, what slurmctld saves at its end is kept, and is
- * what the next one begins with. slurmrestd and slurmdbd go with slurmctld: their units are bound to that.
+ * Stops the controller when this node does not hold the Lease. While a majority still follows this node, the state that slurmctld
+ * saves on exit is replicated for the next controller. systemd stops slurmrestd and slurmdbd together with slurmctld.
  */
 function planLeaving({ unit, state, database }: ControllerObserved): readonly ControllerAction[] {
   if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "not the holder" }];
-  // Begun for a slurmctld that never was.
+  // slurmdbd was started for a slurmctld that never ran.
   if (unit !== "deactivating" && database && isUnitUp(database.unit)) return [{ kind: "stop-database" }];
   const isHeldTo = state.kind === "open" && state.status.heldUntil !== undefined;
   return isHeldTo && unit !== "deactivating" ? [{ kind: "save-state" }, { kind: "release-state" }] : [];
 }
 
-/** Of a key of tokens, by which it can be told whether slurmctld has it. */
+/** Identifies a token key without revealing it. */
 export function tokenKeyDigest(key: Uint8Array): string {
   return secretDigest("slurm-token-key", key);
 }
@@ -129,13 +129,13 @@ function whyStop(
   if (signer !== undefined && signer !== signerOf(config.files)) return "another signer";
   if (!fencer || fencer.state === "waiting") return undefined;
   if (fencer.epoch !== lease.epoch) return "another epoch";
-  // It ran in this epoch, and the copy does not know: its store was lost. The others' is as new as anything acknowledged.
+  // slurmctld ran in this epoch, but the local replica was lost. The other replicas have all acknowledged changes.
   return standing === "follows" ? "state not kept" : undefined;
 }
 
 /**
- * Whoever takes over replaces slurmctld's directory: never under one that runs. Where this machine led the epoch before, or still leads it
- * and had let go, no file is touched, and slurmctld may go on.
+ * A takeover replaces slurmctld's directory, so it must not happen while slurmctld runs. If this node has led the epoch already, no
+ * file changes, and slurmctld may keep running.
  */
 function planTakeOver(
   { unit, fencer, state }: ControllerObserved,
@@ -163,7 +163,7 @@ function planRelease(
       return [{ kind: "take-over", nomination: nominationOf(lease) }];
     case "follows":
     case "outvoted":
-      // Nothing ran here in this epoch, or nobody would keep it.
+      // Nothing ran here in this epoch, or no replica would accept its state.
       return [{ kind: "give-lease-back" }];
     case "closed":
     case "takes-over":

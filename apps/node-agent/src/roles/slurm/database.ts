@@ -18,11 +18,11 @@ import type { Signer } from "./files.ts";
 import { secretDigest } from "./keys.ts";
 import { isUp } from "./unit-state.ts";
 
-/** What slurmdbd is to run with, or why it cannot run. */
+/** The desired settings of slurmdbd, or the reason why it cannot run. */
 export type DesiredDatabase = DatabaseSetting | { readonly trouble: string };
 
 export interface DatabaseSetting {
-  /** slurmdbd.conf. It has a password in it. */
+  /** slurmdbd.conf, which contains a password. */
   readonly conf: string;
   readonly signer: Signer;
   /** The name of the cluster, if the database is the managed one. */
@@ -31,14 +31,14 @@ export interface DatabaseSetting {
 
 export interface DatabaseObserved {
   readonly unit: UnitState;
-  /** {@link databaseDigest} of what it was begun with. */
+  /** The {@link databaseDigest} of the configuration that slurmdbd was started with. */
   readonly digest?: string | undefined;
   /** Whether slurmdbd serves the managed database. */
   readonly isServing?: boolean;
 }
 
 export type DatabaseAction =
-  /** Begin slurmdbd anew, with this slurmdbd.conf. */
+  /** Restart slurmdbd with this slurmdbd.conf. */
   { readonly kind: "start-database"; readonly setting: DatabaseSetting } | { readonly kind: "stop-database" };
 
 export function desiredDatabase(
@@ -76,7 +76,7 @@ export function planDatabase(
   return [{ kind: "start-database", setting: desired }];
 }
 
-/** Of a slurmdbd.conf, by which it can be told whether it is in place. */
+/** Identifies a slurmdbd.conf without revealing its password. */
 export function databaseDigest(conf: string): string {
   return secretDigest("slurm-database", utf8(conf));
 }

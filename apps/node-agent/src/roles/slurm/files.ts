@@ -4,14 +4,14 @@ import { slurmdVariables } from "@cluster-os/slurm";
 
 const MARK = "# cluster-os: slurm";
 
-/** Keys of auth/slurm, for SLURM's daemons; users' programs ask sackd over its socket, and read no key. */
+/** The keys of auth/slurm. Only SLURM's daemons read them; users' commands go through sackd's socket. */
 export const JWKS_PATH = "/etc/slurm/slurm.jwks";
 
 export type Signer = SlurmClusterSpec["auth"];
 
 /**
- * What a daemon has to be told where keys of auth/slurm sign: it would look for them beside its slurm.conf, which is not in /etc. Only
- * there: SLURM's programs sign by auth/slurm wherever they find it in their environment, whatever slurm.conf says (seen with 24.11.5).
+ * Points a daemon at the keys of auth/slurm, which it would otherwise expect beside slurm.conf. It is empty for munge, because
+ * SLURM uses auth/slurm whenever the variable is set, regardless of slurm.conf (seen with 24.11.5).
  */
 export const signerEnvironment = (auth: Signer): Readonly<Record<string, string>> =>
   auth === "slurm" ? { SLURM_SACK_JWKS: JWKS_PATH } : {};

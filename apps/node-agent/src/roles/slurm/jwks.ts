@@ -3,29 +3,29 @@ import { renderJwks } from "@cluster-os/slurm";
 import { isDeepStrictEqual } from "node:util";
 import { keyDigest, type KeysAtWork } from "./keys.ts";
 
-/** Keys of auth/slurm on this machine. */
+/** The keys of auth/slurm on this node. */
 export interface JwksSeen {
-  /** slurm.jwks as it lies there. A secret. */
+  /** The content of slurm.jwks, which is secret. */
   readonly text?: string | undefined;
-  /** What of it all of SLURM that ran here has read, as it was written down last. */
+  /** The keys that all of SLURM's local daemons have loaded, as last recorded. */
   readonly atWork?: KeysAtWork | undefined;
 }
 
 export type JwksAction =
-  /** `generation` is that of the key that signs. */
+  /** `generation` is that of the signing key. */
   | { readonly kind: "write-jwks"; readonly generation: number; readonly text: string }
-  /** Have slurmctld and slurmd read what lies there, where they run, and write down that they have. */
+  /** Reload the running daemons, and record that they have the installed keys. */
   | { readonly kind: "load-jwks"; readonly generation: number; readonly atWork: KeysAtWork };
 
 export interface JwksPlan {
   readonly write: readonly JwksAction[];
-  /** Once SLURM can be talked to. */
+  /** The actions that need SLURM's daemons to be reachable. */
   readonly load: readonly JwksAction[];
 }
 
 /**
- * What to do with slurm.jwks at `wallTimeMs` (Unix ms). Unlike munge's key it is there in each step of a rotation before it has to
- * be, so nothing depends on when it is read; that it was read has to be known before the next step, and is written down last.
+ * Plans the changes to slurm.jwks at `wallTimeMs` (Unix ms). Unlike with munge, each step of a rotation installs a key before it is
+ * needed, so the time of the reload does not matter. The reload is recorded last, because the next step waits for it.
  */
 export function planJwks({ text, atWork }: JwksSeen, keys: SlurmKeys, wallTimeMs: number): JwksPlan {
   const desired = renderJwks(keys, wallTimeMs);

@@ -1,33 +1,33 @@
 import { createHash } from "node:crypto";
 import { signingKeyAt, type SlurmKey, type SlurmKeys, type SlurmNodeStatus } from "@cluster-os/api";
 
-/** Which keys are at work on this machine, by {@link secretDigest}: what is reported of keys comes from this, whatever signs. */
+/** The keys in use on this node, by {@link secretDigest}, for either authentication method. */
 export interface KeysAtWork {
-  /** The one that signs. */
+  /** The signing key. */
   readonly signing?: string | undefined;
-  /** Those that lie ready, or are believed besides. */
+  /** The keys that are staged, or also accepted. */
   readonly others: readonly string[];
 }
 
-/** munge's keys as they lie on this machine. */
+/** munge's key files on this node. */
 export interface KeyFiles {
-  /** The one that munged signs with. */
+  /** The key that munged signs with. */
   readonly current?: Uint8Array | undefined;
-  /** The one that lies ready. */
+  /** The staged key. */
   readonly next?: Uint8Array | undefined;
 }
 
 export type KeyAction =
-  /** Lay a key ready beside the one in use. */
+  /** Store the next key beside the current one. */
   | { readonly kind: "stage-key"; readonly key: SlurmKey }
-  /** Nothing is to lie ready any more. */
+  /** Remove the staged key. */
   | { readonly kind: "drop-staged-key" }
   /** Sign with this key from now on. */
   | { readonly kind: "use-key"; readonly key: SlurmKey };
 
 /**
- * What to do with munge's keys at `wallTimeMs` (Unix ms). From the agreed instant on the next key signs, on every machine that was
- * there and on every one that comes later. The wall clock is the one clock that machines share; chrony keeps it.
+ * Plans the changes to munge's keys at `wallTimeMs` (Unix ms). From the switch time on, every node signs with the next key,
+ * including nodes that return later. It uses the wall clock, which chrony synchronizes across nodes.
  */
 export function planKeys(files: KeyFiles, keys: SlurmKeys, wallTimeMs: number): readonly KeyAction[] {
   const { next } = keys;
@@ -40,19 +40,19 @@ export function planKeys(files: KeyFiles, keys: SlurmKeys, wallTimeMs: number): 
   return actions;
 }
 
-/** munged has read what lies there: it is started anew whenever that changes. */
+/** munged is restarted whenever its key changes, so the files show which keys it uses. */
 export function atWorkWithMunge({ current, next }: KeyFiles): KeysAtWork {
   return { signing: current && keyDigest(current), others: next ? [keyDigest(next)] : [] };
 }
 
-/** Milliseconds until another key signs; undefined when no instant is agreed on, or it has passed. */
+/** Milliseconds until the key switch; undefined if none is scheduled, or it has passed. */
 export function switchInMs({ next, switchAt }: SlurmKeys, wallTimeMs: number): number | undefined {
   if (next === undefined || switchAt === undefined) return undefined;
   const inMs = Date.parse(switchAt) - wallTimeMs;
   return inMs > 0 ? inMs : undefined;
 }
 
-/** Generations of the keys at work on this machine; a key that is none of the cluster's has none. */
+/** The generations of the keys in use on this node. An unknown key has none. */
 export function generationsOf(
   { signing, others }: KeysAtWork,
   { current, next }: SlurmKeys,
@@ -66,7 +66,7 @@ export function keyDigest(secret: Uint8Array): string {
   return secretDigest("slurm-key", secret);
 }
 
-/** Of a secret with its use, so that it can be told whether it is in place and never be read. 128 bits, in hex. */
+/** Identifies a secret and its purpose without revealing it. 128 bits, in hex. */
 export function secretDigest(
   use: "slurm-key" | "slurm-token-key" | "slurm-database",
   secret: Uint8Array,

@@ -1,8 +1,8 @@
 import type { SlurmNodeSettings } from "@cluster-os/api";
 
 /**
- * What all jobs of a machine together may use of it, as systemd holds slurmd's unit to it, in which they run: properties of
- * systemd.resource-control(5) as systemctl(1) shows them. `MemoryMax` is in bytes, `AllowedCPUs` a range of logical processors.
+ * The limits for all jobs of a node together, as properties of slurmd's unit in the format of `systemctl show`; see
+ * systemd.resource-control(5). `MemoryMax` is in bytes, and `AllowedCPUs` is a range of logical CPUs.
  */
 export interface JobLimits {
   readonly MemoryMax: string;
@@ -10,8 +10,8 @@ export interface JobLimits {
 }
 
 /**
- * The last processors of the machine: the first one serves the machine's devices. A set of processors and no quota of time: programs
- * that look how many there are start as many threads, and none of them is paused amid a step that others wait for.
+ * Gives jobs the last CPUs, because the first one handles the node's devices. With a CPU set instead of a quota, programs start the
+ * right number of threads, and no thread is throttled while others wait for it.
  *
  * Confined jobs run outside the unit: SLURM chooses their cores, and slurm-job-cgroup limits their total memory.
  */

@@ -1,6 +1,6 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
 
-/** This node as slurmctld sees it; whether that does not know it, or did not answer. */
+/** This node's state in slurmctld: "unknown" if it is not registered, and "silence" if slurmctld did not respond. */
 export type NodeSight = NonNullable<SlurmNodeStatus["view"]> | "unknown" | "silence";
 
 const IDLE_STATES = ["IDLE", "DYNAMIC_NORM"];

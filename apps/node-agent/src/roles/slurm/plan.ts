@@ -14,29 +14,29 @@ import { isUp } from "./unit-state.ts";
 export const SLURM_UNITS = ["slurmd.service", "munge.service", "sackd.service"] as const;
 export type SlurmUnit = (typeof SLURM_UNITS)[number];
 
-/** This machine, as far as it takes part in SLURM as every other does. */
+/** The observed state of SLURM on this node, apart from the controller. */
 export interface SlurmObserved {
-  /** munge's. */
+  /** munge's keys. */
   readonly keyFiles: KeyFiles;
-  /** Those of auth/slurm. */
+  /** The keys of auth/slurm. */
   readonly jwks: JwksSeen;
   readonly hosts: string;
   /** The environment of slurmd's unit; undefined where there is none. */
   readonly environment?: string | undefined;
   readonly units: Readonly<Record<SlurmUnit, UnitState>>;
-  /** What slurmd's unit, and with it every job, is held to. */
+  /** The limits of slurmd's unit, which apply to all jobs together. */
   readonly limits: JobLimits;
-  /** The jobs' share as the kubelet was told of it: see {@link kubeletReservation}. Undefined where it was told of none. */
+  /** The jobs' share in the kubelet's configuration; see {@link kubeletReservation}. Undefined if none is configured. */
   readonly reservation?: string | undefined;
-  /** Logical processors of the machine. */
+  /** The number of logical CPUs. */
   readonly processors: number;
   /** Roles that have not prepared the node for jobs yet, such as accounts. slurmd does not start before they have. */
   readonly waitingFor?: readonly string[] | undefined;
-  /** Where this machine's connections to a controller go instead of where they mean to; undefined where they are left alone. */
+  /** The rule that redirects connections to the current controller; undefined if there is none. */
   readonly redirect?: Ruleset | undefined;
-  /** Why that is not known: a machine without it is a part of SLURM all the same. */
+  /** Why the rule cannot be read. The node participates in SLURM without it. */
   readonly redirectProblem?: string | undefined;
-  /** What makes slurmd register anew, where it has to; registration.ts says when. */
+  /** How slurmd must register again, if it must. registration.ts decides that. */
   readonly registration?: Registration | undefined;
 }
 
@@ -53,12 +53,12 @@ export type SlurmAction =
   | { readonly kind: "start-unit" | "restart-unit" | "reload-unit" | "stop-unit"; readonly unit: SlurmUnit };
 
 export interface SlurmPlan {
-  /** In the order in which to do them: each stands on those before it. */
+  /** In order of execution. Each depends on those before it. */
   readonly actions: readonly SlurmAction[];
   readonly problems: readonly string[];
 }
 
-/** What to do on this machine so that it is what the API wants. Without a desired state, SLURM is stopped. */
+/** Plans the changes to SLURM on this node. Without a desired state, SLURM is stopped. */
 export function planSlurm(
   observed: SlurmObserved,
   desired: DesiredSlurm | undefined,
@@ -94,8 +94,8 @@ export function planSlurm(
 }
 
 /**
- * What signs SLURM's messages: before slurmd starts, and once it and slurmctld can be talked to. The other signer may be left from a
- * SlurmCluster that was deleted.
+ * Plans the authentication daemon's actions, before and after slurmd's start. The other method's daemon may be left from a deleted
+ * SlurmCluster.
  */
 function planSigner(
   { keyFiles, jwks, units }: SlurmObserved,
@@ -129,7 +129,7 @@ function planStop(units: SlurmObserved["units"], unit: SlurmUnit): readonly Slur
   return isUp(units[unit]) ? [{ kind: "stop-unit", unit }] : [];
 }
 
-/** Before slurmd starts; and those of jobs that run change while they run. */
+/** The limits are set before slurmd starts. A change also applies to running jobs. */
 function planLimits(
   { limits, processors }: SlurmObserved,
   { settings }: DesiredSlurm,
@@ -138,7 +138,7 @@ function planLimits(
   return isSameLimits(limits, desired) ? [] : [{ kind: "limit-jobs", limits: desired }];
 }
 
-/** Last: whatever ails the kubelet, SLURM works. */
+/** This comes last, so that a fault of the kubelet does not block SLURM. */
 function planReservation(
   { reservation, processors }: SlurmObserved,
   { settings }: DesiredSlurm,
@@ -148,8 +148,8 @@ function planReservation(
 }
 
 /**
- * slurmd needs a controller that has a name, and finds the next one by itself. What it says of its machine it says at its
- * start; the jobs' processes are not its own, and go on.
+ * slurmd can start once the controller's name resolves, and follows a failover automatically. It reports the node's resources only
+ * at its start. A restart does not affect running jobs.
  */
 function planSlurmd(
   state: UnitState,
@@ -163,8 +163,8 @@ function planSlurmd(
 }
 
 /**
- * A command that was begun while the controller moved keeps to the address it looked up, and tries that for half a minute. It gets
- * to the controller with its next try. While one is being chosen, the rule stays as it was, as the name does.
+ * A command that started during a failover retries the old address for half a minute. The redirect sends its next attempt to the
+ * new controller. During an election, the rule and the name stay unchanged.
  */
 function planRedirection(
   { redirect, redirectProblem }: SlurmObserved,
@@ -188,7 +188,7 @@ export function blocksNext(failed: SlurmAction): boolean {
   return failed.kind !== "write-redirect";
 }
 
-/** An action for the log: what it is about, and never a key. */
+/** The log fields of an action. They never include a key. */
 export function describeAction(action: SlurmAction): Readonly<Record<string, string | number>> {
   switch (action.kind) {
     case "stage-key":

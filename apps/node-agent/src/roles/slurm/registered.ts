@@ -2,21 +2,21 @@ import type { SlurmNodeSettings } from "@cluster-os/api";
 import { planRegistered, type RegisteredNode, type RegisteredPlan } from "@cluster-os/slurm";
 import type { Instant } from "@cluster-os/std";
 
-/** A node that registers as something else than it is desired to be, all the same, is left at that for so long, in milliseconds. */
+/** If a node still registers with other settings than the desired ones, the next attempt waits this long, in milliseconds. */
 const AGAIN_MS = 600_000;
-/** One that was forgotten is back sooner, in milliseconds, or does not come. */
+/** A deleted node registers again within this time, in milliseconds, if it returns at all. */
 const AWAY_MS = 60_000;
-/** One of so many nodes at a time is away for that, and one at least. */
+/** One in this many nodes, and at least one, may be deleted at a time. */
 const AT_A_TIME = 10;
 
 type DesiredNodes = Readonly<Record<string, SlurmNodeSettings>>;
 
-/** When slurmctld is told that a node is another one now: so that whoever submits a job finds nodes, and nothing is done over and over. */
+/** Limits the rate of changes to node registrations, so that jobs always find nodes and no change repeats endlessly. */
 export class RegistrationPace {
-  /** For what a node was told or forgotten last, and when. */
+  /** The settings for which each node was last updated or deleted, and when. */
   readonly #acted = new Map<string, { readonly desired: string; readonly at: Instant }>();
 
-  /** What is due of {@link planRegistered}. */
+  /** The actions of {@link planRegistered} that are due. */
   plan(desired: DesiredNodes, nodes: readonly RegisteredNode[], now: Instant): RegisteredPlan {
     const isLeft = ({ name }: RegisteredNode): boolean => {
       const last = this.#acted.get(name);
@@ -35,13 +35,13 @@ export class RegistrationPace {
     return { ...plan, actions: plan.actions.filter(isDue) };
   }
 
-  /** slurmctld did so. */
+  /** Records that slurmctld has applied an action. */
   done(node: string, desired: DesiredNodes, now: Instant): void {
     this.#acted.set(node, { desired: textOf(desired[node]), at: now });
   }
 }
 
-/** Also of one that is desired to be nothing any more. */
+/** Also accepts a node that is no longer desired. */
 function textOf(desired: SlurmNodeSettings | undefined): string {
   return JSON.stringify(desired ?? null);
 }

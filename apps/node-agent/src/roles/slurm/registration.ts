@@ -2,15 +2,15 @@ import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { Instant } from "@cluster-os/std";
 import type { NodeSight } from "./node-sight.ts";
 
-/** How slurmd is made to tell slurmctld anew of its node and of the jobs on it. Only a reload leaves no moment without a slurmd. */
+/** How slurmd is made to register its node and its jobs again. Only a reload keeps slurmd available throughout. */
 export type Registration = "restart-unit" | "reload-unit";
 
-/** slurmd has registered when it is up for so long; one that slurmctld does not know then, or gave up, is started anew. */
+/** slurmd registers within this time. It is restarted if slurmctld then does not know the node, or has marked it as down. */
 const FORGOTTEN_MS = 20_000;
-/** Each time that this did not help it waits for twice as long, so many times. */
+/** The wait doubles after each restart that did not help, up to this many times. */
 const FORGOTTEN_DOUBLINGS = 5;
 /**
- * slurmctld gives up a job that its node does not have only if it has run for longer than BatchStartTimeout and a message's time, 10 s each
+ * slurmctld purges a job that is missing from its node only after BatchStartTimeout plus the message timeout, 10 s each
  * (src/slurmctld/job_mgr.c, _purge_missing_jobs).
  */
 const JOBS_COUNT_MS = 25_000;
@@ -25,24 +25,24 @@ const AFTER_OUTAGE_MS = 60_000;
  */
 export class RegistrationWatch {
   readonly #timeoutScale: number;
-  /** Since when slurmctld answers, and does not know this node or has given it up, though slurmd runs. */
+  /** Since when slurmctld has shown this node as unknown or down, although slurmd runs. */
   #forgottenSince: Instant | undefined;
-  /** Whether the controller that answered last knew this node then. */
+  /** Whether the last response showed this node as registered. */
   #isKnown = false;
-  /** That same controller does not know it any more: it is to come with what it has now. */
+  /** The same controller has since deleted the node, which must register with its current settings. */
   #isDropped = false;
-  /** How often slurmd was started anew for that, since it was last well. */
+  /** The number of restarts since the node was last registered. */
   #restarts = 0;
-  /** The election whose controller answered last. */
+  /** The controller epoch of the last response. */
   #epoch: number | undefined;
-  /** Since when another controller than before answers; undefined once it has heard of this node's jobs. */
+  /** Since when a new controller has responded; undefined once slurmd has reported its jobs to it. */
   #changedSince: Instant | undefined;
 
   /** slurmctld missed a ping, and could mark the node down before it sends the next. One reload shows that the node is back. */
   #missedPing: "due" | "answered" | undefined;
   #silentAt: Instant = Number.NEGATIVE_INFINITY;
 
-  /** Whether slurmd ran when node-agent first looked. If not, the node has just booted. */
+  /** Whether slurmd ran at node-agent's first observation. If not, the node has just booted. */
   #wasRunning: boolean | undefined;
   /** Reloads since the boot, and since when the next one is awaited. Undefined once slurmctld has shown the node without jobs. */
   #afterBoot: { readonly reloads: number; readonly since?: Instant } | undefined;
@@ -52,7 +52,7 @@ export class RegistrationWatch {
     this.#timeoutScale = timeoutScale;
   }
 
-  /** Whether slurmctld answers and has no place for this node. */
+  /** Whether slurmctld responds, and shows this node as unknown or down. */
   get isForgotten(): boolean {
     return this.#forgottenSince !== undefined;
   }
@@ -69,7 +69,7 @@ export class RegistrationWatch {
     this.#wasRunning ??= isRunning;
   }
 
-  /** What the controller of an epoch said of this node, while slurmd ran here. */
+  /** Records the result of a query to the controller of `epoch`, made while slurmd ran. */
   note(sight: NodeSight, epoch: number | undefined, now: Instant): void {
     const isForgotten = sight === "unknown" || (sight !== "silence" && isGivenUp(sight));
     this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
@@ -84,7 +84,7 @@ export class RegistrationWatch {
       sight !== "unknown" && hasJobs(sight) ? { since: now, ...this.#afterBoot } : undefined;
     this.#isDropped = sight === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
     this.#isKnown = sight !== "unknown";
-    // Where the API does not say whose answer it is, that is no other controller.
+    // An unknown epoch does not count as a failover.
     if (epoch === undefined) return;
     if (this.#epoch !== undefined && this.#epoch !== epoch) this.#changedSince = now;
     this.#epoch = epoch;
@@ -110,7 +110,7 @@ export class RegistrationWatch {
     return areJobsDue || this.#missedPing === "due" ? "reload-unit" : undefined;
   }
 
-  /** slurmd was told to. It has as long again to register, and longer. */
+  /** Records that slurmd was restarted or reloaded. The next attempt waits at least as long. */
   begun(registration: Registration, now: Instant): void {
     if (this.#afterBoot && this.#isDueAfterBoot(now)) {
       const reloads = this.#afterBoot.reloads + 1;
@@ -141,8 +141,8 @@ function hasJobs({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
 }
 
 /**
- * A node that did not answer for SlurmdTimeout is DOWN, and slurmctld asks those no more (src/slurmctld/ping_nodes.c: it "can induce
- * huge delays"). It would stay so for ever, though the network that was cut is whole again: slurmd registers at its start only.
+ * A node that has not responded for SlurmdTimeout is DOWN, and slurmctld stops pinging it (src/slurmctld/ping_nodes.c). It would
+ * stay down after the network has recovered, because slurmd registers only at its start.
  */
 function isGivenUp({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
   return states.includes("DOWN") && states.includes("NOT_RESPONDING");

@@ -10,7 +10,7 @@ type ControllerStatus = NonNullable<SlurmNodeStatus["controller"]>;
 /** What the operator needs to know about jobs before it removes a version of a software environment. */
 export type JobUsage = Pick<ControllerStatus, "jobIds" | "jobEnvironments">;
 
-/** What slurmctld says of the cluster; asked where it runs. */
+/** The state of the cluster's nodes and jobs, queried on the controller. */
 export interface ControllerView extends JobUsage {
   readonly jobs: NonNullable<ControllerStatus["jobs"]>;
   readonly nodes: NonNullable<ControllerStatus["nodes"]>;
@@ -21,9 +21,9 @@ export interface SlurmReportObserved {
   readonly machine: SlurmObserved;
   readonly controller: ControllerObserved;
   readonly desired: DesiredSlurm | undefined;
-  /** What stands in the way, in words. */
+  /** The messages of the current problems. */
   readonly problems: readonly string[];
-  /** This node as SLURM sees it; absent where it did not say. */
+  /** This node's state in SLURM; absent if slurmctld did not respond. */
   readonly view?: SlurmNodeStatus["view"];
   readonly controllerView?: ControllerView | undefined;
 }
@@ -38,7 +38,7 @@ const SLURMD_STATES = {
 const MESSAGE_MAX = 1024;
 const MEMBERS_MAX = 9;
 
-/** This machine's part in SLURM, for its ClusterNode. The same observations give the same report. */
+/** Computes the SLURM status of this node's ClusterNode. The same observations give the same report. */
 export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
   const { machine, desired, view, problems } = observed;
   const generations = desired ? generationsOf(keysAtWork(machine, desired), desired.keys) : {};
@@ -61,7 +61,7 @@ export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
   };
 }
 
-/** Of the configuration that is desired, whoever found out that slurmctld does not run with it. */
+/** Reports a rejection of the desired configuration, on whichever node it happened. */
 function refusalReport({ controller, desired }: SlurmReportObserved): Pick<SlurmNodeStatus, "configRefused"> {
   const refused = controller.configRecord?.refused;
   return refused && refused.hash === desired?.controller?.config.hash ? { configRefused: refused } : {};
@@ -71,10 +71,7 @@ function keysAtWork({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): 
   return auth === "munge" ? atWorkWithMunge(keyFiles) : (jwks.atWork ?? { others: [] });
 }
 
-/**
- * Whether nothing is missing of what a node-agent that has just started will soon know again: SLURM's answers, and how far the copy
- * here is.
- */
+/** Whether a node-agent that has just started has all inputs again: SLURM's responses, and the local replica's position. */
 export function isReportWhole({ machine, controller, view, controllerView }: SlurmReportObserved): boolean {
   const { fencer, state } = controller;
   if (machine.units["slurmd.service"] === "active" && !view) return false;
@@ -102,7 +99,7 @@ function controllerReport({ controller, desired, controllerView }: SlurmReportOb
   };
 }
 
-/** A generation, and nothing that is made of the key. */
+/** Reports only the generation, and nothing that is derived from the key. */
 function tokenKeyReport(
   controller: ControllerObserved,
   desired: DesiredSlurm | undefined,
@@ -112,7 +109,7 @@ function tokenKeyReport(
   return { tokenKeyGeneration: desired.keys.current.generation };
 }
 
-/** The copy of the controller's state on this machine, as far as it is whole. */
+/** The status of the local replica of the controller's state, if it is intact. */
 function copyReport(status: ReplicationStatus | undefined): Partial<ControllerStatus> {
   if (!status) return {};
   const { position, replicas } = status.report;

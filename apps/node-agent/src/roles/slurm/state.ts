@@ -2,41 +2,41 @@ import type { SlurmLease } from "@cluster-os/api";
 import type { Trigger } from "@cluster-os/reconcile";
 import type { Nomination, ReplicationStatus } from "@cluster-os/replication";
 
-/** This machine's copy of what slurmctld saves, one among those on other machines. */
+/** The local replica of slurmctld's state. */
 export type StateObserved =
-  /** It answers nobody; there may be a copy on disk. */
+  /** It accepts no connections. It may have data on disk. */
   | { readonly kind: "closed"; readonly isKept: boolean; readonly trouble?: string }
   | {
       readonly kind: "open";
       readonly status: ReplicationStatus;
-      /** Who is to keep copies, as it was told last. */
+      /** The replica set that was last requested. */
       readonly desiredReplicas: readonly string[];
     };
 
 export type StateAction =
   | { readonly kind: "open" }
-  /** The set becomes this, one machine at a time. */
+  /** Change the replica set to this one, one node at a time. */
   | { readonly kind: "set-replicas"; readonly replicas: readonly string[] };
 
-/** What runs and keeps the copy. What it does is observed; nothing here waits for other machines but `save`. */
+/** The driver of the replica. Only `save` waits for other nodes; the results of the other methods show in `observe`. */
 export interface SlurmState extends AsyncDisposable {
   observe(): StateObserved;
   /** Fires when the result of `observe` changes, except for the mere extension of `heldUntil`. */
   readonly changed: Trigger;
-  /** Answers others from now on, at this machine's mesh address. */
+  /** Starts to accept connections on this node's mesh address. */
   open(self: { readonly name: string; readonly address: string }): Promise<void>;
-  /** Begins to take over: a majority's promise, the newest copy, and that copy in slurmctld's directory. */
+  /** Starts a takeover: gets a majority's promise, fetches the newest snapshot, and restores it to slurmctld's directory. */
   lead(nomination: Nomination): void;
   setReplicas(replicas: readonly string[]): void;
-  /** Resolves when all that lies in slurmctld's directory is on a majority's disks. */
+  /** Resolves when the content of slurmctld's directory is on the disks of a majority. */
   save(signal: AbortSignal): Promise<void>;
-  /** slurmctld has ended here: nobody need wait for what was promised to this machine. Before it begins again, `lead` once more. */
+  /** Releases the replicas from their promise after slurmctld has exited. Call `lead` again before it restarts. */
   release(): void;
 }
 
 /**
- * What to do with the copy here, whoever runs slurmctld. A copy that is there answers also where the Lease no longer names its
- * machine: the set that has to have a majority is the one that the newest copy names, which may be an older one. Nothing is ever removed.
+ * Plans the changes to the local replica. An existing replica is opened even if the Lease no longer names this node, because a
+ * takeover needs a majority of the set in the newest snapshot, which may be older. No data is ever removed.
  */
 export function planState(
   state: StateObserved,
@@ -47,24 +47,24 @@ export function planState(
     const isNamed = lease?.replicas.includes(self) === true;
     return isNamed || state.isKept ? { kind: "open" } : undefined;
   }
-  // Only its own holder's word, and none that would leave the holder out.
+  // Only the holder changes the set, and never to one that excludes itself.
   if (lease?.holder !== self || !lease.replicas.includes(self)) return undefined;
   if (state.desiredReplicas.join() === lease.replicas.join()) return undefined;
   return { kind: "set-replicas", replicas: lease.replicas };
 }
 
-/** What this machine is to its copy, in the epoch whose Lease it holds. */
+/** The local replica's role in the epoch whose Lease this node holds. */
 export type Standing =
-  /** Its copy is not open yet. */
+  /** The replica is not open yet. */
   | "closed"
-  /** It has promised a later epoch to somebody: whatever the Lease says here, it is over. */
+  /** It has promised a later epoch to another node, so this Lease is outdated. */
   | "outvoted"
-  /** It has not begun to take over. */
+  /** The takeover has not started. */
   | "follows"
-  /** It led this epoch before this process began: the directory is as it left it. */
+  /** It led this epoch before node-agent restarted, so the directory is still current. */
   | "led"
   | "takes-over"
-  /** The directory is in place, and a majority knows it. */
+  /** The directory is restored, and a majority has acknowledged it. */
   | "leads";
 
 export function standingIn(epoch: number, state: StateObserved): Standing {
@@ -73,7 +73,7 @@ export function standingIn(epoch: number, state: StateObserved): Standing {
   if (report.promised > epoch) return "outvoted";
   if (role.kind !== "follower" && role.epoch === epoch)
     return role.kind === "leader" ? "leads" : "takes-over";
-  // An epoch has one leader, and it is the holder's: so nobody else has written this copy.
+  // An epoch's only leader is the Lease's holder, so no other node has written this snapshot.
   return report.position?.epoch === epoch ? "led" : "follows";
 }
 
@@ -85,18 +85,18 @@ export function phaseOf(state: StateObserved): unknown {
   return [role.kind, epoch, report.promised, report.position?.epoch, heldUntil !== undefined, isReleased];
 }
 
-/** How much of the newest copy has yet to be fetched and put in place; undefined while that is not under way. */
+/** How much of the newest snapshot has yet to be fetched and restored; undefined outside a takeover. */
 export function workLeft(state: StateObserved): number | undefined {
   const role = state.kind === "open" ? state.status.role : undefined;
   return role?.kind === "candidate" ? role.left : undefined;
 }
 
-/** Under what terms the holder of a Lease takes over. */
+/** The terms under which the holder of a Lease takes over. */
 export function nominationOf({ epoch, replicas, mayFound, isRecovery }: SlurmLease): Nomination {
   return { epoch, replicas, mayFound, ...(isRecovery && { isRecovery }) };
 }
 
-/** What stands in the way, in words. */
+/** The messages of the replica's current problems. */
 export function stateProblems(state: StateObserved, lease: SlurmLease | undefined): readonly string[] {
   const problem = problemOf(state, lease);
   return problem === undefined ? [] : [`the controller's saved state: ${problem}`];

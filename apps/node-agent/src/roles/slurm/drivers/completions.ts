@@ -6,10 +6,10 @@ import { COMPLETIONS, isPartOpen, planCompletions } from "../completions.ts";
 import { SLURM_PATHS } from "./files.ts";
 import { slurmctldStatus, TIMEOUT_MS } from "./programs.ts";
 
-/** Keeps slurmctld's file of the jobs that have ended in parts, of which the old ones go. */
+/** Rotates slurmctld's job completion log, and deletes its oldest parts. */
 export async function keepCompletions(signal: AbortSignal): Promise<void> {
   const folder = SLURM_PATHS.state;
-  // There is none beside SLURM's database.
+  // The log does not exist if SLURM uses a database.
   const config = await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf"));
   if (!config?.includes(join(folder, COMPLETIONS))) return;
   const names = await readdir(folder);
@@ -19,8 +19,7 @@ export async function keepCompletions(signal: AbortSignal): Promise<void> {
   const pid = (await slurmctldStatus(signal))?.pid ?? 0;
   if (pid === 0) return;
   if (plan) await rename(join(folder, COMPLETIONS), join(folder, plan.aside));
-  // slurmctld(8): it opens its logs anew. Until then it goes on in the part that was put aside. Only its own
-  // user may tell it.
+  // SIGUSR2 makes slurmctld reopen its logs; until then it writes to the rotated part. Only its own user may signal it.
   const asSlurm = ["--reuid=slurm", "--regid=slurm", "--clear-groups"];
   await runProgram("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {
     signal,

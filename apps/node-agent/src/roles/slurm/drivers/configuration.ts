@@ -17,11 +17,11 @@ import { prepareForDatabase, seedAccountingState } from "./database.ts";
 import { readHash, readTexts, SLURM_PATHS, writeHash, writeTexts } from "./files.ts";
 import { scontrol, slurmctldStatus } from "./programs.ts";
 
-/** Runs a slurmctld beside everything else; what its exit codes mean stands there. */
+/** Runs an isolated slurmctld. The script documents its exit codes. */
 const TRIAL_PROGRAM = "/usr/lib/cluster-os/libexec/try-slurmctld";
 const REFUSED = 3;
 const TRIAL_MS = 30_000;
-/** slurmctld reads its configuration within a second; under load, later. */
+/** slurmctld loads its configuration within a second, unless the node is busy. */
 export const RECONFIGURE_MS = 15_000;
 
 export async function observeConfiguration(): Promise<ConfigObserved & { readonly signer?: Signer }> {
@@ -43,8 +43,8 @@ export async function observeConfiguration(): Promise<ConfigObserved & { readonl
 }
 
 /**
- * Puts a configuration in place that a slurmctld of its own has run with, and has the one that runs take it over: the same process, with its
- * jobs. Resolves with slurmctld's words where it refused it, and then the one before stays. Throws where that is not known.
+ * Validates a configuration with a separate slurmctld, installs it, and reloads the running slurmctld, which keeps its jobs. If
+ * slurmctld rejects it, the previous one stays, and this resolves with the message. Throws if the result is unknown.
  */
 export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Promise<string | undefined> {
   const { hash, files } = config;
@@ -70,8 +70,8 @@ export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Pro
 }
 
 /**
- * Puts a configuration in place, and has slurmctld take it over if it runs; one that ended meanwhile begins with it. Throws where slurmctld does
- * not say that it did: it may read any of the last ones yet, so that which one it has is unknown until it is told again.
+ * Installs a configuration, and reloads slurmctld if it runs. Throws if slurmctld does not confirm the reload. Its configuration is
+ * then unknown until the next reload.
  */
 export async function putInPlace(
   { hash, files }: ConfigFiles,
@@ -85,14 +85,14 @@ export async function putInPlace(
   return outcome;
 }
 
-/** Writes down that slurmctld runs with what lies there, if it answers, and what it would not run with. */
+/** Records that the installed configuration works, if slurmctld responds, and which one it rejected. */
 export async function noteConfig(refused: ConfigRecord["refused"], signal: AbortSignal): Promise<void> {
   if ((await scontrol(["ping"], signal)).failed) return;
   const ran = await readConfig();
   if (ran.hash === (await readHash(SLURM_PATHS.controller))) await writeRecord({ ran, refused });
 }
 
-/** What lies there. */
+/** The installed configuration. */
 async function readConfig(): Promise<ConfigFiles> {
   const files = await readTexts(SLURM_PATHS.controller);
   return { hash: hashOfFiles(files), files };
@@ -106,17 +106,14 @@ async function install(files: ConfigFiles["files"]): Promise<void> {
   await writeTexts(SLURM_PATHS.controller, files);
 }
 
-/** slurmctld notes "name|number" of its cluster in its directory, and ends where it is given another name: that of a SlurmCluster made anew. */
+/** slurmctld stores "name|number" of its cluster, and exits if the name differs, as it can after the SlurmCluster was recreated. */
 async function forgetOtherName(files: ConfigFiles["files"]): Promise<void> {
   const [noted] = (await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8").split("|") ?? [];
   const isSame = files["slurm.conf"]?.split("\n").includes(`ClusterName=${noted}`);
   if (noted !== undefined && !isSame) await rm(SLURM_PATHS.clusterName, { force: true });
 }
 
-/**
- * Why slurmctld would not run with these files, in its own words. Where it does not run with the plainest ones either, it is this machine that
- * keeps it from running, and no configuration is to blame.
- */
+/** Returns slurmctld's message if it rejects these files. If it also fails with the default configuration, the fault is in the node. */
 async function refusalIn(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
   const words = await tryConfig(files, signal);
   if (words === undefined) return undefined;
@@ -143,7 +140,7 @@ async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Prom
   throw new Error(`cannot validate the configuration, will retry: ${stderr.slice(-1024)}`);
 }
 
-/** Whether the slurmctld that runs takes over what lies there now; false where it ended over it. Throws where that is not known yet. */
+/** Reloads slurmctld. Returns false if it exited because of the installed files, and throws if the result is not known yet. */
 async function isTakenOver(pid: number, signal: AbortSignal): Promise<boolean> {
   const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
   const seen = await waitFor(

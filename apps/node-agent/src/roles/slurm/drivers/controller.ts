@@ -79,8 +79,8 @@ async function observeTokenKey(): Promise<string | undefined> {
 }
 
 /**
- * Puts the key of the REST API's tokens in place. slurmctld reads it when it starts, and when it is told to read its configuration
- * anew; that it has it is written down last, so that whatever cuts this off has it done again.
+ * Installs the REST API's token key, which slurmctld reads at its start and at each reload. The digest is written last, so an
+ * interrupted change is repeated.
  */
 export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise<void> {
   await writeSecret(SLURM_PATHS.controllerKey, key, "slurm");
@@ -88,7 +88,7 @@ export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise
   await writeTokenKeyDigest(SLURM_PATHS.controller, tokenKeyDigest(key));
 }
 
-/** slurmctld, where it runs here, reads its secrets anew: the same process, with its jobs. Throws in its own words if it does not. */
+/** Makes a running slurmctld reload its secrets without a restart. Throws with its message if that fails. */
 export async function haveSecretsRead(what: string, signal: AbortSignal): Promise<void> {
   await reloadDatabaseKeys(signal);
   if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
@@ -139,7 +139,7 @@ export async function manage(
   const { counts, running } = queue;
   const wereSaved = await haveNodesSaved(nodes, signal);
   await haveStartsSaved(running, ask, signal);
-  // It is tried again; what is told here does not depend on it.
+  // The next call retries it, and the result does not depend on it.
   await keepCompletions(signal).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot trim the job completion log", { error: describeError(error) });
@@ -178,7 +178,7 @@ async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsag
   return jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions, desired.environments);
 }
 
-/** Each node once: what somebody wants counts before what a node needs. */
+/** Merges the drains by node. A requested drain takes precedence over one for a changed registration. */
 function drainsOf(
   wanted: DesiredController["drains"],
   needed: DesiredController["drains"],
@@ -194,7 +194,7 @@ async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): 
   return !node;
 }
 
-/** An update that changes nothing makes slurmctld save all its jobs. The job may have ended by now: then there was a save. */
+/** An update that changes nothing makes slurmctld save all its jobs. If the job has finished meanwhile, that has caused a save. */
 async function haveStartsSaved(
   running: readonly RunningJob[],
   ask: (program: string, args: readonly string[]) => Promise<string>,

@@ -23,7 +23,7 @@ const MARIADB_UNIT = "cluster-os-slurm-database.service";
 const MANAGED_ENVIRONMENT = "/var/lib/slurm/database/managed.env";
 export const READY_FILE = "/run/slurmdbd/ready";
 
-/** sacctmgr asks slurmdbd, and that its database. */
+/** The timeout for sacctmgr, which waits for slurmdbd and its database. */
 const ANSWER_MS = 10_000;
 
 export async function observeDatabase(): Promise<Omit<DatabaseObserved, "unit">> {
@@ -44,7 +44,7 @@ export async function startDatabase(
     const text = `MANAGED_CLUSTER=${managedCluster}\nMANAGED_CLUSTER_ID=${managedClusterId(managedCluster)}\n`;
     await writeFileIfChanged(MANAGED_ENVIRONMENT, text, { mode: 0o644 });
   }
-  // slurmdbd.conf(5): no other mode than this one.
+  // slurmdbd.conf(5) requires this mode.
   await writeSecret(SLURM_PATHS.database, utf8(conf), "slurm", 0o600);
   await systemUnits.command("restart", DATABASE_UNIT, { signal, wait: false });
 }
@@ -72,8 +72,8 @@ export async function seedAccountingState(files?: ConfigFiles["files"]): Promise
 }
 
 /**
- * Makes way for a configuration with an external database, where it has one. Throws where that does not answer: slurmctld would wait for it without end,
- * and take no job, unless it has heard of it before. The files are left in the folder of candidates.
+ * Prepares for a configuration with an external database, and leaves its files in the candidate directory. Throws if the database
+ * does not respond: without cached data, slurmctld would wait for it forever and accept no job.
  */
 export async function prepareForDatabase(files: ConfigFiles["files"], signal: AbortSignal): Promise<void> {
   if (!hasExternalDatabase(files)) return;
@@ -87,7 +87,7 @@ export async function prepareForDatabase(files: ConfigFiles["files"], signal: Ab
     throw new Error(
       `the SLURM database is not responding, so the configuration that uses it is not applied yet: ${stderr.trim().slice(-1024)}; see journalctl --unit=${DATABASE_UNIT}`,
     );
-  // It has a number of its own for the cluster. slurmctld takes it over where it has none, and else ends (seen with 24.11.5).
+  // The database has its own ID for the cluster. slurmctld adopts it if it has none, and otherwise exits (seen with 24.11.5).
   const ran = (await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf")))?.toString("utf8") ?? "";
   if (!hasExternalDatabase({ "slurm.conf": ran })) await rm(SLURM_PATHS.clusterName, { force: true });
 }

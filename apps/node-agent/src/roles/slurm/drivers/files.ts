@@ -4,32 +4,32 @@ import { dirname, join } from "node:path";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { JWKS_PATH } from "../files.ts";
 
-/** Where things of SLURM and munge lie on a machine. */
+/** The paths of SLURM's and munge's files. */
 export const SLURM_PATHS = {
   key: "/etc/munge/munge.key",
   nextKey: "/etc/munge/munge.key.next",
   jwks: JWKS_PATH,
-  /** Which of those keys SLURM on this machine has read: digests, a line each, that of the one that signs first. */
+  /** The digests of the keys that SLURM has loaded on this node, one per line. The signing key is first. */
   jwksAtWork: "/var/lib/cluster-os/slurm-keys-at-work",
   hosts: "/etc/hosts",
   environment: "/var/lib/cluster-os/slurmd.env",
   controllerEnvironment: "/var/lib/cluster-os/slurmctld.env",
   controller: "/var/lib/slurm/controller",
-  /** A configuration that is to be looked at first. */
+  /** A configuration that is being validated. */
   candidate: "/var/lib/slurm/controller.next",
-  /** StateSaveLocation of slurm.conf, and this machine's copy of it, which is whole at every moment. */
+  /** StateSaveLocation of slurm.conf. Its local replica is always consistent. */
   state: "/var/lib/slurm/slurmctld",
-  /** In it, SLURM's name and number of the cluster. */
+  /** The cluster's name and ID, in the state directory. */
   clusterName: "/var/lib/slurm/slurmctld/clustername",
-  /** What is known of configurations, kept with that state. */
+  /** The last working and the last rejected configuration, replicated with the state. */
   configRecord: "/var/lib/slurm/slurmctld/cluster-os-configuration.json",
   replica: "/var/lib/cluster-os/replicas/slurmctld",
-  /** Where slurm.conf says that the key of the REST API's tokens is. */
+  /** The REST API's token key, as configured in slurm.conf. */
   controllerKey: "/var/lib/slurm/jwt_hs256.key",
   /** slurmdbd reads its configuration where slurm.conf would be. */
   database: "/var/lib/slurm/database/slurmdbd.conf",
   databaseEnvironment: "/var/lib/cluster-os/slurmdbd.env",
-  /** Environment of slurmrestd's unit: where it listens. */
+  /** The environment of slurmrestd's unit, with its listen address. */
   restEnvironment: "/var/lib/cluster-os/slurmrestd.env",
 } as const;
 
@@ -38,7 +38,7 @@ export interface Owner {
   readonly gid: number;
 }
 
-/** Numbers of a user of the system, for example munge. */
+/** The UID and GID of a system user, for example munge. */
 export async function ownerOf(user: string): Promise<Owner> {
   const passwd = (await readFileIfExists("/etc/passwd"))?.toString("utf8") ?? "";
   const [, , uid, gid] =
@@ -51,7 +51,7 @@ export async function ownerOf(user: string): Promise<Owner> {
   return { uid: Number(uid), gid: Number(gid) };
 }
 
-/** Replaces a secret that only its owner may read: there is no moment at which another could, or at which half is there. */
+/** Replaces a secret atomically. At no time can another user than its owner read it. */
 export async function writeSecret(
   path: string,
   content: Uint8Array,
@@ -84,7 +84,7 @@ export async function readSecret(path: string, user: string, mode = 0o400): Prom
   return readFileIfExists(path);
 }
 
-/** The files of a folder whose names do not begin with a dot, as texts by name. */
+/** Reads the files of a directory by name, except hidden ones. */
 export async function readTexts(folder: string): Promise<Readonly<Record<string, string>>> {
   const names = (await readdir(folder).catch((): string[] => []))
     .filter((name) => !name.startsWith("."))
@@ -95,7 +95,7 @@ export async function readTexts(folder: string): Promise<Readonly<Record<string,
   return Object.fromEntries(texts.flatMap(([name, text]) => (text ? [[name, text.toString("utf8")]] : [])));
 }
 
-/** Makes the files of a folder these and no others. */
+/** Writes these files to a directory, and removes the others. */
 export async function writeTexts(folder: string, texts: Readonly<Record<string, string>>): Promise<void> {
   for (const name of Object.keys(texts))
     if (!/^[a-z][a-z0-9_.-]*$/.test(name))
@@ -107,7 +107,7 @@ export async function writeTexts(folder: string, texts: Readonly<Record<string, 
 
 const HASH = ".hash";
 
-/** Hash of the configuration that lies in a folder, as {@link writeHash} wrote it. */
+/** The hash of the configuration in a directory, as {@link writeHash} wrote it. */
 export async function readHash(folder: string): Promise<string | undefined> {
   return (await readFileIfExists(join(folder, HASH)))?.toString("utf8").trim();
 }
@@ -118,7 +118,7 @@ export async function writeHash(folder: string, hash: string): Promise<void> {
 
 const TOKEN_KEY = ".token-key";
 
-/** Digest of the key of tokens that slurmctld has, as {@link writeTokenKeyDigest} wrote it. */
+/** The digest of the token key that slurmctld has loaded, as {@link writeTokenKeyDigest} wrote it. */
 export async function readTokenKeyDigest(folder: string): Promise<string | undefined> {
   return (await readFileIfExists(join(folder, TOKEN_KEY)))?.toString("utf8").trim();
 }

@@ -8,9 +8,9 @@ import type { KeysAtWork } from "../keys.ts";
 import { haveSecretsRead } from "./controller.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 
-/** A daemon begins anew within a second; what takes longer is looked at again in the next round. */
+/** A daemon reloads within a second. After this timeout, the next round tries again. */
 const RELOAD_MS = 3000;
-/** Of the kernel's clock in /proc (proc_pid_stat(5)) on every machine that Debian knows, and of {@link bootTimeMs}. */
+/** The resolution of process times in /proc (proc_pid_stat(5)) on all of Debian's architectures, and of {@link bootTimeMs}. */
 const MS_PER_TICK = 10;
 
 export async function observeJwks(): Promise<JwksSeen> {
@@ -22,12 +22,12 @@ export async function observeJwks(): Promise<JwksSeen> {
   return { text: text?.toString("utf8"), atWork: signing === undefined ? undefined : { signing, others } };
 }
 
-/** slurmctld is not root, and reads it by itself. */
+/** slurmctld reads the file itself, and does not run as root. */
 export async function writeJwks(text: string): Promise<void> {
   await writeSecret(SLURM_PATHS.jwks, utf8(text), "slurm");
 }
 
-/** Returns when slurmctld, sackd and slurmd, where they run, have read the keys that lie there; throws if one does not. */
+/** Waits until slurmctld, sackd and slurmd, if they run, have loaded the installed keys. Throws if one does not. */
 export async function loadJwks({ signing = "", others }: KeysAtWork, signal: AbortSignal): Promise<void> {
   try {
     await haveSecretsRead("the auth/slurm keys", signal);
@@ -40,8 +40,8 @@ export async function loadJwks({ signing = "", others }: KeysAtWork, signal: Abo
 }
 
 /**
- * Each takes over from itself in another process when it is told to reload, slurmd also by slurmctld. So one that began after
- * the keys were written has read them, and no other is known to. Jobs' processes are not its own, and go on.
+ * Both daemons reload by starting a new process, so only one that started after the keys were written is known to have them. Jobs
+ * keep running.
  */
 async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortSignal): Promise<void> {
   const { ctimeMs } = await stat(SLURM_PATHS.jwks);
@@ -51,16 +51,16 @@ async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortS
   };
   if (await hasRead()) return;
   const state = await systemUnits.state(unit, signal);
-  // One that still begins, with the keys before, cannot be told.
+  // A daemon that is still starting with the old keys cannot be reloaded.
   await systemUnits.command(state === "active" ? "reload" : "restart", unit, { signal, wait: false });
   const what = `${unit} to load the new auth/slurm keys (will retry; see journalctl --unit=${unit})`;
   await waitFor(hasRead, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
 }
 
-/** When a process began, in Unix milliseconds, to two ticks and never too late; undefined where it has ended. */
+/** The start time of a process in Unix milliseconds, at most two ticks early; undefined if it has exited. */
 async function beganAt(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
-  // Its name may have anything in it; what follows has only numbers.
+  // The process name may contain any character, so only the fields after it are parsed.
   const ticks = text
     ?.slice(text.lastIndexOf(")") + 2)
     .split(" ")

@@ -23,7 +23,7 @@ import { RegisteredNodes } from "./registered.ts";
 import { REST_UNIT, startRest } from "./rest.ts";
 import { forgetRedirect, observeRedirect, removeRedirect, writeRedirect } from "./redirect.ts";
 
-/** What the package cluster-os-slurm brings: without it a machine takes no part in SLURM. */
+/** A file of the package cluster-os-slurm, without which a node does not participate in SLURM. */
 const FENCER_PROGRAM = "/usr/lib/cluster-os/bin/fencer";
 
 export async function hasSlurm(): Promise<boolean> {
@@ -33,7 +33,7 @@ export async function hasSlurm(): Promise<boolean> {
   );
 }
 
-/** This machine's SLURM: files and units. */
+/** The driver for SLURM's files and units on this node. */
 export function slurmMachine(logger: Logger): SlurmMachine {
   const registered = new RegisteredNodes(logger);
   return {
@@ -138,7 +138,7 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     case "remove-redirect":
       return removeRedirect();
     case "start-unit":
-      // munged or sackd must run before anything is to be signed; slurmd itself may wait for its controller.
+      // munged or sackd must run before anything is signed. slurmd's start may block until the controller runs.
       return systemUnits.command("start", action.unit, {
         signal,
         wait: action.unit !== "slurmd.service",

@@ -2,18 +2,18 @@ import { SLURM_CONTROLLER_PORT } from "@cluster-os/api";
 import { planPause } from "@cluster-os/firewall";
 import { Nftables } from "@cluster-os/firewall/drivers";
 
-/** Whatever keeps who paused, it is over by then: a connection is waited for longer than that. Milliseconds. */
+/** The longest pause, in milliseconds, even if the caller is delayed. Clients wait longer than this for a connection. */
 const LONGEST_MS = 3000;
 
-/** Its name stands in node-agent's unit, too, which removes it when node-agent was killed. */
+/** node-agent's unit removes the table by this name if node-agent is killed. */
 const pause = new Nftables({ table: { family: "ip", name: "cluster_os_slurm_pause" } });
 
 /**
- * Nobody on this machine connects to slurmctld until what is given back is disposed of. To slurmd everybody may: what a job or a step is
- * launched with was signed for it just before, by slurmctld.
+ * Blocks new connections from this node to slurmctld until the result is disposed of. Connections to slurmd stay allowed, because
+ * slurmctld signs the credential of a job or step just before its launch.
  */
 export async function pauseMessages(network: string): Promise<AsyncDisposable> {
-  // Before it begins, and until it has surely ended: nobody else would lift a pause that nft left half done.
+  // Set up first, because nothing else would remove a pause that nft has applied only in part.
   const latest = setTimeout(() => void pause.remove().catch(() => undefined), LONGEST_MS);
   await pause.replace(planPause({ network, port: SLURM_CONTROLLER_PORT }));
   return {

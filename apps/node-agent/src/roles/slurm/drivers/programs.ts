@@ -7,7 +7,7 @@ import { SLURM_PATHS } from "./files.ts";
 export const CONTROLLER_UNIT = "cluster-os-slurmctld.service";
 const FENCER_SOCKET = "/run/cluster-os-slurmctld/fence.sock";
 
-/** How long a program of SLURM may take, in milliseconds. */
+/** The timeout for a SLURM command, in milliseconds. */
 export const TIMEOUT_MS = 5000;
 
 /** How long to wait for a unit to start. */
@@ -15,7 +15,7 @@ export const UNIT_TIMEOUT_MS = 30_000;
 
 export const fencer = new FencerClient(FENCER_SOCKET);
 
-/** How slurmctld stands; undefined where its unit is down. Throws where the fencer does not say: one that runs would keep what it has. */
+/** slurmctld's status; undefined if its unit is down. Throws if the fencer does not respond, because slurmctld may then still run. */
 export async function slurmctldStatus(signal: AbortSignal): Promise<FencerStatus | undefined> {
   const unit = await systemUnits.state(CONTROLLER_UNIT, signal);
   return unit === "inactive" || unit === "failed" ? undefined : fencer.status(signal);
@@ -50,7 +50,7 @@ export function scontrol(
   return attempt("scontrol", args, { timeoutMs, signal, env: CONTROLLER_ENVIRONMENT });
 }
 
-/** The controller's own files: what slurmd keeps of them on this machine may be older, or not there yet. */
+/** Selects the controller's configuration. slurmd's cached one may be older or missing. */
 export const CONTROLLER_ENVIRONMENT: Readonly<Record<string, string>> = {
   SLURM_CONF: join(SLURM_PATHS.controller, "slurm.conf"),
 };

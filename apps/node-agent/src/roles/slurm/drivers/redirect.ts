@@ -4,10 +4,10 @@ import { describeError, Remembered } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import type { SlurmObserved } from "../plan.ts";
 
-/** One rule, of which planRedirect tells; bootstrap's firewall has a table of its own. */
+/** Holds the one rule of planRedirect. bootstrap's firewall has its own table. */
 const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" } });
 
-/** What was written last, and how nft lists it: an nft with another spelling is to cause no writes. */
+/** The last ruleset that was written, and nft's listing of it. A different spelling in the listing must not cause a write. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
 /** A listing starts nft, so it is kept until {@link forgetRedirect} or a write. */
 const listings = new Remembered<Ruleset | undefined>(Infinity, systemClock);
@@ -22,7 +22,7 @@ export async function writeRedirect(ruleset: Ruleset): Promise<void> {
     await redirect.replace(ruleset);
     written = { ruleset, listed: await redirect.observe() };
   } catch (error) {
-    // One that leads to the last controller is worse than none.
+    // A redirect to the previous controller is worse than none.
     await redirect.remove().catch(() => undefined);
     throw error;
   } finally {
@@ -39,7 +39,7 @@ export async function observeRedirect(): Promise<Pick<SlurmObserved, "redirect" 
   }
 }
 
-/** The table goes; none is no error. */
+/** Removes the table if it exists. */
 export async function removeRedirect(): Promise<void> {
   try {
     await redirect.remove();

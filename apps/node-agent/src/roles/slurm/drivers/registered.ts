@@ -15,7 +15,7 @@ import { scontrol } from "./programs.ts";
 export class RegisteredNodes {
   readonly #logger: Logger;
   readonly #pace = new RegistrationPace();
-  /** Partitions look for their nodes only when slurmctld reads its configuration. */
+  /** slurmctld assigns nodes to partitions only when it loads its configuration. */
   #isReadDue = false;
 
   constructor(logger: Logger) {

@@ -7,7 +7,7 @@ export const REST_UNIT = "cluster-os-slurmrestd.service";
 
 const LISTEN = /^SLURMRESTD_LISTEN=(.+):[0-9]+$/m;
 
-/** Where slurmrestd was last told to listen. */
+/** The address that slurmrestd is configured to listen on. */
 export async function restAddress(): Promise<string | undefined> {
   const environment = (await readFileIfExists(SLURM_PATHS.restEnvironment))?.toString("utf8") ?? "";
   return LISTEN.exec(environment)?.[1];
@@ -15,7 +15,7 @@ export async function restAddress(): Promise<string | undefined> {
 
 /** Does not wait until it listens: nothing here needs it. */
 export async function startRest(address: string, signal: AbortSignal): Promise<void> {
-  // slurmrestd(8): it adds these to where its command line has it listen.
+  // slurmrestd(8) adds this to the addresses on its command line.
   const environment = `SLURMRESTD_LISTEN=${address}:${SLURM_REST_PORT}\n`;
   await writeFileIfChanged(SLURM_PATHS.restEnvironment, environment, { mode: 0o644 });
   await systemUnits.command("restart", REST_UNIT, { signal, wait: false });

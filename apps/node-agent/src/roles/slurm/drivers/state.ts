@@ -18,12 +18,12 @@ import { systemClock } from "@cluster-os/std/drivers";
 import type { SlurmState, StateObserved } from "../state.ts";
 import { ownerOf, SLURM_PATHS, type Owner } from "./files.ts";
 
-/** Part of every snapshot: which directory it is of. */
+/** Identifies the replicated directory in each snapshot. */
 const NAME = "slurmctld";
 
 /**
- * As long as slurm-operator waits for a Lease as it comes. Longer, and whoever is named after a loss would have to wait; shorter, and
- * node-agent would have less time to restart.
+ * Matches slurm-operator's default wait for the Lease. A longer time would delay a failover, and a shorter one would leave
+ * node-agent less time to restart.
  */
 const HOLD_MS = 7000;
 
@@ -39,17 +39,17 @@ export interface StateSurroundings {
 }
 
 export interface SlurmStateOptions extends StateSurroundings {
-  /** slurmctld's own directory, and where the copy is. */
+  /** slurmctld's state directory, and that of the replica. */
   readonly directory: string;
   readonly store: string;
   readonly port: number;
-  /** For how long a copy's machine holds to the one that runs slurmctld, in milliseconds. The same everywhere. */
+  /** How long a replica accepts no other leader, in milliseconds. It must be the same on all nodes. */
   readonly holdMs: number;
-  /** Whose the files of slurmctld's directory are. */
+  /** The owner of the files in slurmctld's directory. */
   readonly owner: () => Promise<Owner>;
 }
 
-/** This machine's copy of what slurmctld saves, where the package has put it. */
+/** The local replica of slurmctld's state, at the package's paths. */
 export function openSlurmState(surroundings: StateSurroundings): SlurmState {
   return new ReplicatedState({
     ...surroundings,
@@ -61,7 +61,7 @@ export function openSlurmState(surroundings: StateSurroundings): SlurmState {
   });
 }
 
-/** A replica over TLS between node-agents, which is opened once there is something to keep. */
+/** A replica that communicates with other node-agents over TLS. It is opened only when it is needed. */
 export class ReplicatedState implements SlurmState {
   readonly #options: SlurmStateOptions;
   readonly #ending = new AbortController();
@@ -109,7 +109,7 @@ export class ReplicatedState implements SlurmState {
   lead(nomination: Nomination): void {
     const replica = this.#replica;
     invariant(replica, "cannot lead replication: the local replica is not open");
-    // Somebody else leads, or this process ends: either is observed, and no trouble of this machine.
+    // Another node leads, or this process is stopping. Neither is a fault of this node.
     replica.lead(nomination, this.#ending.signal).catch((error: unknown) => {
       this.#options.logger.info("stopped leading replication of the SLURM state", {
         error: describeError(error),
@@ -142,7 +142,7 @@ export class ReplicatedState implements SlurmState {
       return address === undefined ? undefined : { host: address, port };
     };
     const owner = await this.#options.owner();
-    // Read and checked before anybody is answered.
+    // The store is verified before the transport accepts connections.
     const store = await openFolderStore({ folder, name: NAME, logger });
     const transport = await openTlsTransport({ self, host, port, credentials, addressOf, replicaOf, logger });
     this.#opened.use(transport);
@@ -167,7 +167,7 @@ export class ReplicatedState implements SlurmState {
   }
 }
 
-/** The node whose agent this certificate is; nobody else's counts, though the same authority issued it. */
+/** The node that an agent's certificate belongs to. Other certificates of the same CA are rejected. */
 export function replicaOf({ commonName, organizations }: CertificateSubject): string | undefined {
   const prefix = agentUser("");
   if (!organizations.includes(AGENTS_GROUP) || !commonName.startsWith(prefix)) return undefined;
