@@ -81,7 +81,7 @@ describe("node-agent on a real API server", function () {
     });
   }
 
-  /** Peers with a handshake that was just now, as a real mesh has them. */
+  /** Peers with a fresh handshake, as in a real mesh. */
   function setStatus(changes: Partial<NodeStatus>): void {
     const mesh = {
       interface: "cos0",
@@ -98,7 +98,7 @@ describe("node-agent on a real API server", function () {
     return result.stdout;
   }
 
-  /** Without its finalizer, which the operator would take off and nobody does here. */
+  /** Without its finalizer, because no operator runs here to remove it. */
   async function removeNode(): Promise<void> {
     const noFinalizers = JSON.stringify({ metadata: { finalizers: null } });
     await api.kubectl(["patch", "clusternode", NODE_NAME, "--type=merge", "-p", noFinalizers]);
@@ -132,7 +132,7 @@ describe("node-agent on a real API server", function () {
 
   const isComplete = (node: ClusterNodeObject): boolean => node.status?.conditions?.length === 3;
 
-  it("reports the machine under its own certificate, and renews its lease", async () => {
+  it("reports the node with its own certificate, and renews its Lease", async () => {
     agent = startAgent(bootstrap.path);
     const node = await reported("a report", isComplete);
     expect(node.status).to.deep.include({ nodeID: NODE_ID, index: 1, roles: ["control-plane", "worker"] });
@@ -176,7 +176,7 @@ describe("node-agent on a real API server", function () {
   it("writes nothing while nothing changes, not even when it is restarted", async () => {
     agent = startAgent(bootstrap.path);
     const { metadata } = await reported("a report", isComplete);
-    // Handshakes and counters go on, as they do in a mesh; thirty rounds see them.
+    // Handshake times and counters keep changing for thirty rounds, as they do in a real mesh.
     for (let round = 0; round < 6; round += 1) {
       setStatus({});
       await delay(500);
@@ -211,7 +211,7 @@ describe("node-agent on a real API server", function () {
     expect(node.status?.observedGeneration).to.equal(2);
   });
 
-  it("leaves the servers' conditions alone", async () => {
+  it("leaves the control plane's conditions unchanged", async () => {
     agent = startAgent(bootstrap.path);
     await reported("a report", isComplete);
     const ready = {
@@ -236,7 +236,7 @@ describe("node-agent on a real API server", function () {
     ]);
   });
 
-  it("renews its certificate in time, and goes on without a gap", async () => {
+  it("renews its certificate in time, without an interruption", async () => {
     certificateSeconds = 12;
     agent = startAgent(bootstrap.path);
     await waitFor(() => issued >= 3, { what: "two renewals", timeoutMs: 40_000 });
@@ -245,7 +245,7 @@ describe("node-agent on a real API server", function () {
     expect(agent.warnings()).to.deep.equal([]);
   });
 
-  it("replaces a certificate that the API refuses", async () => {
+  it("replaces a certificate that the API server rejects", async () => {
     isFirstExpired = true;
     agent = startAgent(bootstrap.path);
     await agent.logged("reconciliation failed");
@@ -270,7 +270,7 @@ describe("node-agent on a real API server", function () {
     bootstrap = await listen();
   });
 
-  it("waits for a bootstrap that is not there yet, and for its ClusterNode", async () => {
+  it("waits for bootstrap to start, and for its ClusterNode", async () => {
     await removeNode();
     const { path } = bootstrap;
     await bootstrap[Symbol.asyncDispose]();
@@ -317,7 +317,7 @@ describe("node-agent on a real API server", function () {
       expect(isStopped).to.equal(true);
     });
 
-    it("keeps a role's watch across certificates, and says when the API refuses one", async () => {
+    it("keeps a role's watch across certificates, and shows when the API server denies one", async () => {
       const name = "storage-directories";
       const write = (value: string) =>
         kubectl(["apply", "--server-side", "-f", "-"], {
@@ -384,7 +384,7 @@ interface RunningAgent {
   readonly warnings: () => readonly string[];
 }
 
-/** The agent as main.ts runs it, ten times as fast, and with a machine that is known. */
+/** The agent as main.ts runs it, ten times as fast, and with fixed hardware. */
 function startAgent(
   socketPath: string,
   kubelet = async () => true,

@@ -13,7 +13,7 @@ import { renewalDelayMs } from "../src/certificate/renewal.ts";
 const NODE = "n-aaaaaaaaaa";
 const SUBJECT = { commonName: agentUser(NODE), organizations: [AGENTS_GROUP] };
 
-/** Everything openssl says, on both of its outputs: it tells a wrong signature, and ends with 0. */
+/** Both outputs of openssl, which reports a wrong signature but still exits with 0. */
 function openssl(args: readonly string[], input: string): string {
   const { stdout, stderr } = spawnSync("openssl", args, { input, encoding: "utf8" });
   return `${stdout}${stderr}`;
@@ -30,18 +30,18 @@ describe("certificate", () => {
     return openssl(["req", "-x509", "-key", key, "-subj", subject, "-days", "1"], "");
   }
 
-  it("is taken if it is for this agent and this key", () => {
+  it("is accepted if it is for this agent and this key", () => {
     const { keyPem } = requestCertificate(SUBJECT);
     checkCertificate(issue(`/O=${AGENTS_GROUP}/CN=${agentUser(NODE)}`, keyPem), NODE, keyPem);
   });
 
-  it("is refused if it is for another agent", () => {
+  it("is rejected if it is for another agent", () => {
     const { keyPem } = requestCertificate(SUBJECT);
     const other = issue(`/O=${AGENTS_GROUP}/CN=${agentUser("n-other")}`, keyPem);
     expect(() => checkCertificate(other, NODE, keyPem)).to.throw(/is for cluster-os:node:n-other, not for/);
   });
 
-  it("is refused if it is for another key", () => {
+  it("is rejected if it is for another key", () => {
     const { keyPem } = requestCertificate(SUBJECT);
     const certificate = issue(`/CN=${agentUser(NODE)}`, requestCertificate(SUBJECT).keyPem);
     expect(() => checkCertificate(certificate, NODE, keyPem)).to.throw(/another key/);
@@ -51,7 +51,7 @@ describe("certificate", () => {
 describe("renewal", () => {
   const validity = fc.record({ receivedAt: fc.nat(2 ** 40), lifeMs: fc.nat(3_600_000) });
 
-  it("comes before the end by a third of its life at least, and after more than half of it", () => {
+  it("is due after half of the validity, and at least a third of it before the expiry", () => {
     fc.assert(
       fc.property(validity, fc.nat(), ({ receivedAt, lifeMs }, seed) => {
         const delayMs = renewalDelayMs({ receivedAt, expiresAt: receivedAt + lifeMs }, seededRng(seed));
@@ -62,7 +62,7 @@ describe("renewal", () => {
     );
   });
 
-  it("of a certificate that has ended is due at once", () => {
+  it("is due at once for an expired certificate", () => {
     expect(renewalDelayMs({ receivedAt: 10, expiresAt: 5 }, seededRng(1))).to.equal(0);
   });
 });

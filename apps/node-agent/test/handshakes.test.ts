@@ -7,7 +7,7 @@ import { NOW_MS } from "./fixtures.ts";
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
 
-/** One peer; times in seconds: of the clock that nobody sets, how far the wall clock is off, and of the handshake. */
+/** One peer. The times are in seconds: the monotonic clock, the wall clock's offset, and the handshake. */
 class Scene {
   readonly handshakes = new Handshakes();
 
@@ -27,13 +27,13 @@ class Scene {
   report: unknown;
 }
 
-describe("handshakes by a clock that nobody sets", () => {
-  it("a peer that was heard is not silent because the wall clock was set ahead", () => {
+describe("handshake times on the monotonic clock", () => {
+  it("keeps a peer connected when the wall clock is stepped forward", () => {
     const scene = new Scene();
     scene.look(0, 0, -10);
     scene.look(5, HOUR, -10);
     expect(scene.isSilent).to.equal(false);
-    // It was heard anew, by whichever clock.
+    // A new handshake counts, whatever the wall clock shows.
     scene.look(120, HOUR, 118);
     scene.look(250, HOUR, 118);
     expect(scene.isSilent).to.equal(false);
@@ -44,7 +44,7 @@ describe("handshakes by a clock that nobody sets", () => {
     ["set ahead", HOUR],
     ["set back", -HOUR],
   ] as const)
-    it(`a peer that is heard no more is silent after three minutes, the wall clock ${what}; and that is told once`, () => {
+    it(`reports a peer as unreachable once, three minutes after its last handshake, with the wall clock ${what}`, () => {
       const scene = new Scene();
       scene.look(0, 0, -10);
       scene.look(169, offset, -10);
@@ -56,7 +56,7 @@ describe("handshakes by a clock that nobody sets", () => {
       expect(scene.report).to.deep.equal(report);
     });
 
-  it("an interface that is made anew knows of no handshake: who was heard on the former one is silent three minutes after that", () => {
+  it("keeps a handshake for three minutes after the interface was recreated", () => {
     const scene = new Scene();
     scene.look(0, 0, -10);
     const { report } = scene;
@@ -68,7 +68,7 @@ describe("handshakes by a clock that nobody sets", () => {
     expect(scene.isSilent).to.equal(true);
   });
 
-  it("what was old at the first look is old, and who was never heard is silent", () => {
+  it("treats a peer as unreachable if its first observed handshake is old or missing", () => {
     const scene = new Scene();
     scene.look(0, 0, -200);
     expect(scene.isSilent).to.equal(true);

@@ -12,7 +12,7 @@ const fresh = { lastHandshakeMs: NOW_MS - 100_000 };
 const old = { lastHandshakeMs: NOW_MS - 4 * MINUTE };
 
 describe("mesh report", () => {
-  it("of connected peers has nothing that changes by itself", () => {
+  it("has no changing values for connected peers", () => {
     const mesh = {
       interface: "cos0",
       network: "10.86.0.0/16",
@@ -33,7 +33,7 @@ describe("mesh report", () => {
     expect(meshReport({ ...mesh, peers: later }, NOW_MS + MINUTE)).to.deep.equal(report);
   });
 
-  it("of a silent peer says since when, and stands still", () => {
+  it("shows the fixed time of an unreachable peer's last handshake", () => {
     const mesh = {
       interface: "cos0",
       network: "10.86.0.0/16",
@@ -48,7 +48,7 @@ describe("mesh report", () => {
     expect(meshReport(mesh, NOW_MS + 60 * MINUTE)).to.deep.equal(report);
   });
 
-  it("of a large mesh counts all peers and lists some, the silent ones in any case", () => {
+  it("counts all peers of a large mesh, and lists the unreachable ones first", () => {
     const peers = Array.from({ length: 999 }, (_, index) =>
       peer(`n-${String(index).padStart(4, "0")}`, index >= 997 ? old : fresh),
     );
@@ -66,7 +66,7 @@ describe("mesh report", () => {
     expect(turned).to.deep.equal(report);
   });
 
-  it("reach counts living peers only", () => {
+  it("counts only live peers for connectivity", () => {
     const peers = [peer("n-a", fresh), peer("n-b", old), peer("n-c", { isAlive: false })];
     expect(
       meshReach(
@@ -91,14 +91,14 @@ describe("MeshConnected", () => {
     { name: "alone", reach: { expected: 0, silent: [] }, expected: "True NoPeers" },
     { name: "all there", reach: { expected: 4, silent: [] }, expected: "True AllPeersConnected" },
     {
-      name: "one of four silent",
+      name: "one of four unreachable",
       reach: { expected: 4, silent: names(1) },
       expected: "True SomePeersSilent",
     },
     { name: "half silent", reach: { expected: 4, silent: names(2) }, expected: "True SomePeersSilent" },
     { name: "most silent", reach: { expected: 4, silent: names(3) }, expected: "False MostPeersSilent" },
     {
-      name: "the only one silent",
+      name: "the only peer unreachable",
       reach: { expected: 1, silent: names(1) },
       expected: "False MostPeersSilent",
     },
@@ -131,7 +131,7 @@ describe("KubernetesReady", () => {
       expected: "True KubeletHealthy",
     },
     {
-      name: "healthy while bootstrap still says starting",
+      name: "healthy while bootstrap still reports starting",
       state: "starting",
       kubelet: { isHealthy: true, unhealthyForMs: 0 },
       expected: "True KubeletHealthy",
@@ -178,17 +178,17 @@ describe("SlurmRegistered", () => {
       expected: "False SlurmdNotRunning: no key yet",
     },
     {
-      name: "at work, with something to be said",
+      name: "running, with a message",
       slurm: { slurmd: { ...slurmd, message: "user ada: no" }, view: { states: ["MIXED"] } },
       expected: "True Registered: the node is registered with slurmctld and accepts jobs",
     },
     {
-      name: "given up",
+      name: "marked as down",
       slurm: { slurmd, view: { states: ["DOWN", "DRAIN"], reason: "Not responding" } },
       expected: "False SlurmNodeDown: SLURM reports the node as DOWN+DRAIN: Not responding",
     },
     {
-      name: "no controller for long",
+      name: "long controller outage",
       slurm: { slurmd, view: { states: [], reason: "slurmctld has not responded for a minute" } },
       expected: "Unknown NoAnswer: slurmctld has not responded for a minute",
     },
@@ -224,7 +224,7 @@ function observed(changes: Partial<ReportObserved> = {}): ReportObserved {
 }
 
 describe("status", () => {
-  it("is all of this machine's and nothing of the servers'", () => {
+  it("contains node-agent's fields and none of the control plane's", () => {
     const ready: Condition = {
       type: "Ready",
       status: "True",
@@ -245,7 +245,7 @@ describe("status", () => {
     expect(status.versions).to.deep.equal({ clusterOs: "0.1.0", ...VERSIONS });
   });
 
-  it("settles: what was reported once is reported, at any later time and in any order of the API's lists", () => {
+  it("is stable over time and under any order of the stored lists", () => {
     const arbitrary = fc.record({
       peers: fc.uniqueArray(
         fc.record({ name: fc.stringMatching(/^n-[a-z]{3}$/), ago: fc.nat(400_000), isAlive: fc.boolean() }),
@@ -276,7 +276,7 @@ describe("status", () => {
           roles: [...(first.roles ?? [])].reverse(),
           conditions: [...(first.conditions ?? [])].reverse(),
         };
-        // A handshake may grow too old in between; then there is news to report.
+        // A handshake may expire in between, which is a real change.
         const turned = mesh.peers.some(
           ({ lastHandshakeMs = 0 }) =>
             NOW_MS - lastHandshakeMs < 180_000 && NOW_MS + laterMs - lastHandshakeMs >= 180_000,
@@ -315,13 +315,13 @@ describe("status", () => {
     });
   }
 
-  it("what the API has too much is reported as well", () => {
+  it("detects extra fields in the stored status", () => {
     const wanted = planStatus(observed(), NOW_MS);
     expect(isReported(wanted, { ...wanted, label: "old" })).to.equal(false);
     expect(isReported(wanted, undefined)).to.equal(false);
   });
 
-  it("an empty list that the API keeps is no difference, unless it is to be said", () => {
+  it("ignores an empty list that the API server keeps, unless it is reported", () => {
     const { mesh, ...others } = planStatus(observed(), NOW_MS);
     const { peers: _, ...rest } = mesh ?? expect.fail("no mesh");
     const wanted = { ...others, mesh: rest };
@@ -339,7 +339,7 @@ describe("status", () => {
     expect(changedParts(before, before)).to.deep.equal([]);
   });
 
-  it("keeps the time of a transition, and what a restarting kubelet said before", () => {
+  it("keeps transition times, and the condition of a restarting kubelet", () => {
     const current = planStatus(observed(), NOW_MS);
     const later = planStatus(
       observed({ current, kubelet: { isHealthy: false, unhealthyForMs: 5000 } }),
@@ -354,7 +354,7 @@ describe("status", () => {
     expect(down.conditions?.[0]).to.include({ status: "True", lastTransitionTime: "2026-01-01T00:00:00Z" });
   });
 
-  it("a bootstrap that is silent for long makes the mesh unknown", () => {
+  it("reports the mesh as unknown after a long outage of bootstrap", () => {
     const status = planStatus(observed({ isStale: true }), NOW_MS);
     expect(status.conditions?.[0]).to.include({ status: "Unknown", reason: "MeshUnknown" });
   });

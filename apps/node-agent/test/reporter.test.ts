@@ -8,7 +8,7 @@ import { Reporter } from "../src/report/reporter.ts";
 import type { RoleReport } from "../src/report/status.ts";
 import { CAPABILITIES, nodeStatus, NOW_MS, VERSIONS, CLOCK } from "./fixtures.ts";
 
-/** The API as one node-agent sees it, with a count of what it was asked. */
+/** A fake API that counts requests. */
 class InMemoryKube implements Pick<AgentKube, "readNode" | "applyStatus"> {
   status: ClusterNodeStatus | undefined;
   generation = 1;
@@ -58,7 +58,7 @@ describe("reporter", () => {
     reporter = start();
   });
 
-  /** As node-agent does when it starts, again and again. */
+  /** Repeats the round, as node-agent does after its start. */
   function start(machine = {}): Reporter {
     return new Reporter({
       machine: {
@@ -125,7 +125,7 @@ describe("reporter", () => {
     expect(shown).to.deep.equal([undefined, undefined, "True"]);
   });
 
-  it("writes once, and looks twice a minute", async () => {
+  it("writes once, and reads twice a minute", async () => {
     await rounds(24);
     expect({ writes: kube.writes, reads: kube.reads }).to.deep.equal({ writes: 1, reads: 4 });
   });
@@ -134,8 +134,8 @@ describe("reporter", () => {
     { what: "is silent", tracking: undefined },
     { what: "has no source", tracking: { source: undefined, isOwnClock: false, stratum: 0, offsetMs: 0 } },
   ]) {
-    it(`tells of a chrony that ${what} at two looks, and not of one that begins anew`, async () => {
-      // Seven rounds have one look.
+    it(`reports a chrony that ${what} in two queries, but not one that restarts`, async () => {
+      // Seven rounds include one query.
       await rounds(7);
       chrony = { ...CLOCK, tracking };
       await rounds(7);
@@ -158,7 +158,7 @@ describe("reporter", () => {
     expect([polls, kube.status?.slurm]).to.deep.equal([1, slurm]);
   });
 
-  it("keeps what was reported of SLURM until it has looked at it anew", async () => {
+  it("keeps the reported SLURM status until the role has observed the node", async () => {
     slurm = { slurmd: { state: "Running" } };
     await rounds(1);
     slurm = undefined;
@@ -204,7 +204,7 @@ describe("reporter", () => {
     }
   });
 
-  it("writes again what somebody took away, and follows the spec", async () => {
+  it("restores a field that was removed, and follows the spec", async () => {
     await rounds(1);
     kube.status = undefined;
     kube.generation = 2;
@@ -213,7 +213,7 @@ describe("reporter", () => {
     expect(kube.status).to.include({ observedGeneration: 2 });
   });
 
-  it("an API that is away is an error, and after it the API is asked again", async () => {
+  it("fails while the API is down, and reads the ClusterNode again afterwards", async () => {
     await rounds(1);
     node = nodeStatus({ label: "rack4" });
     kube.isAway = true;
@@ -225,7 +225,7 @@ describe("reporter", () => {
     expect(kube.status?.label).to.equal("rack4");
   });
 
-  it("a bootstrap that has not looked at the mesh yet changes nothing, one that never does does", async () => {
+  it("keeps the mesh status while bootstrap has none yet, but not forever", async () => {
     await rounds(1);
     const { mesh: _, ...starting } = nodeStatus();
     node = starting;
@@ -244,14 +244,14 @@ describe("reporter", () => {
     ],
     ["has no peers any more", { ...meshless, mesh: { ...mesh, peers: [] } }, "NoPeers"],
   ] satisfies [string, NodeStatus, string][])
-    it(`a mesh that ${what} is told at the second look in a row, and a WireGuard that begins anew not at all`, async () => {
+    it(`reports a mesh that ${what} at the second poll in a row, and ignores a restart of WireGuard`, async () => {
       for (node of [nodeStatus(), without, nodeStatus(), without]) await rounds(1);
       expect(kube.writes).to.equal(1);
       await rounds(1);
       expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", reason });
     });
 
-  it("a bootstrap that restarts changes nothing, one that stays away does", async () => {
+  it("ignores a restart of bootstrap, and reports a long outage", async () => {
     await rounds(1);
     node = undefined;
     await rounds(5);
@@ -263,7 +263,7 @@ describe("reporter", () => {
     expect(kube.status?.conditions?.[0]).to.include({ status: "True" });
   });
 
-  it("without a word of bootstrap there is nothing to report", async () => {
+  it("reports nothing before bootstrap has responded", async () => {
     node = undefined;
     expect(await reporter.round(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(Error);
     expect(kube.writes).to.equal(0);

@@ -4,9 +4,9 @@ import { execa } from "execa";
 
 const PROGRAM = join(import.meta.dirname, "ends-in-order.ts");
 
-describe("a daemon that is asked to end while a program of its own runs", () => {
+describe("a daemon that is stopped while its child process runs", () => {
   for (const signal of ["SIGTERM", "SIGINT"] as const)
-    it(`does what is left to do first (${signal})`, async () => {
+    it(`finishes its cleanup first (${signal})`, async () => {
       const daemon = execa("node", ["--conditions=@cluster-os/source", PROGRAM]);
       for await (const line of daemon.iterable()) if (line === "runs") daemon.kill(signal);
       expect((await daemon).stdout).to.equal("runs\nends in order");

@@ -1,10 +1,10 @@
 import type { SlurmAction, SlurmObserved } from "../../src/roles/slurm/plan.ts";
 
-/** Actions in words. */
+/** Actions as text. */
 export const kinds = (actions: readonly SlurmAction[]): readonly string[] =>
   actions.map((action) => ("unit" in action ? `${action.kind} ${action.unit}` : action.kind));
 
-/** The machine once an action was done on it. */
+/** The node's state after an action. */
 export function carriedOut(machine: SlurmObserved, action: SlurmAction): SlurmObserved {
   switch (action.kind) {
     case "use-key":

@@ -44,73 +44,73 @@ function table(cases: readonly Case[]): void {
   }
 }
 
-describe("slurm: the controller's machine", () => {
+describe("slurm: the controller node", () => {
   table([
-    { name: "nothing where it is another", observed: NONE, desired: undefined, expected: [] },
+    { name: "does nothing on another node", observed: NONE, desired: undefined, expected: [] },
     {
-      name: "the state before anything else",
+      name: "restores the state first",
       observed: NONE,
       desired: DESIRED,
       expected: ["take-over", "use-token-key"],
     },
     {
-      name: "the key of tokens before the start",
+      name: "installs the token key before the start",
       observed: { ...READY, tokenKeyDigest: undefined },
       desired: DESIRED,
       expected: ["use-token-key", "start-controller"],
     },
     {
-      name: "another key of tokens: no restart",
+      name: "changes the token key without a restart",
       observed: { ...RUNS, tokenKeyDigest: "old" },
       desired: DESIRED,
       expected: ["use-token-key"],
     },
     {
-      name: "a start once the state is in place",
+      name: "starts once the state is restored",
       observed: READY,
       desired: DESIRED,
       expected: ["start-controller"],
     },
-    { name: "nothing while it runs as desired", observed: RUNS, desired: DESIRED, expected: [] },
-    { name: "nothing while it waits to be vouched for", observed: WAITS, desired: DESIRED, expected: [] },
+    { name: "does nothing while it runs as desired", observed: RUNS, desired: DESIRED, expected: [] },
+    { name: "does nothing while it waits for a deadline", observed: WAITS, desired: DESIRED, expected: [] },
     {
-      name: "another configuration: no restart",
+      name: "changes the configuration without a restart",
       observed: { ...RUNS, configHash: "old" },
       desired: DESIRED,
       expected: ["apply-config"],
     },
     {
-      name: "no start without any configuration",
+      name: "does not start without a configuration",
       observed: { unit: "inactive", ...HAS_KEY, configRecord: REFUSED, state: copy("leads") },
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "an end where another signs: that is not taken over while it runs",
+      name: "stops for another authentication method, which cannot be reloaded",
       observed: { ...RUNS, signer: "munge" },
       desired: { ...DESIRED, config: CONFIG_OF_SLURM },
       expected: ["stop-controller"],
     },
     {
-      name: "and a start with it",
+      name: "starts with the new authentication method",
       observed: { ...READY, signer: "munge" },
       desired: { ...DESIRED, config: CONFIG_OF_SLURM },
       expected: ["apply-config", "start-controller"],
     },
     {
-      name: "an end where another holds the Lease",
+      name: "stops if another node holds the Lease",
       observed: RUNS,
       desired: undefined,
       expected: ["stop-controller"],
     },
     {
-      name: "an end where the epoch is another",
+      name: "stops if the epoch has changed",
       observed: RUNS,
       desired: { ...DESIRED, lease: lease({ epoch: 4 }) },
       expected: ["stop-controller"],
     },
     {
-      name: "a start after the unit failed",
+      name: "starts after the unit has failed",
       observed: { ...READY, unit: "failed" },
       desired: DESIRED,
       expected: ["start-controller"],
@@ -122,67 +122,67 @@ describe("slurm: the controller's configuration", () => {
   const failing = { ...IDLE_FENCER, starts: 3, lastExit: { code: 1, signal: 0 } };
   table([
     {
-      name: "the first one is tried before the start",
+      name: "validates the first one before the start",
       observed: { ...NONE, ...HAS_KEY, state: copy("leads") },
       desired: DESIRED,
       expected: ["apply-config", "start-controller"],
     },
     {
-      name: "and noted once slurmctld runs with it",
+      name: "records it once slurmctld runs with it",
       observed: { ...RUNS, configRecord: {} },
       desired: DESIRED,
       expected: ["note-config"],
     },
     {
-      name: "another machine ran with it: it begins without a trial",
+      name: "skips the validation of one that worked on another node",
       observed: { ...READY, configHash: undefined },
       desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
-      name: "a start with the last one that ran, whatever is desired and lies there",
+      name: "starts with the last working one, whatever is desired or installed",
       observed: { ...READY, configRecord: OLD },
       desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
-      name: "and then what is desired",
+      name: "applies the desired one after the start",
       observed: { ...RUNS, configHash: "old", configRecord: OLD },
       desired: DESIRED,
       expected: ["apply-config"],
     },
     {
-      name: "what was refused is not tried again",
+      name: "does not retry a rejected one",
       observed: { ...RUNS, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "but is once something else was desired meanwhile",
+      name: "forgets a rejection once another one is desired",
       observed: { ...RUNS, configRecord: { ran: { hash, files }, refused: { hash: "bad", message: "" } } },
       desired: DESIRED,
       expected: ["note-config"],
     },
     {
-      name: "nor at a start",
+      name: "does not retry a rejected one at a start",
       observed: { ...READY, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
       desired: DESIRED,
       expected: ["start-controller"],
     },
     {
-      name: "a change that was cut off is put right before a start",
+      name: "repairs an interrupted change before a start",
       observed: { ...READY, isConfigTorn: true },
       desired: DESIRED,
       expected: ["restore-config", "start-controller"],
     },
     {
-      name: "and beside a slurmctld that runs",
+      name: "repairs an interrupted change while slurmctld runs",
       observed: { ...RUNS, isConfigTorn: true },
       desired: DESIRED,
       expected: ["restore-config"],
     },
     {
-      name: "and where it did not say what it has, and what is desired was refused since",
+      name: "restores the working one after an unconfirmed reload and a rejection",
       observed: {
         ...RUNS,
         configHash: UNKNOWN,
@@ -193,13 +193,13 @@ describe("slurm: the controller's configuration", () => {
       expected: ["restore-config"],
     },
     {
-      name: "where slurmctld no longer runs with the last one, what is desired is tried",
+      name: "tries the desired one if slurmctld fails with the last working one",
       observed: { ...RUNS, fencer: failing, configHash: "old", configRecord: OLD },
       desired: DESIRED,
       expected: ["apply-config"],
     },
     {
-      name: "which one lies there is not asked before the state is in place",
+      name: "changes nothing before the state is restored",
       observed: { ...READY, configHash: "older", state: copy("takes-over") },
       desired: DESIRED,
       expected: [],
@@ -207,17 +207,22 @@ describe("slurm: the controller's configuration", () => {
   ]);
 });
 
-describe("slurm: slurmctld is told to read its configuration anew", () => {
+describe("slurm: the result of a reload of slurmctld", () => {
   const ended = (code: number, by = 0) =>
     fencer({ state: "waiting", pid: 0, lastExit: { code, signal: by } });
   for (const { name, hasAnswered, now, expected } of [
-    { name: "it has", hasAnswered: true, now: fencer(), expected: "taken" },
-    { name: "it did not say so in time: that is no refusal", hasAnswered: false, now: fencer() },
-    { name: "it ended over it", hasAnswered: false, now: ended(1), expected: "refused" },
-    { name: "it crashed over it", hasAnswered: true, now: ended(0, 11), expected: "refused" },
-    { name: "and runs again by now", hasAnswered: false, now: { ...ended(1), pid: 78 }, expected: "refused" },
-    { name: "it was killed at its deadline", hasAnswered: false, now: ended(0, 9) },
-    { name: "it was asked to end", hasAnswered: false, now: undefined },
+    { name: "succeeds if confirmed", hasAnswered: true, now: fencer(), expected: "taken" },
+    { name: "is unknown after a timeout", hasAnswered: false, now: fencer() },
+    { name: "is a rejection after an exit", hasAnswered: false, now: ended(1), expected: "refused" },
+    { name: "is a rejection after a crash", hasAnswered: true, now: ended(0, 11), expected: "refused" },
+    {
+      name: "is a rejection after a restart",
+      hasAnswered: false,
+      now: { ...ended(1), pid: 78 },
+      expected: "refused",
+    },
+    { name: "is unknown after fencing", hasAnswered: false, now: ended(0, 9) },
+    { name: "is unknown after a stop", hasAnswered: false, now: undefined },
   ])
     it(name, () => expect(judgeReload(77, hasAnswered, now)).to.equal(expected));
 });
@@ -228,59 +233,69 @@ describe("slurm: the saved state before slurmctld", () => {
     state: copy(standing),
   });
   table([
-    { name: "no start before the copy is open", observed: taken("closed"), desired: DESIRED, expected: [] },
     {
-      name: "no start before there is a majority",
+      name: "does not start before the replica is open",
+      observed: taken("closed"),
+      desired: DESIRED,
+      expected: [],
+    },
+    {
+      name: "does not start without a majority",
       observed: taken("takes-over"),
       desired: DESIRED,
       expected: [],
     },
-    { name: "no start where another leads", observed: taken("outvoted"), desired: DESIRED, expected: [] },
-    { name: "it is taken over once", observed: taken("follows"), desired: DESIRED, expected: ["take-over"] },
     {
-      name: "never into the directory of one that ends",
+      name: "does not start if another node leads",
+      observed: taken("outvoted"),
+      desired: DESIRED,
+      expected: [],
+    },
+    { name: "starts the takeover", observed: taken("follows"), desired: DESIRED, expected: ["take-over"] },
+    {
+      name: "does not restore while slurmctld is stopping",
       observed: { ...taken("follows"), unit: "deactivating" },
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "nor of one that may run: its fencer does not answer",
+      name: "does not restore while the fencer is unresponsive",
       observed: { ...taken("follows"), unit: "active" },
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "while the fencer has nothing to run",
+      name: "restores while the fencer is waiting",
       observed: taken("follows", WAITS),
       desired: DESIRED,
       expected: ["take-over"],
     },
     {
-      name: "a new node-agent beside a running slurmctld: it goes on",
+      name: "leaves slurmctld running after a restart of node-agent",
       observed: taken("closed", RUNS),
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "and is kept again from where it was",
+      name: "resumes replication from the existing directory",
       observed: taken("led", RUNS),
       desired: DESIRED,
       expected: ["take-over"],
     },
     {
-      name: "also while no majority answers",
+      name: "leaves slurmctld running while no majority responds",
       observed: taken("takes-over", RUNS),
       desired: DESIRED,
       expected: [],
     },
     {
-      name: "an end where another one has a majority",
+      name: "stops if another node has a majority",
       observed: taken("outvoted", RUNS),
       desired: DESIRED,
       expected: ["stop-controller"],
     },
     {
-      name: "an end where its own store was lost",
+      name: "stops if the local replica was lost",
       observed: taken("follows", RUNS),
       desired: DESIRED,
       expected: ["stop-controller"],
@@ -288,36 +303,41 @@ describe("slurm: the saved state before slurmctld", () => {
   ]);
 });
 
-describe("slurm: the controller is to move", () => {
+describe("slurm: a planned move of the controller", () => {
   table([
-    { name: "slurmctld ends first", observed: RUNS, desired: RELEASE, expected: ["stop-controller"] },
-    { name: "and has ended", observed: { ...READY, unit: "deactivating" }, desired: RELEASE, expected: [] },
+    { name: "stops slurmctld first", observed: RUNS, desired: RELEASE, expected: ["stop-controller"] },
     {
-      name: "all is saved, and then the Lease given back",
+      name: "waits for its exit",
+      observed: { ...READY, unit: "deactivating" },
+      desired: RELEASE,
+      expected: [],
+    },
+    {
+      name: "saves the state, and then releases the Lease",
       observed: READY,
       desired: RELEASE,
       expected: ["save-state", "release-state", "give-lease-back"],
     },
     {
-      name: "also by a node-agent that was not there before",
+      name: "continues after a restart of node-agent",
       observed: { ...READY, state: copy("led") },
       desired: RELEASE,
       expected: ["take-over"],
     },
     {
-      name: "which waits for its copy",
+      name: "waits for the local replica to open",
       observed: { ...READY, state: copy("closed") },
       desired: RELEASE,
       expected: [],
     },
     {
-      name: "and for a majority",
+      name: "waits for a majority",
       observed: { ...READY, state: copy("takes-over") },
       desired: RELEASE,
       expected: [],
     },
     {
-      name: "at once where nothing has run in this epoch",
+      name: "releases the Lease at once if nothing has run in this epoch",
       observed: { ...READY, state: copy("follows") },
       desired: RELEASE,
       expected: ["give-lease-back"],
@@ -329,43 +349,43 @@ describe("slurm: the REST API beside the controller", () => {
   const address = "10.86.0.1";
   table([
     {
-      name: "begins where slurmctld runs",
+      name: "starts where slurmctld runs",
       observed: { ...RUNS, rest: { unit: "inactive" } },
       desired: REST,
       expected: ["start-rest"],
     },
     {
-      name: "begins anew on another address",
+      name: "restarts on another address",
       observed: { ...RUNS, rest: { unit: "active", address: "10.86.0.9" } },
       desired: REST,
       expected: ["start-rest"],
     },
     {
-      name: "nothing while it runs as desired",
+      name: "is unchanged while it runs as desired",
       observed: { ...RUNS, rest: { unit: "active", address } },
       desired: REST,
       expected: [],
     },
     {
-      name: "not before slurmctld is vouched for",
+      name: "does not start before slurmctld has a deadline",
       observed: { ...WAITS, rest: { unit: "inactive" } },
       desired: REST,
       expected: [],
     },
     {
-      name: "not before slurmctld runs",
+      name: "does not start before slurmctld runs",
       observed: { ...READY, rest: { unit: "inactive" } },
       desired: REST,
       expected: ["start-controller"],
     },
     {
-      name: "ends where it is desired no longer",
+      name: "stops when it is no longer desired",
       observed: { ...RUNS, rest: { unit: "active", address } },
       desired: DESIRED,
       expected: ["stop-rest"],
     },
     {
-      name: "an end by itself is not needed where slurmctld ends",
+      name: "needs no separate stop when slurmctld stops",
       observed: { ...RUNS, rest: { unit: "active", address } },
       desired: undefined,
       expected: ["stop-controller"],
@@ -379,43 +399,43 @@ describe("slurm: accounting beside the controller", () => {
   const database = { unit: "active", digest: databaseDigest(setting.conf) } as const;
   table([
     {
-      name: "begins before slurmctld, which would wait for it",
+      name: "starts before slurmctld, which would wait for it",
       observed: { ...READY, database: { unit: "inactive" } },
       desired,
       expected: ["start-database", "start-controller"],
     },
     {
-      name: "nothing while it runs as desired",
+      name: "is unchanged while it runs as desired",
       observed: { ...RUNS, database },
       desired,
       expected: [],
     },
     {
-      name: "begins anew with another password",
+      name: "restarts with another password",
       observed: { ...RUNS, database: { ...database, digest: "old" } },
       desired,
       expected: ["start-database"],
     },
     {
-      name: "goes on with the last login where there is none",
+      name: "keeps the last login if the Secret is missing",
       observed: { ...RUNS, database },
       desired: { ...DESIRED, database: { trouble: "no login" } },
       expected: [],
     },
     {
-      name: "ends where it is desired no longer",
+      name: "stops when it is no longer desired",
       observed: { ...RUNS, database },
       desired: DESIRED,
       expected: ["stop-database"],
     },
     {
-      name: "ends where slurmctld never began",
+      name: "stops if slurmctld never started",
       observed: { ...NONE, database },
       desired: undefined,
       expected: ["stop-database"],
     },
     {
-      name: "an end by itself is not needed where slurmctld ends",
+      name: "needs no separate stop when slurmctld stops",
       observed: { ...RUNS, database },
       desired: undefined,
       expected: ["stop-controller"],
@@ -425,24 +445,34 @@ describe("slurm: accounting beside the controller", () => {
 
 const HELD = { ...READY, state: copy("leads", { heldUntil: 1 }) };
 
-describe("slurm: another machine was named", () => {
+describe("slurm: after the election of another node", () => {
   table([
     {
-      name: "slurmctld ends",
+      name: "stops slurmctld",
       observed: { ...HELD, unit: "active" },
       desired: undefined,
       expected: ["stop-controller"],
     },
-    { name: "and has ended", observed: { ...HELD, unit: "deactivating" }, desired: undefined, expected: [] },
     {
-      name: "what it saved last is kept, and the other one let in",
+      name: "waits for its exit",
+      observed: { ...HELD, unit: "deactivating" },
+      desired: undefined,
+      expected: [],
+    },
+    {
+      name: "saves the final state, and releases the replicas",
       observed: HELD,
       desired: undefined,
       expected: ["save-state", "release-state"],
     },
-    { name: "nothing where nobody waits for that", observed: READY, desired: undefined, expected: [] },
     {
-      name: "it begins again in the same epoch once the others hold to it again",
+      name: "does nothing if no replica follows this node",
+      observed: READY,
+      desired: undefined,
+      expected: [],
+    },
+    {
+      name: "starts again in the same epoch once the replicas follow it again",
       observed: { ...READY, state: copy("leads", { isReleased: true }) },
       desired: DESIRED,
       expected: ["take-over", "start-controller"],

@@ -9,7 +9,7 @@ const secret = (username: string, password: string) => ({
 });
 
 describe("slurm: the desired state of the database", () => {
-  it("there is none without one in the spec, whatever the Secret has", () => {
+  it("is absent without a database in the spec, whatever the Secret contains", () => {
     expect(desiredDatabase(SlurmClusterSpecSchema.parse({}), secret("slurm", "1"))).to.equal(undefined);
   });
 
@@ -21,7 +21,7 @@ describe("slurm: the desired state of the database", () => {
       .and.includes("StorageUser=slurm\nStoragePass=p%w=1;\n");
   });
 
-  it("takes no new line from the file that a password was in", () => {
+  it("strips the final newline from a password", () => {
     const desired = desiredDatabase(SPEC, secret("slurm", "from-a-file\n"));
     expect(desired).to.have.property("conf").that.includes("StoragePass=from-a-file\n");
   });
@@ -31,14 +31,14 @@ describe("slurm: the desired state of the database", () => {
     ["it has no password", { data: { username: "YQ==" } }],
     ["its password is empty", secret("slurm", "")],
   ] as const)
-    it(`says where to put the login if ${what}`, () => {
+    it(`explains where to put the login if ${what}`, () => {
       expect(desiredDatabase(SPEC, given))
         .to.have.property("trouble")
         .that.includes("slurm-default-database");
     });
 
   for (const password of ["two words", "a#b", 'a"b', "a\\b", "a\nStorageHost=b", "\u00e4"])
-    it(`refuses ${JSON.stringify(password)} as a password, and does not show it`, () => {
+    it(`rejects ${JSON.stringify(password)} as a password, and does not show it`, () => {
       expect(desiredDatabase(SPEC, secret("slurm", password)))
         .to.have.property("trouble")
         .that.includes("the database password")

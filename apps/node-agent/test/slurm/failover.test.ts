@@ -8,7 +8,7 @@ import { LAST_JOB, type Machine } from "./support/machine.ts";
 
 const [A, B, C, D] = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc", "n-dddddddddd"] as const;
 
-/** Three machines, of which the first runs slurmctld with these jobs and has noted its configuration, all saved by a majority. */
+/** Three nodes. The first runs slurmctld with these jobs, and a majority has its state and its configuration record. */
 async function running(jobs: readonly number[] = [1, 2, 3]): Promise<Cluster> {
   const cluster = await Cluster.open([A, B, C]);
   await cluster.runs(A);
@@ -24,7 +24,7 @@ const problemOf = (machine: Machine): string => machine.agent?.role.report()?.sl
 describe("slurm: the controller's state over loopback TLS", function () {
   this.timeout(120_000);
 
-  it("a controller's machine is lost, and the next one begins with all its files", async () => {
+  it("starts the next controller with all files after the controller node fails", async () => {
     await using cluster = await running();
     await cluster.of(A).lose();
     cluster.elect(B);
@@ -33,7 +33,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(B).acts).to.deep.equal(["use-token-key", "restore-config", "start-controller"]);
   });
 
-  it("a configuration that is refused stays out, also of the next controller, which says so", async () => {
+  it("keeps a rejected configuration out after a failover, and reports it", async () => {
     await using cluster = await running();
     const good = cluster.config.hash;
     cluster.config = configOf("SchedulerType=sched/nonsense\n");
@@ -52,19 +52,19 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(B).acts).to.deep.equal(["use-token-key", "restore-config", "start-controller"]);
   });
 
-  it("slurmctld outlives the API's absence for as long as another copy is there", async () => {
+  it("keeps slurmctld running without the API while another replica is reachable", async () => {
     await using cluster = await running();
     const a = cluster.of(A);
     cluster.isApiAway = true;
     await cluster.of(C).lose();
-    // Longer than the Lease had left.
+    // Longer than the Lease's remaining time.
     const end = a.deadlineMs + 2000;
     await cluster.until("more time by a majority", () => a.deadlineMs > end);
     await cluster.of(B).lose();
     await cluster.until("an end of it", () => a.bootTimeMs() > a.deadlineMs);
   });
 
-  it("a holder without a majority does not start slurmctld, says so, and does when there is one", async () => {
+  it("reports a missing majority, and starts slurmctld only once there is one", async () => {
     await using cluster = await running();
     await cluster.of(A).lose();
     await cluster.of(C).lose();
@@ -76,19 +76,19 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(B).slurmctld?.jobs).to.deep.equal([1, 2, 3]);
   });
 
-  it("a planned move loses nothing: what slurmctld saves at its end, and nobody noticed, is there", async () => {
+  it("keeps the state that slurmctld saves on exit during a planned move", async () => {
     await using cluster = await running();
     cluster.of(A).slurmctld?.submit(4);
     cluster.tell({ isReleaseWanted: true });
     await cluster.until("the Lease given back", () => cluster.lease.holder === undefined);
-    // At once: nothing has to come from the old machine any more.
+    // The old node fails at once, because the move must no longer depend on it.
     await cluster.of(A).lose();
     cluster.elect(C);
     await cluster.runs(C);
     expect(cluster.of(C).slurmctld?.jobs).to.deep.equal([1, 2, 3, 4, LAST_JOB]);
   });
 
-  it("a stale copy is not gone on from, though its machine is named", async () => {
+  it("does not start from a stale replica on the elected node", async () => {
     await using cluster = await running([1]);
     await cluster.of(B).lose();
     for (const job of [2, 3]) cluster.of(A).slurmctld?.submit(job);
@@ -100,13 +100,13 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(B).slurmctld?.jobs).to.deep.equal([1, 2, 3]);
   });
 
-  it("nor a damaged one", async () => {
+  it("does not start from a damaged replica", async () => {
     await using cluster = await running();
     const positionOn = (name: string): number | undefined => {
       const state = cluster.of(name).agent?.state.observe();
       return state?.kind === "open" ? state.status.report.position?.sequence : undefined;
     };
-    // A majority has it, of which one is lost and one damaged here: the third has to have it, too.
+    // Of the majority that has it, one node fails and one replica is damaged, so the third needs it too.
     await cluster.until("all on every machine", () => {
       const saved = positionOn(A);
       return saved !== undefined && [B, C].every((name) => positionOn(name) === saved);
@@ -120,7 +120,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(C).slurmctld?.jobs).to.deep.equal([1, 2, 3]);
   });
 
-  it("a restart of node-agent touches nothing, and what was written meanwhile is kept", async () => {
+  it("changes no file at a restart of node-agent, and replicates what was written meanwhile", async () => {
     await using cluster = await running();
     const a = cluster.of(A);
     const before = { slurmctld: a.slurmctld, inode: statSync(a.directory).ino, acts: a.acts.length };
@@ -140,7 +140,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     expect(cluster.of(B).slurmctld?.jobs).to.deep.equal([1, 2, 3, 4]);
   });
 
-  it("the set becomes another one, and the machine that is told nothing keeps what it has", async () => {
+  it("changes the replica set, and leaves the data on the removed node", async () => {
     await using cluster = await Cluster.open([A, B, C, D], 3);
     await cluster.runs(A);
     cluster.of(A).slurmctld?.submit(1);
@@ -160,7 +160,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
   });
 });
 
-/** Every block of a store is something else of the same length. */
+/** Overwrites every block of a store with other content of the same length. */
 function damage(store: string): void {
   for (const entry of readdirSync(join(store, BLOCKS_FOLDER), { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);

@@ -40,78 +40,83 @@ describe("slurm: the scope of a renewal", () => {
     name: string;
     observed: ControllerObserved;
     desired: DesiredController | undefined;
-    /** At first, and when it had its time. */
+    /** The scope at first, and after the progress timeout. */
     expected: readonly [RenewalScope, RenewalScope];
   }[] = [
     {
-      name: "one that runs in the Lease's epoch",
+      name: "covers a slurmctld that runs in the Lease's epoch",
       observed: RUNS,
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
-      name: "one that waits for it, on the newest state",
+      name: "covers a slurmctld that waits on the newest state",
       observed: WAITS,
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
-      name: "none that waits without a majority",
+      name: "excludes a slurmctld that waits without a majority",
       observed: { ...WAITS, state: copy("takes-over") },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
-      name: "none that waits beside a copy that is not open",
+      name: "excludes a slurmctld that waits while the replica is closed",
       observed: { ...WAITS, state: copy("closed") },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
-      name: "one that runs, beside a node-agent that begins anew",
+      name: "covers a running slurmctld after a restart of node-agent",
       observed: { ...RUNS, state: copy("closed") },
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
-      name: "one that runs, and the other copies are away",
+      name: "covers a running slurmctld while the other replicas are down",
       observed: { ...RUNS, state: copy("takes-over") },
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
-      name: "nobody where another one leads",
+      name: "covers nothing if another node leads",
       observed: { ...RUNS, state: copy("outvoted") },
       desired: DESIRED,
       expected: ["nothing", "nothing"],
     },
     {
-      name: "none of another epoch",
+      name: "excludes a slurmctld of another epoch",
       observed: { ...RUNS, fencer: fencer({ epoch: 2 }) },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
-      name: "none that is being stopped",
+      name: "excludes a slurmctld that is stopping",
       observed: { ...RUNS, fencer: fencer({ state: "stopping" }) },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
-      name: "none that is to be released: only the time to save all",
+      name: "covers only the time to save the state during a release",
       observed: RUNS,
       desired: RELEASE,
       expected: ["lease", "nothing"],
     },
-    { name: "none without the Lease", observed: RUNS, desired: undefined, expected: ["nothing", "nothing"] },
     {
-      name: "none without a configuration",
+      name: "covers nothing without the Lease",
+      observed: RUNS,
+      desired: undefined,
+      expected: ["nothing", "nothing"],
+    },
+    {
+      name: "excludes a slurmctld without a configuration",
       observed: { ...RUNS, configHash: undefined },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
-      name: "none whose fencer does not answer",
+      name: "excludes a slurmctld whose fencer does not respond",
       observed: { ...RUNS, fencer: undefined },
       desired: DESIRED,
       expected: ["lease", "nothing"],
@@ -125,7 +130,7 @@ describe("slurm: the scope of a renewal", () => {
     );
   }
 
-  it("by a deadline that the fencer takes, however long a lease the spec may have", () => {
+  it("gives a deadline that the fencer accepts, for every valid lease duration", () => {
     const fencerSource = readFileSync(FENCER_SOURCE, "utf8");
     const longestMs = Number(/LEASE_MAX_MS = (\d+)/.exec(fencerSource)?.[1]);
     expect(deadlineMs(0, LEASE_SECONDS_MAX)).to.be.at.most(longestMs);
@@ -133,12 +138,12 @@ describe("slurm: the scope of a renewal", () => {
 
   const held = { heldUntil: 20_000 };
   for (const [name, state, desired, ranIn, expected] of [
-    ["goes on by a majority", copy("leads", held), DESIRED, 3, 19_500],
-    ["does not where none holds to this machine", copy("leads"), DESIRED, 3, undefined],
-    ["nor where its copy does not lead", copy("led", held), DESIRED, 3, undefined],
-    ["nor beside one that is not open", copy("closed"), DESIRED, 3, undefined],
-    ["nor where nobody has vouched for it in this epoch", copy("leads", held), DESIRED, 2, undefined],
-    ["nor where it is to be released", copy("leads", held), RELEASE, 3, undefined],
+    ["keeps running with a majority", copy("leads", held), DESIRED, 3, 19_500],
+    ["gets no extension without a majority", copy("leads"), DESIRED, 3, undefined],
+    ["gets no extension unless its replica leads", copy("led", held), DESIRED, 3, undefined],
+    ["gets no extension while its replica is closed", copy("closed"), DESIRED, 3, undefined],
+    ["gets no extension before the epoch's first renewal", copy("leads", held), DESIRED, 2, undefined],
+    ["gets no extension during a release", copy("leads", held), RELEASE, 3, undefined],
     [
       "nor where another one may begin without asking the copies",
       copy("leads", held),
@@ -146,15 +151,15 @@ describe("slurm: the scope of a renewal", () => {
       3,
       undefined,
     ],
-    ["nor where the Lease is another's", copy("leads", held), undefined, 3, undefined],
+    ["gets no extension without the Lease", copy("leads", held), undefined, 3, undefined],
   ] as const) {
     it(`slurmctld ${name}`, () => expect(heldDeadlineMs(state, desired, ranIn)).to.equal(expected));
   }
 
-  it("never until after the Lease ends for those who wait for it", () => {
+  it("gives a deadline before the operator sees the Lease expire", () => {
     for (const leaseSeconds of [5, 8, LEASE_SECONDS_MAX]) {
       expect(deadlineMs(1000, leaseSeconds)).to.be.below(1000 + leaseSeconds * 1000);
-      // Two renewals may fail, and slurmctld is not even asked to end.
+      // Two renewals may fail before slurmctld gets SIGTERM.
       expect(3 * renewalMs(leaseSeconds) + GRACE_MS).to.be.below(leaseSeconds * 1000);
     }
   });

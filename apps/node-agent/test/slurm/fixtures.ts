@@ -66,7 +66,7 @@ interface Changes {
   readonly users?: readonly { readonly name: string; readonly uid: number }[];
 }
 
-/** The API of a cluster of two, whose controller is on this machine. */
+/** The API objects of a cluster of two, whose controller is on this node. */
 export function seen(changes: Changes = {}): SlurmObjects {
   const holder = (changes.lease ?? lease()).holder;
   const cluster: SlurmClusterObject = {
@@ -99,7 +99,7 @@ export function seen(changes: Changes = {}): SlurmObjects {
   };
 }
 
-/** A machine on which SLURM was just installed. */
+/** A node on which SLURM was just installed. */
 export const BARE: SlurmObserved = {
   keyFiles: {},
   jwks: {},
@@ -123,13 +123,13 @@ export function fencer(changes: Partial<FencerStatus> = {}): FencerStatus {
   };
 }
 
-/** A configuration that may be read back: its hash is that of its files. */
+/** A configuration whose hash matches its files. */
 export function configOf(text: string): SlurmConfig {
   const files = { "slurm.conf": text };
   return { ...CONFIG, hash: hashOfFiles(files), files };
 }
 
-/** This machine's copy of the controller's state, as it stands in epoch 3. */
+/** The local replica of the controller's state in epoch 3. */
 export function copy(standing: Standing, changes: Partial<ReplicationStatus> = {}): StateObserved {
   if (standing === "closed") return { kind: "closed", isKept: true };
   const promised = { outvoted: 4, follows: 2, led: 3, "takes-over": 3, leads: 3 }[standing];
@@ -144,5 +144,5 @@ export function copy(standing: Standing, changes: Partial<ReplicationStatus> = {
   return { kind: "open", status: { role, report, ...changes }, desiredReplicas: report.replicas };
 }
 
-/** The units of a machine that takes part, with munge. */
+/** The units of a SLURM node with munge. */
 export const RUNNING = { ...BARE.units, "munge.service": "active", "slurmd.service": "active" } as const;

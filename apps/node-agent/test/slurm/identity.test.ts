@@ -2,7 +2,7 @@ import { AGENTS_GROUP, agentUser } from "@cluster-os/api";
 import { expect } from "chai";
 import { replicaOf } from "../../src/roles/slurm/drivers/state.ts";
 
-describe("slurm: who speaks for a copy of the state", () => {
+describe("slurm: the identity of a replica", () => {
   const NODE = "n-aaaaaaaaaa";
   const cases: readonly (readonly [string, string, readonly string[], string | undefined])[] = [
     ["a node's agent", agentUser(NODE), [AGENTS_GROUP], NODE],

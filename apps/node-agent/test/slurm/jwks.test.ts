@@ -19,7 +19,7 @@ const STAGED = keys({ next: NEXT_KEY });
 const SWITCHED = keys({ next: NEXT_KEY, switchAt: new Date(NOW_MS).toISOString() });
 const PROMOTED = keys({ current: NEXT_KEY });
 
-/** The machine once all that is planned for these keys was done. */
+/** The node after all actions for these keys. */
 function after(wished: SlurmKeys, before: JwksSeen = {}): JwksSeen {
   const { write, load } = planJwks(before, wished, NOW_MS);
   return [...write, ...load].reduce<JwksSeen>(
@@ -37,38 +37,38 @@ describe("slurm: keys of auth/slurm", () => {
     readonly expected: readonly string[];
   }[] = [
     {
-      name: "a new machine gets the one in use",
+      name: "installs the current key on a new node",
       here: {},
       wished: keys(),
       expected: ["write-jwks 1", "load-jwks 1"],
     },
-    { name: "nothing where it is at work", here: after(keys()), wished: keys(), expected: [] },
+    { name: "does nothing if the key is loaded", here: after(keys()), wished: keys(), expected: [] },
     {
-      name: "the next one is believed before it signs",
+      name: "accepts the next key before it signs",
       here: after(keys()),
       wished: STAGED,
       expected: ["write-jwks 1", "load-jwks 1"],
     },
     {
-      name: "at the instant the next one signs",
+      name: "signs with the next key from the switch time",
       here: after(STAGED),
       wished: SWITCHED,
       expected: ["write-jwks 2", "load-jwks 2"],
     },
     {
-      name: "in the end the old one is believed no more",
+      name: "stops accepting the old key after the rotation",
       here: after(SWITCHED),
       wished: PROMOTED,
       expected: ["write-jwks 2", "load-jwks 2"],
     },
     {
-      name: "what was written and not read is read",
+      name: "loads a file that was written but not loaded",
       here: { ...after(keys()), text: after(STAGED).text },
       wished: STAGED,
       expected: ["load-jwks 1"],
     },
     {
-      name: "what somebody changed is written again, and read",
+      name: "rewrites and loads a file that was changed",
       here: { ...after(keys()), text: "{}" },
       wished: keys(),
       expected: ["write-jwks 1", "load-jwks 1"],
@@ -85,16 +85,16 @@ describe("slurm: keys of auth/slurm", () => {
 
   for (const [name, here, wished, expected] of [
     ["one", after(keys()), keys(), { current: 1 }],
-    ["one that is yet to be read", after(keys()), STAGED, { current: 1 }],
-    ["both, once it is", after(STAGED), STAGED, { current: 1, next: 2 }],
-    ["one that signs, and the old one is no news", after(SWITCHED), SWITCHED, { current: 2 }],
-    ["none that are another cluster's", after(keys()), keys({ current: NEXT_KEY }), {}],
+    ["no next key before it is loaded", after(keys()), STAGED, { current: 1 }],
+    ["both keys once they are loaded", after(STAGED), STAGED, { current: 1, next: 2 }],
+    ["only the signing key after the switch", after(SWITCHED), SWITCHED, { current: 2 }],
+    ["no key of another cluster", after(keys()), keys({ current: NEXT_KEY }), {}],
   ] as const) {
-    it(`tells ${name}`, () =>
+    it(`reports ${name}`, () =>
       expect(generationsOf(here.atWork ?? { others: [] }, wished)).to.deep.equal(expected));
   }
 
-  it("whatever the order in which machines read them, none signs what another would refuse", () => {
+  it("never signs with a key that another node rejects, in any order of reloads", () => {
     const rounds = fc.array(fc.nat({ max: 3 }), { minLength: 40, maxLength: 120 });
     fc.assert(
       fc.property(rounds, (order) => {
@@ -104,7 +104,7 @@ describe("slurm: keys of auth/slurm", () => {
   });
 });
 
-/** Four machines of which `order` says who acts next; the keys go on as slurm-operator has them, when all have told what it takes. */
+/** Four nodes that act in `order`. The rotation advances as in slurm-operator, once all have reported the current step. */
 function rotate(order: readonly number[]): string {
   const machines: JwksSeen[] = Array.from({ length: 4 }, () => after(keys()));
   const steps = [
@@ -127,10 +127,10 @@ function rotate(order: readonly number[]): string {
 }
 type Told = ReturnType<typeof generationsOf>;
 
-describe("slurm: a machine with auth/slurm", () => {
+describe("slurm: a node with auth/slurm", () => {
   const desired = wishFor(keys());
 
-  it("needs no munge: its keys are there before slurmd starts, and are known to be read after", () => {
+  it("installs the keys before slurmd starts and confirms them afterwards, without munge", () => {
     expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
       "write-jwks",
       "start-unit sackd.service",
@@ -144,16 +144,16 @@ describe("slurm: a machine with auth/slurm", () => {
     ]);
   });
 
-  it("does nothing where all is done", () => {
+  it("does nothing in the desired state", () => {
     expect(planSlurm(settled(BARE), desired, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
   });
 
-  it("a next key restarts nothing", () => {
+  it("restarts nothing for a next key", () => {
     const { actions } = planSlurm(settled(BARE), wishFor(STAGED), NOW_MS);
     expect(kinds(actions)).to.deep.equal(["write-jwks", "load-jwks"]);
   });
 
-  it("that had munge begins slurmd anew, which is told where its keys are, and stops munged", () => {
+  it("restarts slurmd with the keys' path and stops munged after a change from munge", () => {
     const before = {
       ...settled(BARE),
       units: RUNNING,
@@ -169,12 +169,12 @@ describe("slurm: a machine with auth/slurm", () => {
     expect(text).to.match(/^SLURM_SACK_JWKS=\/etc\/slurm\/slurm\.jwks$/m);
   });
 
-  it("stops sackd when munge is to sign, and when SLURM goes", () => {
+  it("stops sackd after a change to munge, and when SLURM is removed", () => {
     for (const next of [{ ...desired, auth: "munge" } as const, undefined])
       expect(kinds(planSlurm(settled(BARE), next, NOW_MS).actions)).to.include("stop-unit sackd.service");
   });
 
-  it("reports them as it does munge's", () => {
+  it("reports key generations as with munge", () => {
     const reported = (machine: SlurmObserved, wished: DesiredSlurm) =>
       slurmReport({
         machine,
@@ -193,7 +193,7 @@ describe("slurm: a machine with auth/slurm", () => {
     expect(reported({ ...BARE, keyFiles: files }, wishFor(STAGED))).to.equal(undefined);
   });
 
-  it("no key is in what is logged or written down", () => {
+  it("logs and records no key", () => {
     const { actions } = planSlurm(BARE, wishFor(STAGED), NOW_MS);
     const logged = JSON.stringify([
       actions.map(describeAction),
@@ -207,7 +207,7 @@ describe("slurm: a machine with auth/slurm", () => {
     expect(logged).to.include(keyDigest(NEXT_KEY.secret));
   });
 
-  /** The machine after the plan was carried out. */
+  /** The node after the plan was applied. */
   function settled(before: SlurmObserved): SlurmObserved {
     return planSlurm(before, desired, NOW_MS).actions.reduce(carriedOut, before);
   }

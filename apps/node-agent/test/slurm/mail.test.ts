@@ -58,7 +58,7 @@ describe("slurm: the mail program", function () {
       .and.not.match(/^B?cc:/im);
   });
 
-  it("refuses a recipient that is not an address", async () => {
+  it("rejects a recipient that is not an address", async () => {
     const { stderr, session } = await send({}, "Ended", "ada");
     expect(stderr).to.include("--mail-user");
     expect(session).to.equal("");

@@ -17,7 +17,7 @@ import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
 
-/** What is desired of a machine that takes part. */
+/** The desired state of a SLURM node. */
 function wishFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
   const desired = desiredSlurm(api, self);
   if (desired === undefined || desired === NOT_A_MEMBER) return expect.fail("it takes no part");
@@ -26,14 +26,14 @@ function wishFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
 
 const at = (offsetMs: number): string => new Date(NOW_MS + offsetMs).toISOString();
 
-describe("slurm: what the API wants of this machine", () => {
-  it("slurmrestd, if the rendered configuration accepts tokens", () => {
+describe("slurm: the desired state of this node", () => {
+  it("includes slurmrestd if the rendered configuration accepts tokens", () => {
     const files = { ...CONFIG.files, "slurm.conf": `${CONFIG.files["slurm.conf"]}\nAuthAltTypes=auth/jwt\n` };
     expect(wishFor(seen({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(ME.address);
     expect(wishFor(seen()).controller).not.to.have.property("restAddress");
   });
 
-  it("all of it, where it is the controller", () => {
+  it("includes the controller on the Lease's holder", () => {
     expect(wishFor(seen())).to.deep.include({
       settings: CONFIG.nodes[ME.name],
       controllerAddress: ME.address,
@@ -41,13 +41,13 @@ describe("slurm: what the API wants of this machine", () => {
     expect(wishFor(seen()).controller).to.deep.include({ config: CONFIG, lease: lease() });
   });
 
-  it("no controller where another holds the Lease", () => {
+  it("has no controller if another node holds the Lease", () => {
     const desired = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
     expect(desired.controller).to.equal(undefined);
     expect(desired.controllerAddress).to.equal(OTHER.address);
   });
 
-  it("no address while one is being chosen, or while the status names another than the Lease", () => {
+  it("has no address during an election, or while the status and the Lease disagree", () => {
     const { holder: _, ...rest } = lease();
     expect(wishFor(seen({ lease: rest })).controllerAddress).to.equal(undefined);
     const behind = {
@@ -61,7 +61,7 @@ describe("slurm: what the API wants of this machine", () => {
     ["it is not among the nodes", { ...seen(), config: seen({ config: { ...CONFIG, nodes: {} } }).config }],
     ["there is no SlurmCluster", { ...seen(), cluster: undefined }],
   ] as const) {
-    it(`no part where ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(NOT_A_MEMBER));
+    it(`excludes the node if ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(NOT_A_MEMBER));
   }
 
   for (const [name, without] of [
@@ -74,7 +74,7 @@ describe("slurm: what the API wants of this machine", () => {
       { ...seen({ auth: "slurm" }), config: seen().config },
     ],
   ] as const) {
-    it(`nothing is said where ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(undefined));
+    it(`is unknown if ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(undefined));
   }
 });
 
@@ -86,40 +86,45 @@ describe("slurm: keys", () => {
     wished: ReturnType<typeof keys>;
     expected: readonly string[];
   }[] = [
-    { name: "a new machine takes the one in use", files: {}, wished: keys(), expected: ["use-key 1"] },
-    { name: "nothing where it is there", files: { current: secret(1) }, wished: keys(), expected: [] },
+    { name: "installs the current key on a new node", files: {}, wished: keys(), expected: ["use-key 1"] },
     {
-      name: "another's key is replaced",
+      name: "does nothing if the key is installed",
+      files: { current: secret(1) },
+      wished: keys(),
+      expected: [],
+    },
+    {
+      name: "replaces a foreign key",
       files: { current: secret(7) },
       wished: keys(),
       expected: ["use-key 1"],
     },
     {
-      name: "the next one is laid ready",
+      name: "stages the next key",
       files: { current: secret(1) },
       wished: keys(next),
       expected: ["stage-key 2"],
     },
     {
-      name: "before the instant nothing changes",
+      name: "changes nothing before the switch time",
       files: { current: secret(1), next: secret(2) },
       wished: keys({ ...next, switchAt: at(1) }),
       expected: [],
     },
     {
-      name: "at the instant the next one signs",
+      name: "signs with the next key from the switch time",
       files: { current: secret(1), next: secret(2) },
       wished: keys({ ...next, switchAt: at(0) }),
       expected: ["use-key 2", "drop-staged-key"],
     },
     {
-      name: "a machine that was away takes the newest at once",
+      name: "gives a returning node the newest key at once",
       files: { current: secret(1) },
       wished: keys({ ...next, switchAt: at(-60_000) }),
       expected: ["use-key 2"],
     },
     {
-      name: "after the rotation nothing is left to do",
+      name: "does nothing after the rotation",
       files: { current: secret(2) },
       wished: keys({ current: NEXT_KEY }),
       expected: [],
@@ -134,13 +139,13 @@ describe("slurm: keys", () => {
     });
   }
 
-  it("knows when the instant is", () => {
+  it("computes the time until the switch", () => {
     expect(switchInMs(keys({ ...next, switchAt: at(700) }), NOW_MS)).to.equal(700);
     expect(switchInMs(keys({ ...next, switchAt: at(-1) }), NOW_MS)).to.equal(undefined);
     expect(switchInMs(keys(next), NOW_MS)).to.equal(undefined);
   });
 
-  it("tells which are here, and of a foreign one nothing", () => {
+  it("reports the generations of known keys only", () => {
     const both = atWorkWithMunge({ current: secret(1), next: secret(2) });
     expect(generationsOf(both, keys(next))).to.deep.equal({ current: 1, next: 2 });
     expect(generationsOf(atWorkWithMunge({ current: secret(9) }), keys())).to.deep.equal({});
@@ -148,7 +153,7 @@ describe("slurm: keys", () => {
 });
 
 describe("slurm: files", () => {
-  it("the controller's name leads to its machine, and to no other", () => {
+  it("maps the controller's name to its node only", () => {
     const once = withSlurmNames("127.0.0.1 localhost\n", "10.86.0.1");
     expect(once).to.equal(
       "127.0.0.1 localhost\n10.86.0.1 slurmctl # cluster-os: slurm\n0.0.0.0 anyaddr # cluster-os: slurm\n",
@@ -170,7 +175,7 @@ describe("slurm: files", () => {
     expect(withSlurmNames(hosts, "10.86.0.1")).to.match(/^10\.0\.0\.1 nas # mine\n# slurmctl\n10\.86\.0\.1 /);
   });
 
-  it("slurmd says what jobs may use", () => {
+  it("passes the jobs' resources to slurmd", () => {
     const settings = { cpus: 3, memoryMib: 1024, features: ["a", "b"], gres: "gpu:2" };
     const text = slurmdEnvironment("n-a", settings, "munge");
     expect(text).to.include(
@@ -186,22 +191,22 @@ describe("slurm: the signer in the environment of daemons", () => {
     daemonEnvironment(auth),
   ];
 
-  it("where keys of auth/slurm are, if they sign", () => {
+  it("has the keys' path with auth/slurm", () => {
     for (const text of texts("slurm")) expect(text).to.match(/^SLURM_SACK_JWKS=\/etc\/slurm\/slurm\.jwks$/m);
   });
 
-  it("nothing where munge signs: SLURM would take it for auth/slurm", () => {
+  it("is empty with munge, because SLURM would select auth/slurm", () => {
     for (const text of texts("munge")) expect(text).not.to.include("SACK");
   });
 });
 
 describe("slurm: the share of jobs", () => {
   const cases: readonly (readonly [string, number, number, string])[] = [
-    ["is the last processors of many", 6, 8, "2-7"],
+    ["is the last CPUs of many", 6, 8, "2-7"],
     ["is one of two", 1, 2, "1"],
     ["is the only one there is", 1, 1, "0"],
     ["is all of them", 4, 4, "0-3"],
-    ["is no more than there are, where the API counts more", 8, 4, "0-3"],
+    ["is limited to the node's CPUs if the API lists more", 8, 4, "0-3"],
   ];
   for (const [name, cpus, processors, expected] of cases)
     it(name, () => {
@@ -210,26 +215,26 @@ describe("slurm: the share of jobs", () => {
     });
 });
 
-describe("slurm: what the kubelet is told of the jobs' share", () => {
+describe("slurm: the kubelet's reservation for jobs", () => {
   const reserved = (cpus: number, processors: number): unknown =>
     (JSON.parse(kubeletReservation({ cpus, memoryMib: 1500 }, processors)) as { systemReserved: unknown })
       .systemReserved;
 
-  it("is no pod's", () => {
+  it("withholds the jobs' share from pods", () => {
     expect(reserved(3, 4)).to.deep.equal({ cpu: "3", memory: "1500Mi" });
   });
 
-  it("leaves pods the only processor, which the two share", () => {
+  it("shares a node's only CPU with pods", () => {
     expect(reserved(1, 1)).to.deep.equal({ memory: "1500Mi" });
-    // The API counts more than there are.
+    // The API lists more CPUs than the node has.
     expect(reserved(8, 4)).to.deep.equal({ memory: "1500Mi" });
   });
 });
 
-describe("slurm: this machine", () => {
+describe("slurm: the plan for this node", () => {
   const desired = wishFor(seen());
 
-  it("a bare machine gets its key before munged starts, and munged before slurmd", () => {
+  it("installs the key, then starts munged, then slurmd on a new node", () => {
     expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
       "use-key",
       "restart-unit munge.service",
@@ -242,12 +247,12 @@ describe("slurm: this machine", () => {
     ]);
   });
 
-  it("does nothing where all is done", () => {
+  it("does nothing in the desired state", () => {
     const done = settled(BARE);
     expect(planSlurm(done, desired, NOW_MS)).to.deep.equal({ actions: [], problems: [] });
   });
 
-  it("a moved controller costs slurmd nothing", () => {
+  it("does not restart slurmd after a failover", () => {
     const moved = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
     expect(kinds(planSlurm(settled(BARE), moved, NOW_MS).actions)).to.deep.equal([
       "write-hosts",
@@ -255,7 +260,7 @@ describe("slurm: this machine", () => {
     ]);
   });
 
-  it("what was begun with the last controller's address goes to where it is now", () => {
+  it("redirects connections to the previous controller", () => {
     const lastly = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
     const { actions } = planSlurm(settled(BARE), lastly, NOW_MS);
     const write = actions.find((action) => action.kind === "write-redirect");
@@ -264,14 +269,14 @@ describe("slurm: this machine", () => {
     ]);
   });
 
-  it("a machine whose packet filter does not answer takes its part all the same, and says so", () => {
+  it("continues without the redirect if nftables fails, and reports that", () => {
     const deaf = { ...BARE, redirectProblem: "there is no nft" };
     const { actions, problems } = planSlurm(deaf, desired, NOW_MS);
     expect(kinds(actions)).to.include("start-unit slurmd.service").and.not.include("write-redirect");
     expect(problems).to.deep.equal(["there is no nft"]);
   });
 
-  it("nothing is led elsewhere while a controller is being chosen, or before the mesh is up", () => {
+  it("changes no redirect during an election, or before the mesh is up", () => {
     const { holder: _, ...none } = lease();
     expect(planSlurm(settled(BARE), wishFor(seen({ lease: none })), NOW_MS).actions).to.deep.equal([]);
     const early = wishFor(seen(), { name: ME.name, address: ME.address });
@@ -284,7 +289,7 @@ describe("slurm: this machine", () => {
     expect(kinds(actions)).not.to.include("start-unit slurmd.service");
   });
 
-  it("another share of the machine restarts slurmd", () => {
+  it("restarts slurmd for another share of the node", () => {
     const config = { ...CONFIG, nodes: { [ME.name]: { cpus: 1, memoryMib: 500, features: [] } } };
     expect(kinds(planSlurm(settled(BARE), wishFor(seen({ config })), NOW_MS).actions)).to.deep.equal([
       "write-environment",
@@ -294,7 +299,7 @@ describe("slurm: this machine", () => {
     ]);
   });
 
-  it("jobs are held to their share again whoever changed that, and go on", () => {
+  it("restores changed job limits without a restart", () => {
     const loose = { ...settled(BARE), limits: { MemoryMax: "infinity", AllowedCPUs: "2-3" } };
     const { actions } = planSlurm(loose, desired, NOW_MS);
     expect(actions).to.deep.equal([
@@ -302,14 +307,14 @@ describe("slurm: this machine", () => {
     ]);
   });
 
-  it("tells the kubelet of the jobs' share once more where it has yet to be started with that", () => {
+  it("repeats the reservation until the kubelet has restarted with it", () => {
     const cutOff = { ...settled(BARE), reservation: "" };
     expect(kinds(planSlurm(cutOff, desired, NOW_MS).actions)).to.deep.equal(["reserve"]);
     const leaving = planSlurm({ ...BARE, reservation: "" }, undefined, NOW_MS);
     expect(kinds(leaving.actions)).to.deep.equal(["release"]);
   });
 
-  it("who takes no part stops", () => {
+  it("stops SLURM on a node that does not participate", () => {
     expect(kinds(planSlurm(settled(BARE), undefined, NOW_MS).actions)).to.deep.equal([
       "stop-unit slurmd.service",
       "stop-unit munge.service",
@@ -319,13 +324,13 @@ describe("slurm: this machine", () => {
     expect(planSlurm(BARE, undefined, NOW_MS).actions).to.deep.equal([]);
   });
 
-  it("no key is in what is logged", () => {
+  it("logs no key", () => {
     const { actions } = planSlurm(BARE, wishFor(seen({ keys: keys({ next: NEXT_KEY }) })), NOW_MS);
     const logged = JSON.stringify(actions.map(describeAction));
     expect(logged).to.include('"generation":2').and.not.include("1,1,1");
   });
 
-  /** The machine after the plan was carried out. */
+  /** The node after the plan was applied. */
   function settled(before: SlurmObserved): SlurmObserved {
     const { actions } = planSlurm(before, desired, NOW_MS);
     return actions.reduce(carriedOut, before);

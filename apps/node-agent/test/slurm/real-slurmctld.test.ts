@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { runOnDebian } from "./support/on-debian.ts";
 
-describe("slurm: a slurmctld that does not hear all that it is told", function () {
+describe("slurm: a slurmctld that misses requests", function () {
   this.timeout(120_000);
   let seen: Readonly<Record<string, unknown>>;
 
@@ -11,11 +11,11 @@ describe("slurm: a slurmctld that does not hear all that it is told", function (
     seen = printed as typeof seen;
   });
 
-  it("runs with what is desired in the end, though it read another configuration late", () => {
+  it("ends up with the desired configuration after loading another one late", () => {
     expect(seen).to.include({ late: "32", afterwards: "31" });
   });
 
-  it("begins another file of the jobs that have ended, when it is told again", () => {
+  it("reopens the job completion log after a repeated signal", () => {
     expect(seen).to.deep.include({ aside: ["completions.00000001"], isNew: true });
   });
 });

@@ -17,7 +17,7 @@ const idle = (name: string, settings = OLD): RegisteredNode => ({
   settings,
 });
 
-describe("the pace at which nodes register anew", () => {
+describe("the rate of changes to node registrations", () => {
   const due = (
     pace: RegistrationPace,
     wished: ReturnType<typeof wishFor>,
@@ -25,7 +25,7 @@ describe("the pace at which nodes register anew", () => {
     atS: number,
   ) => pace.plan(wished, nodes, atS * 1000).actions.map(({ node }) => node);
 
-  it("is one at a time of a few, and the next once that is back", () => {
+  it("deletes one node of a small cluster at a time, and the next once it is back", () => {
     const pace = new RegistrationPace();
     const wished = wishFor(NEW, 3);
     expect(
@@ -41,20 +41,20 @@ describe("the pace at which nodes register anew", () => {
     expect(due(pace, wished, [idle("n-00", NEW), idle("n-01"), idle("n-02")], 20)).to.deep.equal(["n-01"]);
   });
 
-  it("does not wait for ever for one that does not come back", () => {
+  it("does not wait forever for a node that does not return", () => {
     const pace = new RegistrationPace();
     const wished = wishFor(NEW, 3);
     pace.done("n-00", wished, 0);
     expect(due(pace, wished, [idle("n-01"), idle("n-02")], 60)).to.deep.equal(["n-01"]);
   });
 
-  it("is one of ten of many, and all at once of those that are gone", () => {
+  it("deletes a tenth of a large cluster, and all removed nodes at once", () => {
     const nodes = names(40).map((name) => idle(name));
     expect(due(new RegistrationPace(), wishFor(NEW, 40), nodes, 0)).to.have.length(4);
     expect(due(new RegistrationPace(), {}, nodes, 0)).to.have.length(40);
   });
 
-  it("leaves one alone for a while that came as it was, unless it is desired to be something else", () => {
+  it("pauses for a node that registered unchanged, unless its desired settings change", () => {
     const pace = new RegistrationPace();
     const wished = wishFor(NEW, 1);
     pace.done("n-00", wished, 0);

@@ -5,7 +5,7 @@ import { RegistrationWatch, type Registration } from "../../src/roles/slurm/regi
 const IDLE: NodeSight = { states: ["IDLE"] };
 const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };
 
-/** What is asked of slurmd, and when, where each of these is seen for so long, every three seconds, and what is asked is done. */
+/** The actions on slurmd and their times, if each state is observed every three seconds for its duration. */
 function asked(
   sights: readonly { readonly sight: NodeSight; readonly epoch?: number; readonly forS: number }[],
   timeoutScale = 1,
@@ -26,17 +26,17 @@ function asked(
   return found;
 }
 
-describe("when slurmd registers anew", () => {
-  it("never, while the same controller knows its node", () => {
+describe("slurmd registers again", () => {
+  it("never while the same controller knows the node", () => {
     expect(asked([{ sight: ALLOCATED, epoch: 3, forS: 3600 }])).to.deep.equal([]);
   });
 
-  it("never, where the API does not say for a moment which controller it is", () => {
+  it("never if the controller epoch is briefly unknown", () => {
     const sights = [{ epoch: 3 }, {}, { epoch: 3 }].map((said) => ({ ...said, sight: IDLE, forS: 300 }));
     expect(asked(sights)).to.deep.equal([]);
   });
 
-  it("once where another controller answers, when that gives up jobs that their node does not have", () => {
+  it("once after a failover, when the new controller purges missing jobs", () => {
     const moved = [
       { sight: ALLOCATED, epoch: 3, forS: 60 },
       { sight: "silence", epoch: 4, forS: 12 },
@@ -108,7 +108,7 @@ describe("when slurmd registers anew", () => {
     expect(asked(sights)).to.deep.equal([[24 + 27, "reload-unit"]]);
   });
 
-  it("at once where the controller that knew its node has forgotten it", () => {
+  it("at once if the same controller has deleted the node", () => {
     const found = asked([
       { sight: IDLE, epoch: 3, forS: 60 },
       { sight: "silence", epoch: 3, forS: 3 },
@@ -118,7 +118,7 @@ describe("when slurmd registers anew", () => {
     expect(found).to.deep.equal([[63, "restart-unit"]]);
   });
 
-  it("by a restart where the controller does not know its node, which then knows its jobs, too", () => {
+  it("through a restart if the controller does not know the node, which also reports its jobs", () => {
     const found = asked([
       { sight: IDLE, epoch: 3, forS: 3 },
       { sight: "unknown", epoch: 4, forS: 24 },

@@ -32,11 +32,11 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
   const observed = (): Promise<string | undefined> => observeReservation(kubelet);
   const cutOff = { restart: () => Promise.reject(new Error("the power is gone")) };
 
-  it("is none on a machine that was told nothing", async () => {
+  it("is absent on a node without a reservation", async () => {
     expect(await observed()).to.equal(undefined);
   });
 
-  it("is there when the kubelet starts, and is known when it has", async () => {
+  it("is written before the kubelet restarts, and confirmed afterwards", async () => {
     await reserve(kubelet, "{}\n", SIGNAL);
     expect(starts).to.deep.equal([["50-slurm-jobs.conf"]]);
     expect(await observed()).to.equal("{}\n");
@@ -49,7 +49,7 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     expect([k3s.folder, await observeReservation(k3s)]).to.deep.equal([root, "{}\n"]);
   });
 
-  it("is taken away before the kubelet starts", async () => {
+  it("is removed before the kubelet restarts", async () => {
     await reserve(kubelet, "{}\n", SIGNAL);
     await release(kubelet, SIGNAL);
     expect(starts.at(-1)).to.deep.equal([]);
@@ -57,7 +57,7 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     expect(await observed()).to.equal(undefined);
   });
 
-  it("is not known before the kubelet has started, whatever was cut off", async () => {
+  it("is unconfirmed if the restart was interrupted", async () => {
     for (const text of ["one", "another"]) {
       const failure = await reserve({ ...kubelet, ...cutOff }, text, SIGNAL).catch((error: unknown) => error);
       expect(failure).to.be.an("error");

@@ -29,10 +29,10 @@ import {
 } from "./fixtures.ts";
 import { NEVER } from "../triggers.ts";
 
-/** In so many milliseconds another key signs. */
+/** The time until the key switch, in milliseconds. */
 const SWITCH_MS = 300;
 
-/** A machine and an API that do what they are told, and note it down in one list. */
+/** A fake node and API that record all actions in one list. */
 class World implements SlurmMachine, SlurmKube {
   readonly acts: string[] = [];
   slurmdRestarts = 0;
@@ -54,12 +54,12 @@ class World implements SlurmMachine, SlurmKube {
     release: () => void this.acts.push("release"),
     [Symbol.asyncDispose]: async () => {},
   };
-  /** No other copy answers. */
+  /** No other replica responds. */
   isCutOff = false;
   refusal: string | undefined;
-  /** How long the API takes to answer, or that it does not. */
+  /** The API's response time, or that it fails. */
   renewal: number | "fails" = 10;
-  /** What the last renewal said. */
+  /** The duration in the last renewal. */
   lasting: Renewal["leaseSeconds"] | undefined;
   isGoingDown = false;
   waitingFor: RoleName[] = [];
@@ -90,7 +90,7 @@ class World implements SlurmMachine, SlurmKube {
     return this.machine;
   }
   hasNoFilter = false;
-  /** What this machine cannot do. */
+  /** The action that fails on this node. */
   broken: SlurmAction["kind"] | undefined;
   async act(action: SlurmAction): Promise<void> {
     if (action.kind === this.broken) throw new Error(`no ${action.kind} here`);
@@ -159,7 +159,7 @@ const RUNS: World["controller"] = {
 };
 
 describe("slurm: the role", () => {
-  it("renews the Lease first, and grants from when it asked", async () => {
+  it("renews the Lease first, and counts the deadline from the request", async () => {
     const world = new World();
     world.controller = RUNS;
     world.renewal = 1500;
@@ -175,7 +175,7 @@ describe("slurm: the role", () => {
     expect(world.acts).to.deep.equal([]);
   });
 
-  it("lets slurmctld go on while the API is away, as long as a majority of the copies is for it", async () => {
+  it("extends the deadline through a majority of the replicas while the API is down", async () => {
     const world = new World();
     world.controller = RUNS;
     world.copy = copy("leads", { heldUntil: 106_000 });
@@ -193,7 +193,7 @@ describe("slurm: the role", () => {
     expect(world.acts.slice(3), "its time is over").to.deep.equal([]);
   });
 
-  it("saves all and lets go where another machine was named, and the copies are still for this one", async () => {
+  it("saves the state and releases the replicas after another node is elected", async () => {
     const world = new World();
     world.copy = copy("leads", { heldUntil: 106_000 });
     world.controller = RUNS;
@@ -208,7 +208,7 @@ describe("slurm: the role", () => {
     expect(world.acts.slice(-2)).to.deep.equal(["save", "release"]);
   });
 
-  it("also where what it saw of the API is gone with its last certificate, or a part of it", async () => {
+  it("extends the deadline through a majority while API objects are missing", async () => {
     const world = new World();
     world.controller = RUNS;
     world.copy = copy("leads", { heldUntil: 106_000 });
@@ -225,7 +225,7 @@ describe("slurm: the role", () => {
     }
   });
 
-  it("renews in good time and no more often", async () => {
+  it("renews in time, and no more often", async () => {
     const world = new World();
     world.controller = RUNS;
     for (; world.now < 20_000; world.now += 500) await world.renew();
@@ -233,7 +233,7 @@ describe("slurm: the role", () => {
     expect(renewals).to.be.within(20 / 2, 20 / 1.25);
   });
 
-  it("touches neither Lease nor fencer where another holds it", async () => {
+  it("changes neither the Lease nor the deadline if another node holds the Lease", async () => {
     const world = new World();
     world.api = seen({ lease: lease({ holder: OTHER.name }) });
     world.controller = RUNS;
@@ -241,7 +241,7 @@ describe("slurm: the role", () => {
     expect(world.acts).to.deep.equal([]);
   });
 
-  it("does nothing at all before it has seen the API", async () => {
+  it("does nothing before the watches have synced", async () => {
     const world = new World();
     world.api = undefined;
     await world.round();
@@ -250,7 +250,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()).to.equal(undefined);
   });
 
-  it("stops nothing where the API does not say", async () => {
+  it("stops nothing while an object is missing", async () => {
     const world = new World();
     world.api = { ...seen(), config: undefined };
     world.machine = { ...BARE, units: RUNNING };
@@ -269,7 +269,7 @@ describe("slurm: the role", () => {
     expect(world.acts).to.deep.equal(["renew", "extend 3 107500"]);
   });
 
-  it("brings up a bare machine and reports", async () => {
+  it("sets up a new node and reports it", async () => {
     const world = new World();
     await world.round();
     expect(world.acts).to.include.members([
@@ -296,7 +296,7 @@ describe("slurm: the role", () => {
     });
   });
 
-  describe("at the instant from which another key signs", () => {
+  describe("at a key switch", () => {
     const rotating = (auth: "munge" | "slurm") => {
       const switchAt = new Date(NOW_MS + SWITCH_MS).toISOString();
       const world = new World();
@@ -311,7 +311,7 @@ describe("slurm: the role", () => {
     const said = (world: World) =>
       world.acts.filter((act) => /^(pause|resume|use-key|restart-unit)/.test(act));
 
-    it("nobody begins to talk to SLURM until munge has it", async () => {
+    it("pauses new connections until munge has the key", async () => {
       const world = rotating("munge");
       await world.round();
       expect(said(world)).to.deep.equal([]);
@@ -325,7 +325,7 @@ describe("slurm: the role", () => {
       expect(await world.role.reconcile(new AbortController().signal)).to.equal(2500);
     });
 
-    it("munge has it also on a machine that cannot hold its connections up", async () => {
+    it("switches the key on a node that cannot pause connections", async () => {
       const world = rotating("munge");
       world.hasNoFilter = true;
       await world.round();
@@ -336,7 +336,7 @@ describe("slurm: the role", () => {
       expect(said(world)).to.deep.equal(["use-key", "restart-unit"]);
     });
 
-    it("nothing is held up with auth/slurm, which believes both", async () => {
+    it("pauses nothing with auth/slurm, which accepts both keys", async () => {
       const world = rotating("slurm");
       await world.round();
       world.now += SWITCH_MS - 10;
@@ -345,7 +345,7 @@ describe("slurm: the role", () => {
     });
   });
 
-  it("lets stand what was reported before its start until SLURM answers again, or for 20 s", async () => {
+  it("keeps the report from before a restart until SLURM responds, or for 20 s", async () => {
     for (const [answersAt, reportedAt] of [
       [9000, 9000],
       [Infinity, 21_000],
@@ -362,7 +362,7 @@ describe("slurm: the role", () => {
     }
   });
 
-  it("has slurmd register anew where slurmctld answers and does not know this node", async () => {
+  it("restarts slurmd if slurmctld does not know this node", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "unknown";
@@ -382,7 +382,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.view?.states).to.deep.equal(["IDLE"]);
   });
 
-  it("has slurmd register anew where slurmctld has given this node up", async () => {
+  it("restarts slurmd if slurmctld has marked this node as down", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     const restartsWhile = async (states: string[]): Promise<number> => {
@@ -392,7 +392,7 @@ describe("slurm: the role", () => {
       return world.slurmdRestarts - before;
     };
     await restartsWhile(["IDLE"]);
-    // slurmctld still asks it, or somebody took it away.
+    // slurmctld still pings the node, or an administrator has set it down.
     expect(await restartsWhile(["IDLE", "NOT_RESPONDING"])).to.equal(0);
     expect(await restartsWhile(["DOWN"])).to.equal(0);
     expect(await restartsWhile(["DOWN", "DYNAMIC_NORM", "NOT_RESPONDING"])).to.equal(1);
@@ -400,7 +400,7 @@ describe("slurm: the role", () => {
     expect(await restartsWhile(["IDLE"])).to.equal(0);
   });
 
-  it("has slurmd tell another controller of its jobs, without a restart", async () => {
+  it("reloads slurmd to report its jobs to a new controller", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => ({ states: ["ALLOCATED"] });
@@ -416,7 +416,7 @@ describe("slurm: the role", () => {
     expect(world.slurmdRestarts).to.equal(restarts);
   });
 
-  it("does so ever more seldom where it does not help", async () => {
+  it("backs off if restarts of slurmd do not help", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "unknown";
@@ -425,7 +425,7 @@ describe("slurm: the role", () => {
     expect(world.slurmdRestarts - before).to.be.within(6, 12);
   });
 
-  it("takes its part without the rule that leads connections to the controller, and says so", async () => {
+  it("starts slurmd without the redirect, and reports the failure", async () => {
     const world = new World();
     world.broken = "write-redirect";
     await world.round();
@@ -455,23 +455,23 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.slurmd).to.deep.equal({ state: "Running" });
   });
 
-  it("does nothing that stands on what it could not do", async () => {
+  it("skips the actions that depend on a failed one", async () => {
     const world = new World();
     world.broken = "write-environment";
     await world.round();
     expect(world.acts).not.to.include("start-unit");
   });
 
-  it("leaves slurmd alone where slurmctld is silent", async () => {
+  it("does not restart slurmd while slurmctld is unresponsive", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     world.view = async () => "silence";
     for (; world.now < 90_000; world.now += 3000) await world.round();
-    // Its environment was new to this machine.
+    // The one restart is for the new environment file.
     expect(world.slurmdRestarts).to.equal(1);
   });
 
-  it("says nothing of a slurmctld that is silent for a moment, and that nobody answers after a minute", async () => {
+  it("reports an outage of slurmctld only after a minute", async () => {
     const world = new World();
     world.machine = { ...world.machine, units: RUNNING };
     const viewAfter = async (ms: number) => {
@@ -490,7 +490,7 @@ describe("slurm: the role", () => {
     expect(await viewAfter(6000)).to.deep.equal({ states: ["IDLE"] });
   });
 
-  it("tells slurmctld's own words, and tries a refused configuration once", async () => {
+  it("reports slurmctld's message, and tries a rejected configuration once", async () => {
     const world = new World();
     world.refusal = "scontrol: fatal: Unable to process configuration file";
     world.controller = { ...RUNS, configHash: "before" };
@@ -500,7 +500,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.configHash).to.equal("before");
   });
 
-  it("gives the Lease back once everything is with a majority", async () => {
+  it("releases the Lease once a majority has the state", async () => {
     const world = new World();
     world.api = seen({ lease: lease({ isReleaseWanted: true }) });
     world.controller = RUNS;
@@ -538,7 +538,7 @@ describe("slurm: the role", () => {
     expect(world.acts.at(-1)).to.equal("start-controller");
   });
 
-  it("renews the Lease while it takes over, gives slurmctld no time by that, and does not do so for ever", async () => {
+  it("renews the Lease for a limited time during a takeover, without extending the deadline", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = copy("takes-over");
@@ -547,7 +547,7 @@ describe("slurm: the role", () => {
     expect(world.acts).to.have.length.within(24 / 2, 24 / 1.25);
   });
 
-  it("renews it for as long as taking over gets on, and not when the same is fetched again and again", async () => {
+  it("renews the Lease only while a takeover makes progress", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     const renewedWith = async (left: number): Promise<boolean> => {
@@ -567,7 +567,7 @@ describe("slurm: the role", () => {
     expect(renewed.at(-1)).to.equal(false);
   });
 
-  it("lets it run at once when that is done", async () => {
+  it("extends the deadline as soon as the takeover is complete", async () => {
     const world = new World();
     world.controller = RUNS;
     world.copy = copy("takes-over");
@@ -579,7 +579,7 @@ describe("slurm: the role", () => {
     expect(world.acts).to.deep.equal(["renew", "renew", "extend 3 108010"]);
   });
 
-  it("lets slurmctld go on while node-agent begins anew, and the Lease lasts until then", async () => {
+  it("extends the deadline and the Lease across a restart of node-agent", async () => {
     const world = new World();
     world.controller = RUNS;
     await world.extendForRestart();
@@ -599,18 +599,18 @@ describe("slurm: the role", () => {
       await next.renew();
       lasting.push(next.lasting);
     }
-    // Never shorter than what the one before has promised, and as ever after that.
+    // The Lease covers the previous process's deadline, and then returns to its normal duration.
     expect(lasting.slice(0, 8)).to.deep.equal([20, 18, 16, 14, 12, 10, 8, 8]);
     expect(next.acts[1], "what it grants itself").to.equal("extend 3 110500");
 
-    // The Lease may be seen as it was before that; the fencer is asked on the spot.
+    // The watched Lease may be outdated, so the fencer's deadline counts too.
     const misled = new World();
     misled.controller = { ...RUNS, fencer: fencer({ deadlineMs: 119_500 }) };
     await misled.renew();
     expect(misled.lasting).to.equal(20);
   });
 
-  it("does nothing of that where the machine ends, or another one is to take over", async () => {
+  it("does not extend them if the node shuts down, or another node leads", async () => {
     for (const change of [{ isGoingDown: true }, { copy: copy("outvoted") }]) {
       const world = new World();
       world.controller = RUNS;
@@ -709,7 +709,7 @@ describe("slurm: the role", () => {
       });
   });
 
-  it("keeps a copy where the Lease names the machine, and tells who else is to", async () => {
+  it("opens the replica if the Lease names the node, and applies the replica set", async () => {
     const world = new World();
     world.copy = { kind: "closed", isKept: false };
     await world.maintainReplica();
@@ -730,7 +730,7 @@ describe("slurm: the role", () => {
     { name: "none, where none runs", controller: { unit: "inactive" }, generation: undefined },
   ];
   for (const { name, controller, generation } of tokenKeys)
-    it(`reports which keys' tokens slurmctld believes: ${name}`, async () => {
+    it(`reports the generation of slurmctld's token key: ${name}`, async () => {
       const world = new World();
       world.controller = controller;
       await world.round();
@@ -759,7 +759,7 @@ describe("slurm: the role", () => {
     expect(world.role.report()?.slurmd?.message).to.include("the disk is full");
   });
 
-  it("reports the copy of a machine that runs no controller", async () => {
+  it("reports the replica of a node that runs no controller", async () => {
     const world = new World();
     world.api = seen({ lease: lease({ holder: OTHER.name }) });
     world.copy = copy("follows");

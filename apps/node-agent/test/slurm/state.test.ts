@@ -11,7 +11,7 @@ import { copy, lease, ME, OTHER, THIRD } from "./fixtures.ts";
 const EMPTY: StateObserved = { kind: "closed", isKept: false };
 const KEPT: StateObserved = { kind: "closed", isKept: true };
 
-describe("slurm: this machine's copy of the state", () => {
+describe("slurm: the local replica of the state", () => {
   const open = [{ kind: "open" }];
   const cases: readonly {
     name: string;
@@ -19,36 +19,36 @@ describe("slurm: this machine's copy of the state", () => {
     lease: ReturnType<typeof lease> | undefined;
     expected: readonly unknown[];
   }[] = [
-    { name: "is opened where the Lease names the machine", state: EMPTY, lease: lease(), expected: open },
+    { name: "opens if the Lease names the node", state: EMPTY, lease: lease(), expected: open },
     {
-      name: "is not where it does not",
+      name: "stays closed if the Lease does not name the node",
       state: EMPTY,
       lease: lease({ holder: OTHER.name, replicas: [OTHER.name] }),
       expected: [],
     },
     {
-      name: "answers for as long as it is there, whatever the Lease says",
+      name: "opens if it has data, whatever the Lease names",
       state: KEPT,
       lease: lease({ holder: OTHER.name, replicas: [OTHER.name] }),
       expected: open,
     },
-    { name: "also without any", state: KEPT, lease: undefined, expected: open },
-    { name: "and nothing is ever closed", state: copy("follows"), lease: undefined, expected: [] },
+    { name: "opens without a Lease if it has data", state: KEPT, lease: undefined, expected: open },
+    { name: "is never closed", state: copy("follows"), lease: undefined, expected: [] },
     {
-      name: "the holder has others keep it, too",
+      name: "applies the replica set on the holder",
       state: copy("leads"),
       lease: lease({ replicas: [ME.name, THIRD.name] }),
       expected: [{ kind: "set-replicas", replicas: [ME.name, THIRD.name] }],
     },
-    { name: "which is said once", state: copy("leads"), lease: lease(), expected: [] },
+    { name: "applies a replica set only once", state: copy("leads"), lease: lease(), expected: [] },
     {
-      name: "and not by somebody else",
+      name: "does not apply it on another node",
       state: copy("follows"),
       lease: lease({ holder: OTHER.name, replicas: [OTHER.name] }),
       expected: [],
     },
     {
-      name: "nor at its own cost",
+      name: "does not apply a set without the holder",
       state: copy("leads"),
       lease: lease({ replicas: [OTHER.name] }),
       expected: [],
@@ -61,16 +61,16 @@ describe("slurm: this machine's copy of the state", () => {
     });
   }
 
-  it("stands in an epoch as its fixture says", () => {
+  it("has the role in an epoch that its fixture names", () => {
     for (const standing of ["closed", "outvoted", "follows", "led", "takes-over", "leads"] as const)
       expect(standingIn(3, copy(standing))).to.equal(standing);
   });
 
-  it("that leads an older epoch only follows in this one", () => {
+  it("only follows in this epoch if it leads an older one", () => {
     expect(standingIn(4, copy("leads"))).to.equal("follows");
   });
 
-  it("is founded only where the Lease says so", () => {
+  it("starts empty only if the Lease allows it", () => {
     expect(nominationOf(lease()).mayFound).to.equal(false);
     expect(nominationOf(lease({ mayFound: true }))).to.deep.equal({
       epoch: 3,
@@ -79,7 +79,7 @@ describe("slurm: this machine's copy of the state", () => {
     });
   });
 
-  it("says what it waits for where it is to lead, and what went wrong anywhere", () => {
+  it("reports what a takeover waits for, and errors on any node", () => {
     expect(stateProblems(copy("takes-over"), lease())).to.deep.equal([
       "the controller's saved state: waiting for a majority",
     ]);

@@ -22,7 +22,7 @@ const WATCHED = [
   RESOURCES.lease,
 ] as const;
 
-/** No watch tells anything more after the next event. */
+/** Every watch stalls after its next event. */
 const DEAF: Faults = { request: () => undefined, watch: () => ({ kind: "silence" }) };
 
 function renewed(second: number): string {
@@ -34,8 +34,15 @@ describe("SLURM's objects as node-agent sees them", () => {
     await using fake = await FakeApiServer.start(WATCHED);
     using client = new KubeClient(fake.connection);
     const mail = { host: "relay.example.org", sender: "slurm@example.org" };
-    fake.world.create("slurmclusters", { metadata: { name: SLURM_CLUSTER_NAME }, spec: { mail } });
+    fake.world.create("slurmclusters", {
+      apiVersion: "cluster-os.dev/v1alpha1",
+      kind: "SlurmCluster",
+      metadata: { name: SLURM_CLUSTER_NAME },
+      spec: { mail },
+    });
     fake.world.create("secrets", {
+      apiVersion: "v1",
+      kind: "Secret",
       metadata: { name: slurmMailLoginName(SLURM_CLUSTER_NAME), namespace: NAMESPACE },
     });
     using watches = new Watches({ clock: systemClock, rng: systemRng, logger: silentLogger });
@@ -53,7 +60,7 @@ describe("SLURM's objects as node-agent sees them", () => {
     expect(complete).not.to.include(undefined);
   });
 
-  it("a renewal that came through after it was given up does not stand in the way of the next one", async () => {
+  it("renews again after a timed-out renewal was applied late", async () => {
     await using fake = await FakeApiServer.start(WATCHED);
     using client = new KubeClient(fake.connection);
     const lease = { metadata: { name: NAME, namespace: NAMESPACE }, spec: { holderIdentity: "n-me" } };

@@ -7,7 +7,7 @@ import type { Credentials } from "@cluster-os/replication/drivers";
 
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
 
-/** The cluster's authority: what it issues to node-agents is for clients. */
+/** The cluster's CA, which issues client certificates to node-agents. */
 export class Authority implements Disposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
 

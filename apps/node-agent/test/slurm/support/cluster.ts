@@ -12,14 +12,14 @@ import { Machine } from "./machine.ts";
 
 const PATIENCE_MS = 40_000;
 
-/** Machines on loopback addresses, and an API with one Lease; the test is the operator. */
+/** Nodes on loopback addresses, and an API with one Lease. The test acts as the operator. */
 export class Cluster implements AsyncDisposable {
   readonly machines: ReadonlyMap<string, Machine>;
   readonly #folder: string;
   readonly #changes = new Notifier();
   #lease: SlurmLease;
   #config = configOf("ClusterName=cluster\n");
-  /** The API takes no writes, and tells nothing new. */
+  /** The API accepts no writes and sends no events. */
   isApiAway = false;
 
   constructor(folder: string, machines: ReadonlyMap<string, Machine>) {
@@ -47,7 +47,7 @@ export class Cluster implements AsyncDisposable {
     this.#changes.notify();
   }
 
-  /** `kept` of the machines keep copies; the first one is the controller. */
+  /** The first `kept` nodes have replicas, and the first one is the controller. */
   static async open(names: readonly string[], kept = names.length): Promise<Cluster> {
     const folder = await mkdtemp(join(tmpdir(), "cluster-os-slurm-"));
     using authority = new Authority();
@@ -77,7 +77,7 @@ export class Cluster implements AsyncDisposable {
     return this.machines.get(name) as Machine;
   }
 
-  /** Names another controller, as the operator does. */
+  /** Elects another controller, as the operator does. */
   elect(holder: string): void {
     const { replicas, epoch } = this.lease;
     this.lease = lease({ epoch: epoch + 1, holder, replicas });

@@ -1,6 +1,6 @@
 /**
- * Has slurmctld take over configurations and begin new files, while some of what it is told is lost, and prints what it does in the end. As
- * root, on a machine that may be spoilt.
+ * Reloads slurmctld and rotates its completion log while some requests are dropped, and prints the result. Run it as root on a
+ * disposable system.
  */
 import { appendFile, chmod, copyFile, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
@@ -17,7 +17,7 @@ import { slurmMachine } from "../../../src/roles/slurm/drivers/machine.ts";
 import { planConfig } from "../../../src/roles/slurm/configuration.ts";
 import { fencer } from "../fixtures.ts";
 
-/** While this file is there, what it names does not reach slurmctld. */
+/** While this file exists, the request that it names does not reach slurmctld. */
 const LOST = "/run/lost";
 const PROGRAMS = {
   systemctl: "echo Id=cluster-os-slurmctld.service; echo ActiveState=active",
@@ -90,7 +90,7 @@ await prepare();
 await settle(first);
 await startSlurmctld();
 await settle(first);
-// slurmctld reads it after all, when nobody waits for it any longer.
+// slurmctld loads it late, after the request has timed out.
 await losing("reconfigure", () => round(second));
 await scontrol(["reconfigure"], signal);
 const late = await killWait();

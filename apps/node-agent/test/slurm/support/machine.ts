@@ -20,9 +20,9 @@ import { Slurmctld } from "./slurmctld.ts";
 
 const RECORD = basename(SLURM_PATHS.configRecord);
 
-/** Shorter than in production: each test that loses a machine waits for it. */
+/** Shorter than in production, because each test of a node failure waits for it. */
 const HOLD_MS = 1000;
-/** Written by a slurmctld that ends in order, and by no other. */
+/** Written only by a slurmctld that exits cleanly. */
 export const LAST_JOB = 999;
 
 export interface MachineOptions {
@@ -35,7 +35,7 @@ export interface MachineOptions {
   readonly kubeOf: (name: string) => SlurmKube;
 }
 
-/** A machine whose disk is real, whose replica talks over TLS, and whose fencer and units do as they are told. */
+/** A node with a real disk, a replica that uses TLS, and a fake fencer and units. */
 export class Machine implements SlurmMachine {
   readonly name: string;
   readonly directory: string;
@@ -43,7 +43,7 @@ export class Machine implements SlurmMachine {
   readonly acts: string[] = [];
   slurmctld: Slurmctld | undefined;
   agent: Agent | undefined;
-  /** slurmctld's: until when its deadline was extended. */
+  /** slurmctld's latest deadline. */
   deadlineMs = 0;
   readonly #options: MachineOptions;
   #fencer: FencerStatus | undefined;
@@ -58,18 +58,18 @@ export class Machine implements SlurmMachine {
     mkdirSync(this.directory, { recursive: true });
   }
 
-  /** node-agent begins; slurmctld, if it runs, does not notice. */
+  /** Starts node-agent, which does not affect a running slurmctld. */
   startAgent(): void {
     this.agent = new Agent(this, this.#options);
   }
 
-  /** node-agent ends as at a restart. */
+  /** Stops node-agent, as in a restart. */
   async stopAgent(): Promise<void> {
     await this.agent?.[Symbol.asyncDispose]();
     this.agent = undefined;
   }
 
-  /** The power is gone. */
+  /** Simulates a power cut. */
   async lose(): Promise<void> {
     this.slurmctld = undefined;
     this.#fencer = undefined;

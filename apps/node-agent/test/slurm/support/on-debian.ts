@@ -6,7 +6,10 @@ import { execa } from "execa";
 
 const REPOSITORY = resolve(import.meta.dirname, "../../../../..");
 
-/** Runs a program of this folder as root on a Debian with SLURM that is gone afterwards. What it prints, in JSON; undefined where that cannot be done. */
+/**
+ * Runs a program of this directory as root on a disposable Debian with SLURM. Returns its JSON output, or undefined if that is
+ * unavailable.
+ */
 export async function runOnDebian(program: string): Promise<unknown> {
   const tree =
     process.env["SLURM_TREE"] ??

@@ -2,12 +2,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { save } from "@cluster-os/replication/testing";
 
-/** What slurmctld does to its directory: jobs are kept as it keeps them, file by file. */
+/** A fake slurmctld that stores jobs in its directory as the real one does, file by file. */
 export class Slurmctld {
   readonly directory: string;
   readonly jobs: number[];
 
-  /** Begins with what lies there; a job whose script is missing is lost. */
+  /** Loads the existing state. A job whose script is missing is lost. */
   constructor(directory: string) {
     this.directory = directory;
     const path = join(directory, "job_state");
