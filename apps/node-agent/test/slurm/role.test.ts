@@ -677,7 +677,7 @@ describe("slurm: the role", () => {
 
     it("are rare while nothing changes", async () => {
       const { run } = await idle();
-      expect(await run(600_000)).to.deep.equal({ view: 2, manage: 5 });
+      expect(await run(600_000)).to.deep.equal({ view: 5, manage: 10 });
     });
 
     it("show that the local slurmctld hangs a minute after the first one fails", async () => {
@@ -685,7 +685,7 @@ describe("slurm: the role", () => {
       while ((await run(1)).view === 0);
       world.view = async () => "silence";
       world.manage = () => Promise.reject(new Error("scontrol did not finish within 5 s"));
-      await run(120_000 + 75_000);
+      await run(60_000 + 75_000);
       expect(world.role.report()?.view?.reason).to.include("has not responded");
     });
 

@@ -59,8 +59,8 @@ export function activityOf(objects: SlurmObjects | undefined): unknown {
 /** Builds the node's SLURM status, and decides when that needs a query to slurmctld. */
 export class SlurmStatus {
   readonly #options: SlurmStatusOptions;
-  readonly #views = new QuerySchedule({ busyMs: VIEW_MS, idleMs: 300_000, settleMs: 10_000 });
-  readonly #manages = new QuerySchedule({ busyMs: 5000, idleMs: 120_000, settleMs: 4000 });
+  readonly #views = new QuerySchedule({ busyMs: VIEW_MS, idleMs: 120_000, settleMs: 10_000 });
+  readonly #manages = new QuerySchedule({ busyMs: 5000, idleMs: 60_000, settleMs: 4000 });
   #startedAt: Instant | undefined;
   #viewedAt: Instant = -Infinity;
   #unreachableSince: Instant | undefined;
