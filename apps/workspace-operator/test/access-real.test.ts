@@ -1,6 +1,7 @@
 import {
   ClusterUser,
   clusterUserObject,
+  NO_GROUPS_GID,
   USER_ACCESS_LABEL,
   USER_IDENTITIES_NAMESPACE,
   USER_UID_ANNOTATION,
@@ -43,9 +44,10 @@ const ofAda = (kind: string, spec: object) => ({
 const container = (name: string, securityContext?: object) => ({ name, image: "web", securityContext });
 const UID = 1500;
 const OWNER = { runAsUser: UID, runAsGroup: UID };
+const OWNER_POD = { ...OWNER, supplementalGroups: [NO_GROUPS_GID] };
 const CONFINED = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 const pod = (spec: object) =>
-  ofAda("Pod", { securityContext: OWNER, containers: [container("web", CONFINED)], ...spec });
+  ofAda("Pod", { securityContext: OWNER_POD, containers: [container("web", CONFINED)], ...spec });
 const named = (object: AnyObject, name: string, namespace = "user-ada") => ({
   ...object,
   metadata: { name, namespace },
@@ -178,7 +180,12 @@ describe("users' access to Kubernetes, on a real API server", function () {
     ["no GID", pod({ securityContext: { runAsUser: UID } }), "must run as that user"],
     ["another UID", pod({ securityContext: { ...OWNER, runAsUser: UID + 1 } }), "must run as that user"],
     ["another fsGroup", pod({ securityContext: { ...OWNER, fsGroup: 0 } }), "remove fsGroup"],
-    ["another group", pod({ securityContext: { ...OWNER, supplementalGroups: [UID, 1] } }), "remove fsGroup"],
+    [
+      "another group",
+      pod({ securityContext: { ...OWNER, supplementalGroups: [NO_GROUPS_GID, 1] } }),
+      "remove fsGroup",
+    ],
+    ["the image's groups", pod({ securityContext: OWNER }), "may not take groups from its image"],
     [
       "default capabilities",
       pod({ initContainers: [container("init", { allowPrivilegeEscalation: false })] }),
@@ -196,7 +203,7 @@ describe("users' access to Kubernetes, on a real API server", function () {
     ],
     [
       "the user's own group",
-      named(pod({ securityContext: { ...OWNER, fsGroup: UID } }), "group"),
+      named(pod({ securityContext: { ...OWNER_POD, fsGroup: UID } }), "group"),
       "accepted",
     ],
     ["the host's PIDs", pod({ hostPID: true }), "violates PodSecurity"],
@@ -277,7 +284,7 @@ describe("users' access to Kubernetes, on a real API server", function () {
       expect(await debug("plain", container("d"))).to.equal("accepted");
       const spec = await specOf("plain");
       const sysctls = [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }];
-      expect(spec["securityContext"]).to.deep.equal({ ...OWNER, sysctls });
+      expect(spec["securityContext"]).to.deep.equal({ ...OWNER_POD, sysctls });
       const all = ["containers", "initContainers", "ephemeralContainers"].flatMap(
         (list) => spec[list] as readonly { readonly securityContext: object }[],
       );
@@ -287,6 +294,16 @@ describe("users' access to Kubernetes, on a real API server", function () {
         { ...CONFINED, runAsUser: UID },
         { ...CONFINED, ...OWNER },
       ]);
+    });
+
+    it("adds the marker to a pod's own groups, once", async () => {
+      for (const supplementalGroups of [[UID], [UID, NO_GROUPS_GID]]) {
+        const name = `groups-${supplementalGroups.length}`;
+        await ada.create(RESOURCES.pod, named(pod({ securityContext: { supplementalGroups } }), name));
+        expect((await specOf(name))["securityContext"]).to.deep.include({
+          supplementalGroups: [UID, NO_GROUPS_GID],
+        });
+      }
     });
 
     it("admits kubectl run and kubectl debug", async () => {

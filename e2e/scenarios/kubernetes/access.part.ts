@@ -1,10 +1,12 @@
 import { USER_IDENTITIES_NAMESPACE, userNamespace } from "@cluster-os/api";
+import { ociFiles, tarOf } from "@cluster-os/tools/image-archive";
 import { expect } from "chai";
 import { clusterOs, kubectl, must } from "../../support/cluster-os.ts";
 import { LaptopKubectl, LIST_PODS } from "../../support/laptop-kubectl.ts";
 import { eventually } from "../../support/scenario.ts";
 import { apiAddressOf, PROBE_IMAGE, type KubernetesCluster } from "./cluster.ts";
 import { WAIT } from "./namespace.ts";
+import { RUN, TestImages } from "./test-images.ts";
 
 export function access(cluster: KubernetesCluster): void {
   it("the API's LAN port is closed before the first kubeconfig", async () => {
@@ -51,6 +53,39 @@ function withKubeconfig(cluster: KubernetesCluster): void {
       expect(await machine.run(["findmnt", "/var/lib/containerd/io.containerd.grpc.v1.cri"])).to.contain(
         "nodev",
       );
+  });
+
+  describe("with an image that lists a group for the user", () => {
+    const images = new TestImages(cluster);
+    const name = `groups-test:${RUN}`;
+    after("the image is removed", () => clusterOs(["image", "remove", name]));
+
+    it("only the user's own container loses the group", async () => {
+      const uid = Number(await kubectl("get", "clusteruser", ada.user, "-o=jsonpath={.status.uid}"));
+      const image = await images.with("groups", {
+        "etc/passwd": `app:x:${uid}:${uid}::/:/probe\n`,
+        "etc/group": "extra:x:4000:app\n",
+      });
+      await must(["image", "import", await images.save(await tarOf(ociFiles(image, name)))]);
+
+      const containers = [{ name: "probe", image: name, command: ["/probe", "sleep"] }];
+      await ada.apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "groups" }, spec: { containers } });
+      await ada.run(["wait", "pod/groups", "--for=condition=Ready", WAIT]);
+      for (const pid of ["1", "self"])
+        expect(
+          await ada.run(["exec", "groups", "--", "/probe", "read", `/proc/${pid}/status`]),
+          pid,
+        ).to.match(/^Groups:\s*$/m);
+      await ada.run(["delete", "pod/groups", "--wait=false"]);
+
+      const other = await images.startPod({
+        image: name,
+        command: ["/probe", "read", "/proc/self/status"],
+        securityContext: { runAsUser: uid, runAsGroup: uid },
+      });
+      await images.untilState(other, "Completed");
+      expect(await kubectl("logs", other)).to.match(/^Groups:.*\b4000\b/m);
+    });
   });
 
   it("helm installs and removes its own starter chart", async () => {

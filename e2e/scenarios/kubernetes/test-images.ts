@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testImage, type TestImage } from "@cluster-os/tools/image-archive";
+import { testImage, type Files, type TestImage } from "@cluster-os/tools/image-archive";
 import { expect } from "chai";
 import { clusterOs, create, kubectl } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
@@ -37,8 +37,8 @@ export class TestImages {
   }
 
   /** An image whose layer no node has yet. */
-  with(message: string): Promise<TestImage> {
-    return testImage({ probe: this.#probe, message, run: RUN });
+  with(message: string, files: Files = {}): Promise<TestImage> {
+    return testImage({ probe: this.#probe, message, run: RUN, ...files });
   }
 
   async save(archive: Buffer): Promise<string> {

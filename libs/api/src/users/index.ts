@@ -4,7 +4,7 @@ export * from "./feature.ts";
 export { AccountName, FIRST_UID, LAST_UID, normalizeSshKeys, UserName } from "./fields.ts";
 export * from "./kubeconfig.ts";
 export * from "./node-status.ts";
-export { userPodDefaults } from "./pod-defaults.ts";
+export { NO_GROUPS_GID, userPodDefaults } from "./pod-defaults.ts";
 export * from "./secrets.ts";
 export { foreignKeyProblem } from "../config/ssh-keys.ts";
 export { userKeyProblem, type ConfigUser } from "../config/users.ts";

@@ -9,6 +9,12 @@ import { MANAGED_BY } from "../objects/names.ts";
 import { LAST_UID, LOWEST_UID } from "./fields.ts";
 import { USER_ACCESS_LABEL, USER_UID_ANNOTATION } from "./kubeconfig.ts";
 
+/**
+ * Marks a pod whose processes get no supplementary groups, not even this one; otherwise the image would choose them. The wrapper
+ * /opt/containerd/bin/runc removes them. It stands in for `supplementalGroupsPolicy: Strict`, which containerd 1.7 lacks.
+ */
+export const NO_GROUPS_GID = 60_999;
+
 const LISTS = ["containers", "initContainers", "ephemeralContainers"];
 const IDS = ["runAsUser", "runAsGroup"];
 
@@ -16,6 +22,8 @@ const IDS = ["runAsUser", "runAsGroup"];
 const UID = `int(namespaceObject.metadata.?annotations[?"${USER_UID_ANNOTATION}"].orValue("0"))`;
 const IS_CREATE = 'request.operation == "CREATE"';
 const POD = "object.spec.?securityContext";
+const GROUPS = `${POD}.?supplementalGroups.orValue([])`;
+const LACKS_MARKER = `${IS_CREATE} && !(${NO_GROUPS_GID} in ${GROUPS})`;
 
 // CEL about the container `c`.
 const OWN = "c.?securityContext";
@@ -63,9 +71,13 @@ export const CONTAINER_VALIDATIONS: readonly PolicyValidation[] = [
     "a container in a user's namespace must run as that user; set runAsUser and runAsGroup in its securityContext to $UID",
   ),
   namingUid(
-    `${POD}.?fsGroup.orValue(${UID}) == ${UID} && ${POD}.?supplementalGroups.orValue([]).all(gid, gid == ${UID})`,
-    "a pod in a user's namespace may have only that user's group; remove fsGroup and supplementalGroups, or set them to $UID",
+    `${POD}.?fsGroup.orValue(${UID}) == ${UID} && ${GROUPS}.all(gid, gid == ${UID} || gid == ${NO_GROUPS_GID})`,
+    `a pod in a user's namespace may have only that user's group; remove fsGroup or set it to $UID, and set supplementalGroups to [${NO_GROUPS_GID}]`,
   ),
+  {
+    expression: `!(${LACKS_MARKER})`,
+    message: `a pod in a user's namespace may not take groups from its image; set spec.securityContext.supplementalGroups to [${NO_GROUPS_GID}], which removes them`,
+  },
   {
     expression: forNewContainers(`"ALL" in ${DROP} && size(${OWN}.?capabilities.?add.orValue([])) == 0`),
     message:
@@ -88,6 +100,8 @@ function podPatches(): string {
     `(${IS_CREATE} && ${condition} && !${POD}.?${field}.hasValue() ? [JSONPatch{op: "add", path: "/spec/securityContext/${field}", value: ${value}}] : [])`;
   return [
     ...IDS.map((id) => fill(id, UID)),
+    fill("supplementalGroups", "[]"),
+    `(${LACKS_MARKER} ? [JSONPatch{op: "add", path: "/spec/securityContext/supplementalGroups/-", value: ${NO_GROUPS_GID}}] : [])`,
     // Replaces NET_BIND_SERVICE, within the pod's own network namespace.
     fill(
       "sysctls",
