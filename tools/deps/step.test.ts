@@ -11,7 +11,7 @@ describe("a build step", () => {
 
   const step = (command: string) => {
     const script = 'set -euo pipefail; . "$0"; step one "Doing it" sh -c "$1"';
-    return execa("bash", ["-c", script, join(import.meta.dirname, "lib.sh"), command], {
+    return execa("bash", ["--norc", "-c", script, join(import.meta.dirname, "lib.sh"), command], {
       env: { CLUSTER_OS_LOGS: logs },
       reject: false,
     });
@@ -26,7 +26,7 @@ describe("a build step", () => {
 
   it("that ends at once prints nothing, and does not run the caller's EXIT trap", async () => {
     const script = '. "$0"; trap "echo exit" EXIT; for _ in {1..50}; do step one "Doing it" true; done';
-    const { all } = await execa("bash", ["-euc", script, join(import.meta.dirname, "lib.sh")], {
+    const { all } = await execa("bash", ["--norc", "-euc", script, join(import.meta.dirname, "lib.sh")], {
       env: { CLUSTER_OS_LOGS: logs },
       all: true,
     });

@@ -8,7 +8,12 @@ export * from "./informer/informer.ts";
 export { isSeen } from "./informer/plan.ts";
 export * from "./informer/store.ts";
 export * from "./leader/elector.ts";
-export { ELECTION_TIMES, OPERATOR_ELECTION_TIMES, patientElection, type ElectionTimes } from "./leader/plan.ts";
+export {
+  ELECTION_TIMES,
+  OPERATOR_ELECTION_TIMES,
+  patientElection,
+  type ElectionTimes,
+} from "./leader/plan.ts";
 export * from "./manager/manager.ts";
 export * from "./object.ts";
 export * from "./resource.ts";

@@ -56,7 +56,10 @@ describe("manager", () => {
   });
 
   /** Time limits that no machine is too busy for, but where they are what is tested. */
-  function start({ timeoutMs, stuckAfterMs } = { timeoutMs: 8000, stuckAfterMs: 8000 }, hasColdStandby = false): void {
+  function start(
+    { timeoutMs, stuckAfterMs } = { timeoutMs: 8000, stuckAfterMs: 8000 },
+    hasColdStandby = false,
+  ): void {
     const informer = new Informer({
       client,
       resource: RESOURCES.configMap,

@@ -42,7 +42,8 @@ export function addAddonControllers(manager: Manager, options: AddonOptions): vo
   for (const [name, create] of Object.entries(CONTROLLERS)) {
     const controller: Controller = new Controller({
       name,
-      reconcile: (_key, signal) => reconcile(signal).then((ms) => (typeof ms === "number" ? again(ms) : DONE)),
+      reconcile: (_key, signal) =>
+        reconcile(signal).then((ms) => (typeof ms === "number" ? again(ms) : DONE)),
       concurrency: 1,
       timeoutMs: 30_000 * patience,
       clock,

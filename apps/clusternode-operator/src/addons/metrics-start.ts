@@ -15,7 +15,10 @@ const HUB_MS = 120_000;
  */
 export const metricsStart: AddonController = ({ client, nodes, watch, clock, patience }) => {
   const deployment = (namespace: string, name: string) =>
-    watch({ resource: RESOURCES.deployment, selection: { namespace, fieldSelector: `metadata.name=${name}` } });
+    watch({
+      resource: RESOURCES.deployment,
+      selection: { namespace, fieldSelector: `metadata.name=${name}` },
+    });
   const servers = deployment(METRICS_SERVER.namespace, METRICS_SERVER.name);
   const hubs = deployment(JUPYTERHUB_NAMESPACE, "hub");
   let pausedAt: Instant | undefined;

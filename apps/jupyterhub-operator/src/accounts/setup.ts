@@ -102,7 +102,11 @@ export class Setup {
       const message = `${name} was created, but the password could not be saved. Run as root: cluster-os user link ${name}`;
       throw new Refusal(503, message);
     });
-    const waiting = { what: "the UID", timeoutMs: UID_WAIT_MS * store.patience, everyMs: 250 * store.patience };
+    const waiting = {
+      what: "the UID",
+      timeoutMs: UID_WAIT_MS * store.patience,
+      everyMs: 250 * store.patience,
+    };
     return waitFor(() => store.enabledUser(name), waiting).catch(() => {
       throw new Refusal(503, `${name} was created, but has no account yet. Log in in a minute.`);
     });

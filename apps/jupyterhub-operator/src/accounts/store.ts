@@ -68,7 +68,11 @@ export class AccountStore {
       const metadata = { name, namespace: NAMESPACE, labels: MANAGED_BY };
       const write = live
         ? this.#client.replace(RESOURCES.secret, { ...live, data }, this.#call)
-        : this.#client.create(RESOURCES.secret, { apiVersion: "v1", kind: "Secret", metadata, data }, this.#call);
+        : this.#client.create(
+            RESOURCES.secret,
+            { apiVersion: "v1", kind: "Secret", metadata, data },
+            this.#call,
+          );
       if (await write.catch(when(({ isConflict }) => isConflict, undefined))) return true;
     }
     throw new Refusal(503, "The accounts are being changed by someone else. Try again.");

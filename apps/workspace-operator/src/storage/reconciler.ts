@@ -108,7 +108,8 @@ export class StorageReconciler {
     if (recoverFrom.length > 0) return again(RECOVERY_RECHECK_MS);
     // A report must not outlive its maximum age in the status.
     const report = state && newestReport(state, nodes, wallTime);
-    const ageMs = report?.isRecent === true ? Math.abs(wallTime - Date.parse(report.cluster.observedAt)) : Infinity;
+    const ageMs =
+      report?.isRecent === true ? Math.abs(wallTime - Date.parse(report.cluster.observedAt)) : Infinity;
     const isSteady =
       wait === undefined &&
       ageMs + STEADY_RECHECK_MS <= STORAGE_REPORT_MAX_AGE_MS &&

@@ -33,7 +33,8 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
     ],
     validations: [
       {
-        expression: 'request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template',
+        expression:
+          'request.resource.resource != "deployments" || dyn(object).spec.template == dyn(oldObject).spec.template',
         message: "clusternode-operator may not change the pods of a Deployment",
       },
       {

@@ -172,6 +172,8 @@ rules:
       - coredns
     verbs:
       - get
+      - list
+      - watch
       - update
   - apiGroups:
       - ""

@@ -39,7 +39,9 @@ export function patientPods<T extends object>(objects: readonly T[], patience: n
     const containers = spec?.template?.spec?.containers;
     if (!containers || (kind !== "Deployment" && kind !== "DaemonSet")) return object;
     const tolerations = spec.template?.spec?.tolerations?.map((one) =>
-      one.tolerationSeconds === undefined ? one : { ...one, tolerationSeconds: Math.ceil(one.tolerationSeconds * patience) },
+      one.tolerationSeconds === undefined
+        ? one
+        : { ...one, tolerationSeconds: Math.ceil(one.tolerationSeconds * patience) },
     );
     const pod = {
       ...spec.template?.spec,
