@@ -128,10 +128,10 @@ describe("bootstrap's daemon, on a server and a worker", function () {
     await worker.until("the table", async () => (await worker.run("nft list tables")).includes("cluster_os"));
   });
 
-  it("checks the pods' packet rules after they were flushed", async () => {
-    await worker.run("iptables-nft -A FORWARD -j ACCEPT");
+  it("checks the pods' packet rules after the NAT table was deleted", async () => {
+    await worker.run("iptables-nft -t nat -A POSTROUTING -j ACCEPT");
     worker.calls.length = 0;
-    await worker.run("iptables-nft -F");
+    await worker.run("nft delete table ip nat");
     await worker.until("a repair", () => worker.calls.includes("kubernetes.repair(true)"));
   });
 
