@@ -22,6 +22,7 @@ from .database import open_database
 from .job_api import JobReportHandler
 from .lock import hold_lock
 from .pages import ADMINISTRATORS
+from .progress_api import PROGRESS_ROUTES, ProgressHandler
 from .spawner import START_SECONDS, ClusterSpawner
 from .web_client import PATIENCE
 
@@ -39,6 +40,7 @@ class Hub(JupyterHub):
     def init_handlers(self) -> None:
         super().init_handlers()
         self.handlers.insert(0, (f"{self.hub_prefix}api/cluster-os/job", JobReportHandler))
+        self.handlers[:0] = [(self.hub_prefix + route, ProgressHandler) for route in PROGRESS_ROUTES]
 
 
 def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:

@@ -187,6 +187,7 @@ class Kubernetes(Mock):
     def __init__(self):
         super().__init__()
         self.pods = {}
+        self.before_delete = lambda: None
 
     def create(self, pod):
         container = pod["spec"]["containers"][0]
@@ -217,6 +218,7 @@ class Kubernetes(Mock):
             case "GET", ["jupyterhub", "pods", name] if name in self.pods:
                 return 200, self.view(name)
             case "DELETE", ["jupyterhub", "pods", name] if name in self.pods:
+                self.before_delete()
                 end(self.pods[name]["process"])
                 return 200, self.pods.pop(name)["pod"]
         return 404, {"message": "not found"}

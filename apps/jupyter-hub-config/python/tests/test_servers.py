@@ -2,6 +2,8 @@ import json
 import os
 import signal
 import sys
+import threading
+import time
 
 import pytest
 from harness import HOSTILE, eventually
@@ -68,6 +70,14 @@ def test_profile_texts_stay_text(hub):
 def test_a_failed_start_says_why_and_leaves_nothing(hub, name, profile, reason):
     assert reason in hub.user(name).start(profile)
     assert (hub.servers(name), hub.kubernetes.pods, hub.slurm.alive()) == ({}, {}, [])
+
+
+def test_a_failed_start_says_why_during_its_cleanup(hub, monkeypatch):
+    deleting = threading.Event()
+    monkeypatch.setattr(hub.kubernetes, "before_delete", lambda: (deleting.set(), time.sleep(2)))
+    hub.user("early").submit("/hub/spawn", profile="no-image")
+    eventually(deleting.is_set)
+    assert "cannot be pulled" in hub.outcome("early")["message"]
 
 
 def test_a_job_tells_why_it_cannot_use_the_home(hub):
