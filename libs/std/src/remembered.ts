@@ -4,34 +4,34 @@ import type { Clock, Instant } from "./clock.ts";
  * Caches query results for a fixed time, or until the caller invalidates them. It is meant for queries that
  * start a process: without it, polling systemd and nft uses more CPU than the rest of a daemon.
  */
-export class Remembered<Answer> {
-  readonly #trueMs: number;
+export class Remembered<Result> {
+  readonly #ttlMs: number;
   readonly #clock: Pick<Clock, "now">;
-  readonly #answers = new Map<string, { readonly answer: Answer; readonly askedAt: Instant }>();
+  readonly #results = new Map<string, { readonly result: Result; readonly queriedAt: Instant }>();
   /** Incremented by {@link forget}, so that the result of a query that started earlier is not cached. */
-  #forgotten = 0;
+  #generation = 0;
 
-  constructor(trueMs: number, clock: Pick<Clock, "now">) {
-    this.#trueMs = trueMs;
+  constructor(ttlMs: number, clock: Pick<Clock, "now">) {
+    this.#ttlMs = ttlMs;
     this.#clock = clock;
   }
 
-  /** `lasts` returns whether a result is stable enough to cache. */
-  async get(question: string, ask: () => Promise<Answer>, lasts = (_: Answer) => true): Promise<Answer> {
-    const askedAt = this.#clock.now();
-    for (const [old, known] of this.#answers)
-      if (askedAt - known.askedAt >= this.#trueMs) this.#answers.delete(old);
-    const known = this.#answers.get(question);
-    if (known) return known.answer;
-    const before = this.#forgotten;
-    const answer = await ask();
-    if (before === this.#forgotten && lasts(answer)) this.#answers.set(question, { answer, askedAt });
-    return answer;
+  /** `isStable` returns whether a result is stable enough to cache. */
+  async get(key: string, query: () => Promise<Result>, isStable = (_: Result) => true): Promise<Result> {
+    const queriedAt = this.#clock.now();
+    for (const [old, known] of this.#results)
+      if (queriedAt - known.queriedAt >= this.#ttlMs) this.#results.delete(old);
+    const known = this.#results.get(key);
+    if (known) return known.result;
+    const before = this.#generation;
+    const result = await query();
+    if (before === this.#generation && isStable(result)) this.#results.set(key, { result, queriedAt });
+    return result;
   }
 
   /** Invalidates the cache. Call it after a change has finished, even if it failed. */
   forget(): void {
-    this.#forgotten += 1;
-    this.#answers.clear();
+    this.#generation += 1;
+    this.#results.clear();
   }
 }
