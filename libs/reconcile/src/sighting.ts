@@ -18,8 +18,8 @@ export function sight(previous: Sighting | undefined, value: string | undefined,
 }
 
 /** Whether the value has not changed for longer than `durationMs`, by the observer's clock. */
-export function isSilent(sighting: Sighting, durationMs: number, now: Instant): boolean {
-  return now - sighting.changedAt > durationMs;
+export function isSilent(observed: Sighting, durationMs: number, now: Instant): boolean {
+  return now - observed.changedAt > durationMs;
 }
 
 /**
@@ -32,8 +32,8 @@ export type Heartbeat = "fresh" | "expired" | "never" | "unjudged";
  * Evaluates a heartbeat. The first value observed has an unknown age, so it is neither fresh nor expired at
  * first.
  */
-export function judgeHeartbeat(sighting: Sighting, durationMs: number, now: Instant): Heartbeat {
-  if (sighting.value === undefined) return "never";
-  if (isSilent(sighting, durationMs, now)) return "expired";
-  return sighting.hasChanged ? "fresh" : "unjudged";
+export function judgeHeartbeat(observed: Sighting, durationMs: number, now: Instant): Heartbeat {
+  if (observed.value === undefined) return "never";
+  if (isSilent(observed, durationMs, now)) return "expired";
+  return observed.hasChanged ? "fresh" : "unjudged";
 }

@@ -53,7 +53,7 @@ describe("Loop", () => {
     expect(starts[3]! - starts[0]!).to.be.above(150);
   });
 
-  it("goes on after a round that throws", async () => {
+  it("continues after a round that throws", async () => {
     let rounds = 0;
     const round = (): Promise<void> => {
       rounds += 1;
@@ -63,7 +63,7 @@ describe("Loop", () => {
     await waitFor(() => rounds > 2, { what: "rounds after the failure", timeoutMs: 8000, everyMs: 5 });
   });
 
-  it("has no pause left to wait for where it is stopped amid a round that goes on to its end", async () => {
+  it("skips the pause if it is stopped during a round that still succeeds", async () => {
     const round = (signal: AbortSignal): Promise<void> =>
       new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
     const loop = new Loop({ ...common, everyMs: 3_600_000, round });
@@ -89,7 +89,7 @@ describe("Loop", () => {
 });
 
 describe("whenChanged", () => {
-  it("acts on the first sight and on each other one, and not on an equal copy", async () => {
+  it("acts on the first value and on each change, but not on a deeply equal value", async () => {
     let key = 0;
     const acted: number[] = [];
     const round = whenChanged(

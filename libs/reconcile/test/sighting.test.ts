@@ -30,9 +30,9 @@ describe("heartbeat observation", () => {
   ] as const;
   for (const { name, values, at, heartbeat } of table) {
     it(`${name}: ${heartbeat}`, () => {
-      let sighting: Sighting | undefined;
-      for (const [second, value] of values.entries()) sighting = sight(sighting, value, second * 1000);
-      expect(judgeHeartbeat(sighting as Sighting, 15_000, at)).to.equal(heartbeat);
+      let observed: Sighting | undefined;
+      for (const [second, value] of values.entries()) observed = sight(observed, value, second * 1000);
+      expect(judgeHeartbeat(observed as Sighting, 15_000, at)).to.equal(heartbeat);
     });
   }
 
@@ -41,12 +41,12 @@ describe("heartbeat observation", () => {
     fc.assert(
       fc.property(gaps, (intervals) => {
         let now = 0;
-        let sighting: Sighting | undefined;
+        let observed: Sighting | undefined;
         for (const gap of intervals) {
           now += gap;
           // The value is written every 5 s and polled at least every 5 s.
-          sighting = sight(sighting, `beat ${Math.floor(now / 5000)}`, now);
-          expect(judgeHeartbeat(sighting, 15_000, now)).to.not.equal("expired");
+          observed = sight(observed, `beat ${Math.floor(now / 5000)}`, now);
+          expect(judgeHeartbeat(observed, 15_000, now)).to.not.equal("expired");
         }
       }),
     );

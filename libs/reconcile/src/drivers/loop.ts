@@ -17,7 +17,7 @@ export interface LoopSpec {
   /** What the loop reconciles, for the log: "mesh". */
   readonly name: string;
   /**
-   * One round: observe, decide, act. It must be safe to run at any time, any number of times. It may return a period in
+   * One reconcile pass, called a round. It must be safe to run at any time, any number of times. It may return a period in
    * milliseconds that replaces `everyMs` once.
    */
   readonly round: (signal: AbortSignal) => Promise<number | void>;
@@ -126,13 +126,13 @@ export function repeat(options: Omit<LoopOptions, "pacing">, signal: AbortSignal
 }
 
 /**
- * A round that calls `act` only when the result of `look` has changed.
+ * A round that calls `act` only when the result of `observe` has changed.
  * @deprecated Use the trigger `distinct`.
  */
-export function whenChanged(look: () => unknown, act: () => void): () => Promise<void> {
+export function whenChanged(observe: () => unknown, act: () => void): () => Promise<void> {
   let before: unknown;
   return () => {
-    const now = look();
+    const now = observe();
     if (!isDeepStrictEqual(now, before)) act();
     before = now;
     return Promise.resolve();
