@@ -15,13 +15,13 @@ const a = new Pc(site, "a", 1, "bios");
 const b = new Pc(site, "b", 2, "secure-boot");
 const c = new Pc(site, "c", 3, "bios");
 
-/** A's status, in a file so that a later run can continue with kept PCs. */
+// These are files, so that a later run can continue with kept PCs.
+const FIRST_READY = join(site.folder, "a-first-ready");
 const BEFORE_POWER_CUT = join(site.folder, "a-status.json");
 
 // An emulated server needs two host cores, so the PCs run together only to form their cluster.
 describe("PCs that boot from one USB stick", function () {
   usePcs(this, site, [a, b, c]);
-  let firstReady = "";
 
   it("C leaves its disk with data unchanged", async () => {
     const original = await makeDiskWithData();
@@ -53,7 +53,7 @@ describe("PCs that boot from one USB stick", function () {
 
   it("A is Ready", async () => {
     await untilReady(a);
-    firstReady = (await readyCondition(a))?.lastTransitionTime ?? "";
+    await writeFile(FIRST_READY, (await readyCondition(a))?.lastTransitionTime ?? "");
   });
 
   it("A runs a SLURM job", async () => {
@@ -63,6 +63,7 @@ describe("PCs that boot from one USB stick", function () {
   notebook(site, a);
 
   it("A has been Ready for ten minutes without interruption, since it first was", async () => {
+    const firstReady = await readFile(FIRST_READY, "utf8");
     const hasLasted = async (): Promise<boolean> =>
       Number(await a.run("date", "+%s")) * 1000 >= Date.parse(firstReady) + 10 * MINUTE_MS;
     await a.until("ten minutes", hasLasted, 11, 30_000);

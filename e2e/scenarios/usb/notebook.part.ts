@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { JUPYTERHUB_NAME, STORAGE_REPORT_PATH, StorageNodeStatus } from "@cluster-os/api";
-import { kubectl, type Pc, type Site } from "@cluster-os/lab-pc";
+import { kubectl, TIMEOUT_SCALE, type Pc, type Site } from "@cluster-os/lab-pc";
 import { HubUser, JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
@@ -42,7 +42,7 @@ export function notebook(site: Site, pc: Pc): void {
     expect(await pc.serial(), "the serial port").not.to.include(code);
 
     const hub = `https://${await pc.address()}`;
-    const client = new JupyterClient(localRunner(site.lan.laptop), caFile);
+    const client = new JupyterClient(localRunner(site.lan.laptop), caFile, TIMEOUT_SCALE);
     const password = newPassword();
     const fields = { code, username: USER, fullname: "Cluster Administrator", password, confirm: password };
     const { status, session } = await client.call("submitForm", {

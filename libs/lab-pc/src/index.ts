@@ -3,4 +3,4 @@ export { cpuUseOf, type CpuUse } from "./cpu.ts";
 export { kubectl, readyCondition, runJob, statusOf, untilReady } from "./node.ts";
 export { Pc } from "./pc.ts";
 export { built, Site } from "./site.ts";
-export { partitionOf, Stick } from "./stick.ts";
+export { partitionOf, Stick, TIMEOUT_SCALE } from "./stick.ts";

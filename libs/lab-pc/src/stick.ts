@@ -6,6 +6,9 @@ import { built, type Site } from "./site.ts";
 
 const STICK_BYTES = 8 * 2 ** 30;
 
+/** The `timeoutScale` of emulated PCs. */
+export const TIMEOUT_SCALE = 10;
+
 /** The name by which mtools opens a partition of a disk image, counted from 1. */
 export async function partitionOf(site: Site, image: string, number: number): Promise<string> {
   const { partitiontable } = JSON.parse(await site.tool(["sfdisk", "--json", image])) as {
@@ -24,14 +27,14 @@ export class Stick {
     this.image = join(site.folder, "stick.img");
   }
 
-  /** Writes the stick and adds an SSH key and `patience` to its settings. A kept stick is rewritten only for a newer build, with its settings. */
+  /** Writes the stick and adds an SSH key and `timeoutScale` to its settings. A kept stick is rewritten only for a newer build, with its settings. */
   async prepare(): Promise<void> {
     const source = built("cluster-os-usb.img", "usb");
     const isKept = existsSync(this.image);
     if (isKept && (await stat(this.image)).birthtimeMs > (await stat(source)).mtimeMs) return;
     const text = isKept
       ? await this.#read(this.image)
-      : `${await this.#read(source)}\nsshKeys: ["${await this.#site.publicKey()}"]\npatience: 10`;
+      : `${await this.#read(source)}\nsshKeys: ["${await this.#site.publicKey()}"]\ntimeoutScale: ${TIMEOUT_SCALE}`;
     const draft = `${this.image}.new`;
     await this.#site.tool(["cp", "--sparse=always", "--remove-destination", source, draft]);
     await truncate(draft, STICK_BYTES);

@@ -3,6 +3,9 @@ import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
 import { text } from "node:stream/consumers";
 
+/** Multiplies the timeouts of this process. `JupyterClient` sets it. */
+export const TIMEOUT_SCALE = Number(process.env["CLUSTER_OS_TIMEOUT_SCALE"] ?? 1);
+
 export interface HttpRequest {
   readonly url: string;
   readonly method?: string;
@@ -24,7 +27,8 @@ export async function request({
   headers = {},
   body,
 }: HttpRequest): Promise<HttpResponse> {
-  const sent = (url.startsWith("https:") ? https : http).request(url, { method, headers, timeout: 120_000 });
+  const timeout = 120_000 * TIMEOUT_SCALE;
+  const sent = (url.startsWith("https:") ? https : http).request(url, { method, headers, timeout });
   sent.on("timeout", () => sent.destroy(new Error(`${method} ${url} timed out`))).end(body);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   return {

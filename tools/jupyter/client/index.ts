@@ -26,13 +26,18 @@ export function localRunner(prefix: readonly string[]): Runner {
 }
 
 export class JupyterClient {
+  readonly timeoutScale: number;
   readonly #runner: Runner;
   readonly #env: Readonly<Record<string, string>>;
 
-  /** `caFile` has the certificate of the cluster's CA. */
-  constructor(runner: Runner, caFile?: string) {
+  /** `caFile` has the certificate of the cluster's CA. `timeoutScale` multiplies all timeouts, for emulated nodes. */
+  constructor(runner: Runner, caFile?: string, timeoutScale = 1) {
+    this.timeoutScale = timeoutScale;
     this.#runner = runner;
-    this.#env = caFile === undefined ? {} : { NODE_EXTRA_CA_CERTS: caFile };
+    this.#env = {
+      CLUSTER_OS_TIMEOUT_SCALE: String(timeoutScale),
+      ...(caFile !== undefined && { NODE_EXTRA_CA_CERTS: caFile }),
+    };
   }
 
   async call<Name extends keyof Actions>(
@@ -127,13 +132,13 @@ export class HubUser {
 
   /** Stops the server, if there is one, and waits for that. */
   async stop(): Promise<void> {
-    const deadline = performance.now() + 180_000;
+    const deadline = performance.now() + 180_000 * this.#client.timeoutScale;
     for (;;) {
       const { status, text } = await this.request(`/hub/api/users/${this.name}/server`, "DELETE");
       if (status === 204 || !(await this.hasServer())) return;
       if (performance.now() > deadline)
         throw new Error(`the server of ${this.name} did not stop: ${status} ${text}`);
-      await setTimeout(1000);
+      await setTimeout(1000 * this.#client.timeoutScale);
     }
   }
 }

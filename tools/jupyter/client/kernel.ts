@@ -1,7 +1,7 @@
 /** Runs a cell in a Jupyter server, over the kernel's websocket. */
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import { authorized, request } from "./http.ts";
+import { authorized, request, TIMEOUT_SCALE } from "./http.ts";
 
 export interface CellRequest {
   /** The server's base URL, without a slash at the end. */
@@ -10,7 +10,7 @@ export interface CellRequest {
   readonly code: string;
   /** The name of a kernel. Default: the server's own Python. */
   readonly kernel?: string | undefined;
-  /** How long to wait for the server to answer at all. */
+  /** How long to wait for the server to respond at all. */
   readonly waitMs?: number;
 }
 
@@ -25,7 +25,7 @@ interface Message {
   };
 }
 
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 180_000 * TIMEOUT_SCALE;
 
 /** Returns what the cell printed, and throws what it raised. Cells that name the same kernel share its process. */
 export async function runCell({
