@@ -18,7 +18,10 @@ export const MergerDecision = z.discriminatedUnion("kind", [
 ]);
 export type MergerDecision = z.infer<typeof MergerDecision>;
 
-/** A cluster's status report to another cluster with the same join key. Only a node that reaches etcd issues it. */
+/**
+ * A cluster's status report to another cluster with the same join key. Only a node that reaches etcd issues it. Record
+ * names and fields call it "standing".
+ */
 export const StandingPayload = z.object({
   clusterId: ClusterId,
   /** Whether the cluster contains anything that a user created. */
@@ -37,9 +40,13 @@ export type DissolutionPayload = z.infer<typeof DissolutionPayload>;
 
 /** The embedded genesis record lets any node verify that the cluster itself issued the record. */
 const withGenesis = { genesis: Bytes };
-const Standing = StandingPayload.extend(withGenesis);
+const ClusterReport = StandingPayload.extend(withGenesis);
 const Dissolution = DissolutionPayload.extend(withGenesis);
-const STANDING: RecordType<z.infer<typeof Standing>> = { name: "standing", version: 1, payload: Standing };
+const CLUSTER_REPORT: RecordType<z.infer<typeof ClusterReport>> = {
+  name: "standing",
+  version: 1,
+  payload: ClusterReport,
+};
 const DISSOLUTION: RecordType<z.infer<typeof Dissolution>> = {
   name: "dissolution",
   version: 1,
@@ -53,12 +60,12 @@ export function signStanding(
   standing: WithoutClusterId<StandingPayload>,
   authority: SigningKey,
 ): Uint8Array {
-  return signRecord(STANDING, { ...standing, clusterId, genesis: bytes }, authority);
+  return signRecord(CLUSTER_REPORT, { ...standing, clusterId, genesis: bytes }, authority);
 }
 
 /** Throws a RecordError, or an AdmissionError if the named cluster did not issue the record. */
 export function openStanding(bytes: Uint8Array): StandingPayload {
-  return openSelfCertified(STANDING, bytes);
+  return openSelfCertified(CLUSTER_REPORT, bytes);
 }
 
 /** The result is deterministic, so all servers sign identical bytes. */
@@ -70,7 +77,7 @@ export function signDissolution(
   return signRecord(DISSOLUTION, { clusterId, into, genesis: bytes }, authority);
 }
 
-/** Throws like {@link openStanding}. */
+/** Throws like {@link openClusterReport}. */
 export function openDissolution(bytes: Uint8Array): DissolutionPayload {
   return openSelfCertified(DISSOLUTION, bytes);
 }

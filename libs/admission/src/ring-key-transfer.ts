@@ -22,19 +22,19 @@ export type RingHanding = z.infer<typeof RingHanding>;
 const PURPOSE = "ring-key";
 
 /** Encrypts gossip keys to one node's sealing key. */
-export function handRingKeys(recipient: Uint8Array, handing: RingHanding, rng: Rng): Uint8Array {
-  return sealTo(recipient, encodeCbor(handing), PURPOSE, rng);
+export function handRingKeys(recipient: Uint8Array, transfer: RingHanding, rng: Rng): Uint8Array {
+  return sealTo(recipient, encodeCbor(transfer), PURPOSE, rng);
 }
 
 /**
- * Decrypts a box from {@link handRingKeys} for this cluster. Throws a SealError or an AdmissionError. The
+ * Decrypts a box from {@link sealRingKeys} for this cluster. Throws a SealError or an AdmissionError. The
  * content is not yet verified against the authority's records.
  */
 export function receiveRingKeys(own: AgreementKey, box: Uint8Array, clusterId: string): RingHanding {
-  const handing = RingHanding.safeParse(decodeCbor(openSealed(own, box, PURPOSE)));
-  if (!handing.success)
-    throw new AdmissionError("the received ring keys are malformed", { cause: handing.error });
-  if (handing.data.clusterId !== clusterId)
+  const transfer = RingHanding.safeParse(decodeCbor(openSealed(own, box, PURPOSE)));
+  if (!transfer.success)
+    throw new AdmissionError("the received ring keys are malformed", { cause: transfer.error });
+  if (transfer.data.clusterId !== clusterId)
     throw new AdmissionError("the received ring keys belong to another cluster");
-  return handing.data;
+  return transfer.data;
 }
