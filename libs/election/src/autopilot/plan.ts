@@ -15,8 +15,8 @@ type Plan = Omit<AutopilotPlan, "wanted">;
  * It waits for a change in progress, so there is one change at a time. It changes nothing without a healthy
  * majority of the current voters, and retires no live server while another one is unresponsive.
  */
-export function planAutopilot(given: AutopilotObserved, now: Instant): AutopilotPlan {
-  const observed = sortObserved(given);
+export function planAutopilot(unsorted: AutopilotObserved, now: Instant): AutopilotPlan {
+  const observed = sortObserved(unsorted);
   const wanted = wantedVoters(observed);
   return { ...planChange(observed, wanted, now), wanted };
 }
