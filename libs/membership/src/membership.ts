@@ -335,10 +335,10 @@ export class Membership {
     const accused = isRegular ? table.suspectsOf(self.identity.nodeId) : [];
     for (const { nodeId } of accused) this.#claims.notifyAccused(nodeId);
     const since = now - config.gossipToFailedMs;
-    const failedLately = table
+    const recentlyFailed = table
       .members()
       .filter(({ nodeId, address }) => address !== "" && table.hasFailedSince(nodeId, since));
-    const receivers = shuffled(rng, [...table.reachable(), ...failedLately]).slice(0, config.gossipFanout);
+    const receivers = shuffled(rng, [...table.reachable(), ...recentlyFailed]).slice(0, config.gossipFanout);
     for (const { nodeId, address, status } of receivers) {
       if (status === "alive") outbox.gossip({ nodeId, address });
       else outbox.gossipUncounted({ nodeId, address }, accusationsAgainst(this.#core, nodeId));

@@ -13,7 +13,7 @@ export interface MembershipRules {
   readonly mayCatchUp: (isLagging: boolean) => boolean;
   /**
    * Whether to drop an unresponsive address once others respond. Only discovered addresses are dropped, not
-   * configured or stored ones.
+   * configured or stored ones. `isHearsay` marks a discovered address.
    */
   readonly mayGiveUp: (seed: { readonly isHearsay: boolean }) => boolean;
   /** Whether to process a message, given the result of the replay check. */

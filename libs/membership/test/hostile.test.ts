@@ -200,14 +200,14 @@ describe("a node that receives untrusted input", () => {
     // Wait until the update has left the queue, or it would accompany any message.
     network.run(30_000);
     const updates: Update[] = [{ kind: "suspect", nodeId: idOf(3), incarnation: 0, accuser: idOf(1) }];
-    const told = forger(1, 20)(2, { kind: "gossip" }, updates);
+    const gossip = forger(1, 20)(2, { kind: "gossip" }, updates);
     const sealing = new Sealing({
       identity: identityNumber(1),
       clusterId: CLUSTER_ID,
       ringKeys: [RING_KEY],
       bootCounter: 30,
     });
-    const kinds = sends(network.feed(2, { kind: "datagram", from: addressOf(1), bytes: told })).flatMap(
+    const kinds = sends(network.feed(2, { kind: "datagram", from: addressOf(1), bytes: gossip })).flatMap(
       ({ bytes }) => {
         const opened = sealing.open(bytes);
         const message = "plain" in opened ? decodeMessage(opened.plain) : undefined;
@@ -220,8 +220,8 @@ describe("a node that receives untrusted input", () => {
   it("detects that its key is used elsewhere", () => {
     const network = formedCluster(2, { seed: 9 });
     const { bytes: record } = signAlive(identityNumber(1), firstIncarnation(7), descriptionNumber(5));
-    const told = forger(2)(1, { kind: "gossip" }, [{ kind: "alive", record, address: "" }]);
-    network.feed(1, { kind: "datagram", from: addressOf(2), bytes: told });
+    const gossip = forger(2)(1, { kind: "gossip" }, [{ kind: "alive", record, address: "" }]);
+    network.feed(1, { kind: "datagram", from: addressOf(2), bytes: gossip });
     expect(network.node(1).membership.counters().ownKeyElsewhere).to.equal(1);
     network.run(1_000);
     const own = network

@@ -13,7 +13,7 @@ function untilAllKnow(network: MiniNetwork, limitMs: number): void {
 }
 
 /** Returns a cluster whose update queues are empty. */
-function restingCluster(count: number, options: Parameters<typeof formedCluster>[1]): MiniNetwork {
+function idleCluster(count: number, options: Parameters<typeof formedCluster>[1]): MiniNetwork {
   const network = formedCluster(count, options);
   network.run(5_000);
   return network;
@@ -35,7 +35,7 @@ describe("newcomers", function () {
   }
 
   it("become known immediately even if datagrams are lost", () => {
-    const network = restingCluster(12, { seed: 1 });
+    const network = idleCluster(12, { seed: 1 });
     for (const number of range(2, 12)) network.dropDatagramsTo(number);
     join(network, 13, 1);
     untilAllKnow(network, 100);
@@ -43,14 +43,14 @@ describe("newcomers", function () {
 
   it("become known a little later if TCP is blocked", () => {
     // The cluster is small enough that the response to a newcomer fits in a datagram.
-    const network = restingCluster(3, { seed: 2 });
+    const network = idleCluster(3, { seed: 2 });
     network.blockStreams();
     join(network, 4, 1);
     untilAllKnow(network, 3_000);
   });
 
   it("request an introduction from only one of their seeds", () => {
-    const network = restingCluster(10, { seed: 3 });
+    const network = idleCluster(10, { seed: 3 });
     for (const { effects } of network.nodes) effects.length = 0;
     join(network, 11, ...range(1, 10));
     network.run(300);
@@ -61,14 +61,14 @@ describe("newcomers", function () {
   });
 
   it("become known if the first seed is down and another responds", () => {
-    const network = restingCluster(10, { seed: 4 });
+    const network = idleCluster(10, { seed: 4 });
     network.kill(1);
     join(network, 11, 1, 2);
     untilAllKnow(network, 2_000);
   });
 
   it("become known if the seed dies before it introduces them", () => {
-    const network = restingCluster(10, { seed: 5 });
+    const network = idleCluster(10, { seed: 5 });
     join(network, 11, 1);
     network.run(10);
     network.kill(1);
@@ -76,13 +76,13 @@ describe("newcomers", function () {
   });
 
   it("find each other when they join through different seeds at once", () => {
-    const network = restingCluster(10, { seed: 6 });
+    const network = idleCluster(10, { seed: 6 });
     for (const number of range(1, 10)) join(network, 10 + number, number);
     untilAllKnow(network, 3_000);
   });
 
   it("are not delayed by a steady stream of later newcomers", () => {
-    const network = restingCluster(3, { seed: 7 });
+    const network = idleCluster(3, { seed: 7 });
     for (const number of range(4, 43)) {
       join(network, number, 1);
       network.run(30);
@@ -91,7 +91,7 @@ describe("newcomers", function () {
   });
 
   it("are forwarded by gossip if the cluster exceeds the direct fanout", () => {
-    const network = restingCluster(DIRECT_FANOUT + 10, { seed: 8 });
+    const network = idleCluster(DIRECT_FANOUT + 10, { seed: 8 });
     join(network, 100, 1);
     untilAllKnow(network, 500);
   });

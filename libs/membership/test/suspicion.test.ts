@@ -48,12 +48,12 @@ describe("suspicion", () => {
 
   it("notifies the suspect repeatedly after half of the minimum timeout", () => {
     const suspicion = new Suspicion(times, A, 100);
-    const told = [0, 1, 2].map(() => {
+    const notifiedAt = [0, 1, 2].map(() => {
       const { notifyAt } = suspicion;
       suspicion.markNotified();
       return notifyAt;
     });
-    expect(told).to.deep.equal([600, 850, 1_100]);
+    expect(notifiedAt).to.deep.equal([600, 850, 1_100]);
   });
 
   it("is extended by a local stall", () => {

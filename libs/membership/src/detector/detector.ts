@@ -99,7 +99,7 @@ export class Detector {
         this.#pings = [...this.#pings, { ...action, at: now }].slice(-TIMED_PINGS);
         return this.#send(action.target, { kind: "ping", sequence: action.sequence });
       case "ask-others":
-        return this.#askOthers(action.target, action.sequence);
+        return this.#requestIndirectProbes(action.target, action.sequence);
       case "unanswered":
         return this.#onUnanswered(action.target, now);
       default:
@@ -107,7 +107,7 @@ export class Detector {
     }
   }
 
-  #askOthers(target: NodeId, sequence: number): void {
+  #requestIndirectProbes(target: NodeId, sequence: number): void {
     const { table, config, rng } = this.#core;
     const others = table.reachable().filter(({ nodeId, status }) => nodeId !== target && status === "alive");
     const asked = shuffled(rng, others).slice(0, config.indirectProbes);

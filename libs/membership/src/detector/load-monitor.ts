@@ -1,11 +1,11 @@
 /** The cap on a step's delay, in milliseconds, so that a suspend does not count as overload. */
 const WORST_STEP_MS = 250;
 /** The cap on a ping's round-trip time, in milliseconds. */
-const WORST_ANSWER_MS = 500;
+const MAX_ROUND_TRIP_MS = 500;
 /** The weight of the latest step in the moving average. */
 const STEP_WEIGHT = 1 / 4;
 /** The weight of the latest ack. It is higher because there is at most one per second. */
-const ANSWER_WEIGHT = 1 / 2;
+const ROUND_TRIP_WEIGHT = 1 / 2;
 /** The pause after a round, as a multiple of the measured delay. */
 const PAUSES = 4;
 
@@ -18,7 +18,7 @@ const PAUSES = 4;
  */
 export class LoadMonitor {
   #stepMs = 0;
-  #answerMs = 0;
+  #roundTripMs = 0;
 
   /** Records that a step ran `lateMs` after it was due. */
   recordStep(lateMs: number): void {
@@ -27,11 +27,11 @@ export class LoadMonitor {
 
   /** Records a ping's round-trip time, which includes the queueing on both nodes. */
   recordRoundTrip(roundTripMs: number): void {
-    this.#answerMs += (Math.min(roundTripMs, WORST_ANSWER_MS) - this.#answerMs) * ANSWER_WEIGHT;
+    this.#roundTripMs += (Math.min(roundTripMs, MAX_ROUND_TRIP_MS) - this.#roundTripMs) * ROUND_TRIP_WEIGHT;
   }
 
   /** The extra wait before the next round, in milliseconds. It is at most two seconds. */
   get pauseMs(): number {
-    return Math.max(this.#stepMs, this.#answerMs) * PAUSES;
+    return Math.max(this.#stepMs, this.#roundTripMs) * PAUSES;
   }
 }

@@ -15,9 +15,9 @@ interface Probe {
   readonly target: NodeId;
   readonly sequence: number;
   /** When to request indirect probes. Undefined once they were requested. */
-  askAt: Instant | undefined;
+  indirectAt: Instant | undefined;
   isAnswered: boolean;
-  askedCount: number;
+  relayCount: number;
   nackCount: number;
 }
 
@@ -46,7 +46,7 @@ export class Prober {
   }
 
   get wakeAt(): Instant {
-    return this.#probe?.askAt ?? this.#nextAt;
+    return this.#probe?.indirectAt ?? this.#nextAt;
   }
 
   /** Allocates a sequence number. Relayed pings use the same counter. */
@@ -59,8 +59,8 @@ export class Prober {
   step(now: Instant, candidates: readonly NodeId[]): readonly ProbeAction[] {
     const actions: ProbeAction[] = [];
     const probe = this.#probe;
-    if (probe?.askAt !== undefined && now >= probe.askAt) {
-      probe.askAt = undefined;
+    if (probe?.indirectAt !== undefined && now >= probe.indirectAt) {
+      probe.indirectAt = undefined;
       if (!probe.isAnswered)
         actions.push({ kind: "ask-others", target: probe.target, sequence: probe.sequence });
     }
@@ -69,18 +69,18 @@ export class Prober {
       this.#lowerHealth(probe);
       actions.push({ kind: "unanswered", target: probe.target });
     }
-    return [...actions, ...this.#begin(now, candidates)];
+    return [...actions, ...this.#startProbe(now, candidates)];
   }
 
   asked(count: number): void {
-    if (this.#probe) this.#probe.askedCount = count;
+    if (this.#probe) this.#probe.relayCount = count;
   }
 
   /** Handles an ack, and returns whether it belongs to the current probe. */
   answered(sequence: number): boolean {
     if (this.#probe?.sequence !== sequence || this.#probe.isAnswered) return false;
     this.#probe.isAnswered = true;
-    this.#probe.askAt = undefined;
+    this.#probe.indirectAt = undefined;
     this.#awareness.apply(-1);
     return true;
   }
@@ -92,10 +92,10 @@ export class Prober {
 
   postpone(ms: number): void {
     this.#nextAt += ms;
-    if (this.#probe?.askAt !== undefined) this.#probe.askAt += ms;
+    if (this.#probe?.indirectAt !== undefined) this.#probe.indirectAt += ms;
   }
 
-  #begin(now: Instant, candidates: readonly NodeId[]): readonly ProbeAction[] {
+  #startProbe(now: Instant, candidates: readonly NodeId[]): readonly ProbeAction[] {
     const interval = this.#awareness.scale(this.#config.probeIntervalMs);
     this.#nextAt = now + interval;
     const target = this.#order.next(candidates);
@@ -104,8 +104,8 @@ export class Prober {
       return [];
     }
     const sequence = this.takeSequence();
-    const askAt = now + this.#awareness.scale(this.#config.probeTimeoutMs);
-    this.#probe = { target, sequence, askAt, isAnswered: false, askedCount: 0, nackCount: 0 };
+    const indirectAt = now + this.#awareness.scale(this.#config.probeTimeoutMs);
+    this.#probe = { target, sequence, indirectAt, isAnswered: false, relayCount: 0, nackCount: 0 };
     return [{ kind: "ping", target, sequence }];
   }
 
@@ -114,6 +114,6 @@ export class Prober {
    * alone.
    */
   #lowerHealth(probe: Probe): void {
-    this.#awareness.apply(probe.askedCount === 0 ? 1 : Math.max(0, probe.askedCount - probe.nackCount));
+    this.#awareness.apply(probe.relayCount === 0 ? 1 : Math.max(0, probe.relayCount - probe.nackCount));
   }
 }

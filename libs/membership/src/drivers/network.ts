@@ -9,36 +9,36 @@ import { Streams, type Callers } from "./streams.ts";
 export interface NetworkOptions {
   readonly port: number;
   readonly logger: Logger;
-  /** Everything that comes to the port. `from` is where an answer goes; `byStream` is true of what came over TCP. */
+  /** Called for every message that arrives at the port. `from` is the reply address. `byStream` is set for TCP. */
   readonly onDatagram: (from: Address, bytes: Uint8Array, byStream?: true) => void;
-  /** Judges who opens a connection. Datagrams are given to `onDatagram` whoever sent them. */
+  /** Classifies incoming TCP connections. UDP datagrams reach `onDatagram` regardless of their sender. */
   readonly callers: Callers;
-  /** Whether an interface of this name takes part. */
+  /** Whether to use the interface with this name. */
   readonly isWanted: (name: string) => boolean;
   /** Subscribes to changes of interfaces and addresses. Without it, they are polled every two seconds. */
   readonly interfacesChanged?: (fire: () => void) => Disposable;
 }
 
 export interface Network extends AsyncDisposable {
-  /** Sends, or loses the message as networks do: errors are logged once per kind and never thrown. What is large goes by a stream. */
+  /** Sends a message without a delivery guarantee, over TCP if it is large. Errors are logged once per kind and never thrown. */
   send(to: Address, bytes: Uint8Array, options?: { readonly byStream?: true | undefined }): void;
-  /** To whoever listens on the links of this machine; the sender's own copy comes back too. */
+  /** Sends to all listeners on this host's links, including the sender itself. */
   multicast(bytes: Uint8Array): void;
   interfaces(): readonly NetworkInterface[];
 }
 
-/** What is larger goes over TCP: it fits every path without fragments, WireGuard's and PPPoE's included. */
+/** Larger messages use TCP. This size needs no fragmentation on any path, including WireGuard and PPPoE. */
 const LARGEST_DATAGRAM_BYTES = 1_200;
-/** A cable that is plugged in is noticed within this time. */
+/** The scan period without change events. A new link is detected within this time. */
 const RESCAN_MS = 2_000;
 /** With change events, a periodic scan only retries what failed. */
 const RESYNC_MS = 50_000;
 
-/** Opens the gossip port, UDP and TCP, on every sensible interface, and follows the interfaces as they come and go. */
+/** Opens the gossip port for UDP and TCP on every usable interface, and tracks added and removed interfaces. */
 export async function openNetwork(options: NetworkOptions): Promise<Network> {
   const { port, callers, onDatagram, interfacesChanged } = options;
   const complaints = new Complaints(options.logger);
-  // What is open already is closed again if the rest cannot be opened.
+  // If a later step fails, the sockets that are already open are closed.
   await using opened = new AsyncDisposableStack();
   const datagrams = opened.use(await Datagrams.open({ port, complaints, onDatagram }));
   const onMessage = (from: Address, bytes: Uint8Array): void => onDatagram(from, bytes, true);

@@ -38,7 +38,7 @@ export class Exchange {
   readonly #lag = new Lag();
   #regularAt: Instant;
   /** No other seed is asked to introduce this node before this time, so that the first one can respond. */
-  #asksAgainAt: Instant = -Infinity;
+  #nextRequestAt: Instant = -Infinity;
   #extraAt: Instant | undefined;
   /** The cached hash and its inputs. It is needed often, and is slow with thousands of members. */
   #hashed: { readonly parts: readonly unknown[]; readonly hash: Uint8Array } | undefined;
@@ -205,8 +205,8 @@ export class Exchange {
     const factUpdates = this.#factUpdates(facts);
     const size = factUpdates.reduce((sum, update) => sum + update.length, 0);
     const updates = size <= JOIN_FACTS_BYTES ? [...factUpdates, this.#selfUpdate()] : [this.#selfUpdate()];
-    const isNewcomer = table.members().length === 0 && now >= this.#asksAgainAt;
-    if (isNewcomer) this.#asksAgainAt = now + config.probeTimeoutMs;
+    const isNewcomer = table.members().length === 0 && now >= this.#nextRequestAt;
+    if (isNewcomer) this.#nextRequestAt = now + config.probeTimeoutMs;
     outbox.sendAll(
       { address },
       { ...this.#offerBody(), ...(isNewcomer && { isNewcomer }) },

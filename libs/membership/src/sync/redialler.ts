@@ -4,7 +4,7 @@ import { backoffMs, type BackoffPolicy, type Instant, type Rng } from "@cluster-
  * The approximate minimum gap between redials across all keys, in milliseconds. Half of a large cluster can
  * fail at once, and then its members are dialed in turn.
  */
-const TURN_MS = 50;
+const MIN_GAP_MS = 50;
 
 /** Schedules retries for keys (addresses or nodes), each with its own backoff, until they are removed. */
 export class Redialler<Key> {
@@ -51,7 +51,7 @@ export class Redialler<Key> {
 
   #delayMs(failures: number): number {
     const { initialMs, maxMs, factor } = this.#policy;
-    const roundMs = this.#entries.size * TURN_MS;
+    const roundMs = this.#entries.size * MIN_GAP_MS;
     const policy = { initialMs: Math.max(initialMs, roundMs), maxMs: Math.max(maxMs, roundMs), factor };
     return backoffMs(policy, failures, this.#rng);
   }

@@ -75,7 +75,7 @@ export class Seeds {
       const nodeId = this.#expected.get(address);
       const tries = this.#expectedDials.tries(address) - 1;
       const isExpected = nodeId === undefined || (this.#core.isAdmitted(nodeId) && this.#isMissed(nodeId));
-      if (isExpected && !this.#isGivenUp(tries, false)) return [{ address, tries }];
+      if (isExpected && !this.#isAbandoned(tries, false)) return [{ address, tries }];
       this.answered(address);
       return [];
     });
@@ -87,7 +87,7 @@ export class Seeds {
       const tries = this.#discoveredDials.tries(nodeId) - 1;
       // The first attempt is made regardless of the node's status, because it may know something that this
       // node does not.
-      const isOver = tries > 0 && (this.#isGivenUp(tries, true) || !this.#isMissed(nodeId));
+      const isOver = tries > 0 && (this.#isAbandoned(tries, true) || !this.#isMissed(nodeId));
       if (address !== undefined && !isOver) return [{ address, tries }];
       this.#discovered.delete(nodeId);
       this.#discoveredDials.remove(nodeId);
@@ -95,7 +95,7 @@ export class Seeds {
     });
   }
 
-  #isGivenUp(tries: number, isHearsay: boolean): boolean {
+  #isAbandoned(tries: number, isHearsay: boolean): boolean {
     const { table, rules } = this.#core;
     return tries >= DISCOVERED_TRIES && rules.mayGiveUp({ isHearsay }) && table.reachable().length > 0;
   }
