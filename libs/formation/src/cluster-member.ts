@@ -37,7 +37,7 @@ export class ClusterMember {
   readonly #epochs: EpochBallot;
   readonly #ring: KeyRingManager;
   readonly #responder: BeaconResponder;
-  readonly #meetings: Meetings;
+  readonly #reportExchange: Meetings;
   #isEstablishedAnnounced = false;
   #isEndAnnounced = false;
 
@@ -60,7 +60,7 @@ export class ClusterMember {
     this.#epochs = new EpochBallot(context, ledger, now, (record) =>
       publish({ key: ESTABLISHED_KEY, bytes: record }),
     );
-    this.#meetings = new Meetings(context, ledger);
+    this.#reportExchange = new Meetings(context, ledger);
   }
 
   get wakeAt(): Instant {
@@ -77,7 +77,7 @@ export class ClusterMember {
   }
 
   otherClusters(now: Instant): readonly OtherCluster[] {
-    return this.#meetings.others(now);
+    return this.#reportExchange.others(now);
   }
 
   drive(now: Instant): void {
@@ -114,7 +114,7 @@ export class ClusterMember {
         this.#ring.rotate(now);
         return;
       case "standing":
-        return this.#meetings.report(input.standing, now);
+        return this.#reportExchange.report(input.standing, now);
       case "dissolve":
         return this.#publish(dissolutionOf(this.#context, this.ledger, input.into));
       case "unknown-ring-key":
@@ -138,7 +138,7 @@ export class ClusterMember {
       case "farewell":
         return this.#onDissolutionNotice(record);
       case "meeting":
-        return this.#meetings.receive(record, now);
+        return this.#reportExchange.receive(record, now);
       default:
         return;
     }
@@ -160,7 +160,7 @@ export class ClusterMember {
       case "formation/answer":
         return this.#admitter.passAnswer(body);
       case "formation/standing":
-        return this.#meetings.receiveRelayed(body, now);
+        return this.#reportExchange.receiveRelayed(body, now);
       default:
         topic satisfies never;
     }

@@ -51,7 +51,7 @@ function forgetAndRestart(lan: Lan, node: ProtocolNode): void {
   node.start(lan.now);
 }
 
-/** Makes the servers admit every applicant. */
+/** Makes the servers admit every joining node. */
 function admitAll(lan: Lan, servers: readonly ProtocolNode[]): void {
   for (const server of servers)
     for (const { applicant } of server.of("application"))
@@ -93,14 +93,14 @@ describe("two clusters that meet", () => {
       EMPTY,
       signingKeyFromSeed(receiver.protocol.authoritySeed!),
     );
-    const tell = (standing: Uint8Array, joinKey: Uint8Array) => {
+    const sendReport = (standing: Uint8Array, joinKey: Uint8Array) => {
       const bytes = frame(signMeeting(standing, sender.identity, new JoinKey(joinKey))!);
       lan.feed(receiver, { kind: "datagram", from: sender.address, bytes });
       return receiver.protocol.otherClusters[0]?.standing;
     };
-    expect(tell(genuine, new Uint8Array(32).fill(9))).to.equal(undefined);
-    expect(tell(forged, JOIN_KEY)).to.equal(undefined);
-    expect(tell(genuine, JOIN_KEY)).to.deep.include(EMPTY);
+    expect(sendReport(genuine, new Uint8Array(32).fill(9))).to.equal(undefined);
+    expect(sendReport(forged, JOIN_KEY)).to.equal(undefined);
+    expect(sendReport(genuine, JOIN_KEY)).to.deep.include(EMPTY);
   });
 });
 

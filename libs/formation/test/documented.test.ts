@@ -18,7 +18,7 @@ describe("the records reference page", () => {
   for (const [name, { shape }] of records)
     it(`lists every field of ${name}`, () => {
       const row = page.split("\n").find((line) => line.startsWith(`| ${name} |`)) ?? "";
-      const told = [...row.matchAll(/`([A-Za-z]+)`/g)].map(([, field]) => field);
-      expect(told).to.include.members(Object.keys(shape));
+      const documented = [...row.matchAll(/`([A-Za-z]+)`/g)].map(([, field]) => field);
+      expect(documented).to.include.members(Object.keys(shape));
     });
 });

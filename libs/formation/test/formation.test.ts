@@ -59,12 +59,12 @@ describe("genesis", () => {
       sequence: 1,
       seenCount: 1,
     };
-    const heard = (zone?: string) => {
+    const receivedBeacon = (zone?: string) => {
       const bytes = signBeacon({ ...beacon, ...(zone !== undefined && { zone }) }, identity, joinKey);
       return openBeacon(bytes, new JoinKeys(joinKey));
     };
-    expect(heard("a")).to.include({ zone: "a", standing: "same-key" });
-    expect(heard("a").mac).to.deep.equal(heard().mac);
+    expect(receivedBeacon("a")).to.include({ zone: "a", standing: "same-key" });
+    expect(receivedBeacon("a").mac).to.deep.equal(receivedBeacon().mac);
   });
 
   describe("by a node that waits for admission when the cluster stops responding", () => {
@@ -237,7 +237,7 @@ describe("a join request", () => {
     return nodes;
   }
 
-  /** Makes the servers admit every applicant, as the app does with indexes from the API. */
+  /** Makes the servers admit every joining node, as the app does with indexes from the API. */
   function admitAll(world: World, servers: readonly TestNode[]): void {
     const indexes = new Map<string, number>();
     for (const server of servers) {
@@ -488,12 +488,12 @@ describe("bootstrap epochs", () => {
     for (const statement of [...second.of("publish"), ...third.of("publish")])
       first.formation.ledger!.learn(statement, world.now);
     world.feed(first, { kind: "wake" });
-    const told = first.of("epoch").length;
+    const earlierEvents = first.of("epoch").length;
 
     world.stop(first);
     world.start(first);
     world.run(1_000);
-    expect(first.of("epoch").slice(told)).to.deep.equal([]);
+    expect(first.of("epoch").slice(earlierEvents)).to.deep.equal([]);
     expect(first.of("established").at(-1)?.established).to.deep.include({ epoch: 1 });
   });
 

@@ -7,7 +7,7 @@ import { randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 
-const KEPT = 400;
+const MAX_CAPTURED = 400;
 
 const { values } = readArguments({
   options: { datagrams: { type: "string", default: "20000" }, seed: { type: "string", default: "1" } },
@@ -18,9 +18,9 @@ const rng = seededRng(Number(values.seed));
 const lan = new Lan(3);
 const nodes = [lan.add(), lan.add(), lan.add()];
 const [node] = nodes as [ProtocolNode];
-const heard: Uint8Array[] = [];
+const captured: Uint8Array[] = [];
 lan.onSend = (bytes, from) => {
-  if (from !== node && heard.length < KEPT) heard.push(bytes);
+  if (from !== node && captured.length < MAX_CAPTURED) captured.push(bytes);
 };
 lan.runUntil(() => nodes.every(({ protocol }) => protocol.members().length === 3), 20_000);
 lan.feed(node, { kind: "rotate-ring-key" });
@@ -29,17 +29,17 @@ lan.run(5_000);
 const known = (): string =>
   JSON.stringify(node.protocol.members()) + [...node.protocol.facts().keys()].join();
 const before = { known: known(), counters: node.protocol.counters(), bytes: residentBytes() };
-const genuine = new Set(heard.map(toHex));
-const begun = performance.now();
+const genuine = new Set(captured.map(toHex));
+const startedAt = performance.now();
 for (let fed = 0; fed < count; fed += 1) {
-  const original = heard[randomInteger(rng, heard.length)] as Uint8Array;
+  const original = captured[randomInteger(rng, captured.length)] as Uint8Array;
   const bytes = mutate(rng, original);
   // Splicing two messages can reproduce one of them, which is valid. Time stands still, so that timers change
   // nothing.
   if (!genuine.has(toHex(bytes)))
     node.protocol.step({ kind: "datagram", from: "10.0.0.2:8686", bytes }, lan.now);
 }
-const seconds = (performance.now() - begun) / 1_000;
+const seconds = (performance.now() - startedAt) / 1_000;
 const after = node.protocol.counters();
 const grown = Object.entries(after).filter(([name, value]) => value !== (before.counters[name] ?? 0));
 const accepted = (after["membership.accepted"] ?? 0) - (before.counters["membership.accepted"] ?? 0);
@@ -69,7 +69,7 @@ function mutate(random: Rng, bytes: Uint8Array): Uint8Array {
       copy.set(random.bytes(Math.min(16, copy.length - at)), at);
       return copy;
     case 4: {
-      const other = heard[randomInteger(random, heard.length)] as Uint8Array;
+      const other = captured[randomInteger(random, captured.length)] as Uint8Array;
       return new Uint8Array(Buffer.concat([copy.subarray(0, at), other.subarray(at)]));
     }
     default:

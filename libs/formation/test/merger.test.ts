@@ -155,9 +155,9 @@ class Model {
   readonly #settled = new Set<string>();
   #ids = 0;
 
-  constructor(given: readonly Partial<StandingPayload>[]) {
-    this.clusters = given.map((standing, at) => cluster("abcd"[at]!.repeat(32), standing));
-    this.#reports = given.map(() => []);
+  constructor(initial: readonly Partial<StandingPayload>[]) {
+    this.clusters = initial.map((standing, at) => cluster("abcd"[at]!.repeat(32), standing));
+    this.#reports = initial.map(() => []);
   }
 
   /**
@@ -211,14 +211,14 @@ class Model {
 
   #decisionOf(step: MergerStep): MergerDecision | undefined {
     this.#ids += 1;
-    const made = { id: String(this.#ids).padStart(16, "0") };
+    const decisionId = { id: String(this.#ids).padStart(16, "0") };
     switch (step.kind) {
       case "yield":
-        return { ...made, kind: "yields", other: step.to };
+        return { ...decisionId, kind: "yields", other: step.to };
       case "stay":
-        return { ...made, kind: "stays", other: step.other, answers: step.answers };
+        return { ...decisionId, kind: "stays", other: step.other, answers: step.answers };
       case "dissolve":
-        return { ...made, kind: "dissolved", other: step.into };
+        return { ...decisionId, kind: "dissolved", other: step.into };
       default:
         return undefined;
     }
@@ -246,9 +246,9 @@ describe("clusters with stale reports of each other", () => {
 
   it("never dissolve in a cycle or while in use, and all unneeded ones dissolve once reports are current", () => {
     fc.assert(
-      fc.property(standings, events, (given, happened) => {
-        const model = new Model(given);
-        const place = (number: number): number => number % given.length;
+      fc.property(standings, events, (initial, happened) => {
+        const model = new Model(initial);
+        const place = (number: number): number => number % initial.length;
         for (const [what, one, other] of happened) {
           if (what.startsWith("hear")) model.deliverReport(place(one), place(other), what !== "hear");
           else if (what === "act") model.act(place(one));
@@ -258,8 +258,8 @@ describe("clusters with stale reports of each other", () => {
           expect(model.endsSomewhere, "a circle").to.equal(true);
         }
         for (let round = 0; round < 20; round += 1)
-          for (const to of given.keys()) {
-            for (const from of given.keys()) model.deliverReport(to, from);
+          for (const to of initial.keys()) {
+            for (const from of initial.keys()) model.deliverReport(to, from);
             model.act(to);
             model.settle(to);
           }

@@ -17,22 +17,22 @@ import { frame } from "../records/frame.ts";
 import { admissionKey, revocationKey, type Ledger, type Statement } from "../records/ledger.ts";
 import { isUsableAgreementKey } from "../records/usable-key.ts";
 
-/** Where to send a response: the applicant's address as seen by `via`, or by this member if there is no relay. */
+/** Where to send a response: the joining node's address as seen by `via`, or by this member if there is no relay. */
 interface ReplyTo {
   readonly address: Address;
   readonly via: NodeId | undefined;
 }
 
-interface PendingApplication {
-  readonly application: OpenApplication;
+interface PendingRequest {
+  readonly request: OpenApplication;
   readonly replyTo: ReplyTo;
   readonly announcedAt: Instant;
 }
 
 const Relayed = z.object({ applicant: Bytes, address: z.string().max(100) });
-const RelayedAnswer = z.object({ answer: Bytes, address: z.string().max(100) });
+const RelayedResponse = z.object({ answer: Bytes, address: z.string().max(100) });
 
-/** The limit on pending join requests. The oldest are dropped, and their applicants retry. */
+/** The limit on pending join requests. The oldest are dropped, and their senders retry. */
 const MAX_PENDING = 500;
 /** A repeated join request is reported to the app again after this time. */
 const ANNOUNCE_AGAIN_MS = 10_000;
@@ -48,7 +48,7 @@ export class Admitter {
   readonly #ledger: Ledger;
   /** Stores and gossips a record that this server signed. */
   readonly #publish: (statement: Statement) => void;
-  readonly #pending = new Map<NodeId, PendingApplication>();
+  readonly #pending = new Map<NodeId, PendingRequest>();
 
   constructor(context: FormationContext, ledger: Ledger, publish: (statement: Statement) => void) {
     this.#context = context;
@@ -68,9 +68,9 @@ export class Admitter {
     this.#consider(applicant, { address, via }, now);
   }
 
-  /** Forwards a response to an applicant whose request this member relayed. */
+  /** Forwards a response to a joining node whose request this member relayed. */
   passAnswer(body: Uint8Array): void {
-    const { answer, address } = RelayedAnswer.parse(decodeCbor(body));
+    const { answer, address } = RelayedResponse.parse(decodeCbor(body));
     this.#context.emit({ kind: "send", to: address, bytes: frame(answer) });
   }
 
@@ -86,7 +86,7 @@ export class Admitter {
     }
     const waiting = this.#pending.get(nodeId);
     this.#pending.delete(nodeId);
-    if (waiting && this.#ledger.roster.isAdmitted(nodeId)) this.#answer(waiting.application, waiting.replyTo);
+    if (waiting && this.#ledger.roster.isAdmitted(nodeId)) this.#respond(waiting.request, waiting.replyTo);
   }
 
   /** On a server: signs a node's revocation. Idempotent. */
@@ -106,24 +106,24 @@ export class Admitter {
   }
 
   #consider(bytes: Uint8Array, replyTo: ReplyTo, now: Instant): void {
-    const application = openApplication(bytes, this.#context.joinKeys);
-    const { nodeId, clusterId } = application;
-    if (!isUsableAgreementKey(application.sealingKey))
+    const request = openApplication(bytes, this.#context.joinKeys);
+    const { nodeId, clusterId } = request;
+    if (!isUsableAgreementKey(request.sealingKey))
       throw new AdmissionError(`nothing can be sealed to ${nodeId}`);
     if (clusterId !== this.#ledger.genesis.clusterId || this.#ledger.roster.isRevoked(nodeId)) return;
-    if (this.#ledger.roster.isAdmitted(nodeId)) return this.#answer(application, replyTo);
-    if (this.#context.store.state.authoritySeed) return this.#announce(application, replyTo, now);
+    if (this.#ledger.roster.isAdmitted(nodeId)) return this.#respond(request, replyTo);
+    if (this.#context.store.state.authoritySeed) return this.#announce(request, replyTo, now);
     // Relay only once: a request from another member is not forwarded again.
-    if (replyTo.via === undefined) this.#relay(application, replyTo.address);
+    if (replyTo.via === undefined) this.#relay(request, replyTo.address);
   }
 
-  #announce(application: OpenApplication, replyTo: ReplyTo, now: Instant): void {
-    const { nodeId, wireguardKey, sealingKey, joinKey } = application;
+  #announce(request: OpenApplication, replyTo: ReplyTo, now: Instant): void {
+    const { nodeId, wireguardKey, sealingKey, joinKey } = request;
     const hasJoinKey = joinKey !== undefined && !this.#ledger.isRetired(joinKey.id);
     const known = this.#pending.get(nodeId);
     const isDue = !known || now - known.announcedAt >= ANNOUNCE_AGAIN_MS;
     this.#pending.delete(nodeId);
-    this.#pending.set(nodeId, { application, replyTo, announcedAt: isDue ? now : known.announcedAt });
+    this.#pending.set(nodeId, { request, replyTo, announcedAt: isDue ? now : known.announcedAt });
     const oldest = this.#pending.keys().next().value;
     if (this.#pending.size > MAX_PENDING && oldest) this.#pending.delete(oldest);
     if (isDue) {
@@ -134,28 +134,28 @@ export class Admitter {
     }
   }
 
-  #relay(application: OpenApplication, address: Address): void {
+  #relay(request: OpenApplication, address: Address): void {
     const { peers, rng, emit } = this.#context;
     const servers = peers().filter(({ isAlive, isServer }) => isAlive && isServer);
     const server = servers[randomInteger(rng, servers.length)];
     if (!server) return;
-    const body = encodeCbor({ applicant: application.bytes, address });
+    const body = encodeCbor({ applicant: request.bytes, address });
     emit({ kind: "send-to-member", to: server.nodeId, topic: "formation/application", body });
   }
 
-  #answer(application: OpenApplication, { address, via }: ReplyTo): void {
+  #respond(request: OpenApplication, { address, via }: ReplyTo): void {
     const { store, emit, identity, rng, joinKeys } = this.#context;
-    const admission = this.#ledger.roster.admissionOf(application.nodeId);
+    const admission = this.#ledger.roster.admissionOf(request.nodeId);
     const content = {
-      nonce: application.nonce,
+      nonce: request.nonce,
       genesis: this.#ledger.genesis.bytes,
       ...(admission && { admission }),
       ringKeys: store.state.ringKeys,
       ringRecords: store.state.ringRecords,
       revocations: store.state.revocations,
     };
-    const joinKey = application.joinKey ?? joinKeys.newest;
-    const answer = sealAnswer(content, application, { identity, rng, joinKey });
+    const joinKey = request.joinKey ?? joinKeys.newest;
+    const answer = sealAnswer(content, request, { identity, rng, joinKey });
     if (via === undefined) emit({ kind: "send", to: address, bytes: frame(answer) });
     else
       emit({

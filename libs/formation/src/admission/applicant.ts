@@ -37,7 +37,7 @@ const TRIES_PER_CLUSTER = 3;
 export class Applicant {
   readonly #context: FormationContext;
   #nonce: Uint8Array | undefined;
-  #applyAt: Instant | undefined;
+  #requestAt: Instant | undefined;
   #tries = 0;
   #lastTarget: NodeId | undefined;
 
@@ -46,7 +46,7 @@ export class Applicant {
   }
 
   get wakeAt(): Instant {
-    return this.#applyAt ?? Infinity;
+    return this.#requestAt ?? Infinity;
   }
 
   /** Whether a cluster was found and sent a request. */
@@ -59,55 +59,55 @@ export class Applicant {
     const clusters = clustersBySize(members);
     const cluster = clusters[Math.floor(this.#tries / TRIES_PER_CLUSTER) % clusters.length];
     if (cluster === undefined) {
-      this.#applyAt = undefined;
+      this.#requestAt = undefined;
       this.#tries = 0;
       return;
     }
     // Many nodes discover a new cluster at the same time, so spread their first requests.
     const { config, rng } = this.#context;
-    this.#applyAt ??= now + config.applicationMs * 0.5 * rng.fraction();
-    if (now < this.#applyAt) return;
-    this.#apply(this.#choose(cluster));
+    this.#requestAt ??= now + config.applicationMs * 0.5 * rng.fraction();
+    if (now < this.#requestAt) return;
+    this.#sendRequest(this.#choose(cluster));
     this.#tries += 1;
     const policy = { initialMs: config.applicationMs, maxMs: config.applicationMaxMs, factor: 2 };
-    this.#applyAt = now + backoffMs(policy, Math.ceil(this.#tries / members.length), rng);
+    this.#requestAt = now + backoffMs(policy, Math.ceil(this.#tries / members.length), rng);
   }
 
   /** Verifies a join response. Returns undefined if it is not for this node, and throws if a record is invalid. */
   receive(bytes: Uint8Array, from: Address): Admitted | undefined {
     const { sealing, joinKey, identity, store } = this.#context;
     if (!this.#nonce) return undefined;
-    const answer = openAnswer(bytes, sealing, this.#nonce, joinKey);
-    if (!answer) return undefined;
-    const genesis = openGenesis(answer.genesis);
+    const response = openAnswer(bytes, sealing, this.#nonce, joinKey);
+    if (!response) return undefined;
+    const genesis = openGenesis(response.genesis);
     const known = store.state.genesis;
     if (known && clusterIdOf(known) !== genesis.clusterId) return undefined;
     const isFounder = genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId);
     const authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
     if (!isFounder) {
-      if (!answer.admission) return undefined;
-      if (openAdmission(answer.admission, authority).payload.nodeId !== identity.nodeId) return undefined;
+      if (!response.admission) return undefined;
+      if (openAdmission(response.admission, authority).payload.nodeId !== identity.nodeId) return undefined;
     }
-    const ring = new KeyRing(authority, { keys: answer.ringKeys, records: answer.ringRecords }).contents;
-    for (const revocation of answer.revocations) openRevocation(revocation, authority);
-    return { genesis, admission: answer.admission, ring, revocations: answer.revocations, from };
+    const ring = new KeyRing(authority, { keys: response.ringKeys, records: response.ringRecords }).contents;
+    for (const revocation of response.revocations) openRevocation(revocation, authority);
+    return { genesis, admission: response.admission, ring, revocations: response.revocations, from };
   }
 
-  #apply(member: Neighbour): void {
+  #sendRequest(member: Neighbour): void {
     const { identity, wireguardKey, sealing, joinKey, rng, emit } = this.#context;
     this.#nonce ??= rng.bytes(16);
-    const application = {
+    const request = {
       clusterId: member.beacon.clusterId as string,
       wireguardKey,
       sealingKey: sealing.publicKey,
       nonce: this.#nonce,
     };
-    const record = signApplication(application, identity, joinKey);
+    const record = signApplication(request, identity, joinKey);
     const bytes = frame(sealApplication(record, member.beacon.sealingKey, identity, rng));
     emit({ kind: "send", to: member.address, bytes });
   }
 
-  /** Picks a random member other than the last one, so that applicants spread their requests. */
+  /** Picks a random member other than the last one, so that joining nodes spread their requests. */
   #choose(members: readonly Neighbour[]): Neighbour {
     const others = members.filter(({ beacon }) => beacon.nodeId !== this.#lastTarget);
     const choice = others.length > 0 ? others : members;

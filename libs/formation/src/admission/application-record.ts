@@ -18,7 +18,7 @@ import { Bytes, bytesOf } from "../records/fields.ts";
 import type { JoinKey } from "./join-key.ts";
 import type { JoinKeys } from "./join-keys.ts";
 
-/** A join request. The applicant signs it, and the MAC proves that it has the join key. */
+/** A join request, called "application" on the wire. The joining node signs it, and the MAC proves that it has the join key. */
 export const Application = z.object({
   clusterId: z.string().max(64),
   wireguardKey: bytesOf(32),
@@ -29,7 +29,7 @@ export const Application = z.object({
 });
 export type Application = z.infer<typeof Application>;
 
-/** A join response: everything that a new member needs, encrypted for it alone. */
+/** A join response, called "answer" on the wire: everything that a new member needs, encrypted for it alone. */
 export const Answer = z.object({
   nonce: Bytes,
   genesis: Bytes,
@@ -42,33 +42,33 @@ export const Answer = z.object({
 });
 export type Answer = z.infer<typeof Answer>;
 
-const APPLICANT: RecordType<Application> = { name: "applicant", version: 1, payload: Application };
+const REQUEST: RecordType<Application> = { name: "applicant", version: 1, payload: Application };
 const Box = z.object({ box: Bytes });
-const APPLICATION: RecordType<{ box: Uint8Array }> = { name: "application", version: 1, payload: Box };
-const ANSWER: RecordType<{ box: Uint8Array }> = { name: "answer", version: 1, payload: Box };
-const AnswerBox = z.object({ body: Bytes, mac: Bytes.optional() });
+const SEALED_REQUEST: RecordType<{ box: Uint8Array }> = { name: "application", version: 1, payload: Box };
+const RESPONSE: RecordType<{ box: Uint8Array }> = { name: "answer", version: 1, payload: Box };
+const ResponseBox = z.object({ body: Bytes, mac: Bytes.optional() });
 
 /** A join request with a verified signature. */
 export interface OpenApplication extends Application {
   readonly nodeId: NodeId;
-  /** The known join key that the applicant proved to have, even if it is retired. */
+  /** The known join key that the joining node proved to have, even if it is retired. */
   readonly joinKey: JoinKey | undefined;
-  /** The applicant's signed record, which is forwarded to a server unchanged. */
+  /** The joining node's signed record, which is forwarded to a server unchanged. */
   readonly bytes: Uint8Array;
 }
 
 export function signApplication(
-  application: Omit<Application, "mac">,
+  request: Omit<Application, "mac">,
   identity: Identity,
   joinKey: JoinKey,
 ): Uint8Array {
-  const mac = joinKey.mac("application", identity.publicKey, encodeCbor(application));
-  return signRecord(APPLICANT, { ...application, ...(mac && { mac }) }, identity);
+  const mac = joinKey.mac("application", identity.publicKey, encodeCbor(request));
+  return signRecord(REQUEST, { ...request, ...(mac && { mac }) }, identity);
 }
 
 /** Throws a RecordError if the request is invalid. A MAC from an unknown join key counts as missing. */
 export function openApplication(bytes: Uint8Array, joinKeys: JoinKeys): OpenApplication {
-  const { payload, signer } = openRecord(APPLICANT, bytes);
+  const { payload, signer } = openRecord(REQUEST, bytes);
   const { mac, ...plain } = payload;
   const body = encodeCbor(plain);
   const joinKey = joinKeys.all.find((key) => key.isMac(mac, "application", signer, body));
@@ -82,24 +82,24 @@ export function sealApplication(
   identity: Identity,
   rng: Rng,
 ): Uint8Array {
-  return signRecord(APPLICATION, { box: sealTo(memberSealingKey, bytes, "application", rng) }, identity);
+  return signRecord(SEALED_REQUEST, { box: sealTo(memberSealingKey, bytes, "application", rng) }, identity);
 }
 
-/** Decrypts a join request to this member and returns the applicant's record. Throws a RecordError or SealError. */
+/** Decrypts a join request to this member and returns the signed record. Throws a RecordError or SealError. */
 export function unsealApplication(bytes: Uint8Array, own: AgreementKey): Uint8Array {
-  return openSealed(own, openRecord(APPLICATION, bytes).payload.box, "application");
+  return openSealed(own, openRecord(SEALED_REQUEST, bytes).payload.box, "application");
 }
 
-/** Encrypts a response for the applicant. The MAC proves that the sender has the join key. */
+/** Encrypts a response for the joining node. The MAC proves that the sender has the join key. */
 export function sealAnswer(
-  answer: Answer,
-  applicant: { readonly sealingKey: Uint8Array },
+  response: Answer,
+  recipient: { readonly sealingKey: Uint8Array },
   sender: { readonly identity: Identity; readonly joinKey: JoinKey; readonly rng: Rng },
 ): Uint8Array {
-  const body = encodeCbor(answer);
+  const body = encodeCbor(response);
   const mac = sender.joinKey.mac("answer", body);
-  const box = sealTo(applicant.sealingKey, encodeCbor({ body, ...(mac && { mac }) }), "answer", sender.rng);
-  return signRecord(ANSWER, { box }, sender.identity);
+  const box = sealTo(recipient.sealingKey, encodeCbor({ body, ...(mac && { mac }) }), "answer", sender.rng);
+  return signRecord(RESPONSE, { box }, sender.identity);
 }
 
 /**
@@ -112,10 +112,10 @@ export function openAnswer(
   nonce: Uint8Array,
   joinKey: JoinKey,
 ): Answer | undefined {
-  const { box } = openRecord(ANSWER, bytes).payload;
-  const { body, mac } = AnswerBox.parse(decodeCbor(openSealed(own, box, "answer")));
+  const { box } = openRecord(RESPONSE, bytes).payload;
+  const { body, mac } = ResponseBox.parse(decodeCbor(openSealed(own, box, "answer")));
   // A node without a join key cannot verify the sender, so it trusts the first cluster that admits it.
   if (joinKey.isPresent && !joinKey.isMac(mac, "answer", body)) return undefined;
-  const answer = Answer.parse(decodeCbor(body));
-  return Buffer.compare(answer.nonce, concatBytes(nonce)) === 0 ? answer : undefined;
+  const response = Answer.parse(decodeCbor(body));
+  return Buffer.compare(response.nonce, concatBytes(nonce)) === 0 ? response : undefined;
 }

@@ -24,7 +24,7 @@ export class Joiner {
   readonly genesisBallot: GenesisBallot;
   readonly #context: FormationContext;
   readonly #options: JoinerOptions;
-  readonly #applicant: Applicant;
+  readonly #requester: Applicant;
   #hasJoined = false;
 
   constructor(context: FormationContext, options: JoinerOptions) {
@@ -33,15 +33,15 @@ export class Joiner {
     this.genesisBallot = new GenesisBallot(context, options.now, (record, at) =>
       this.#learnGenesis(record, at),
     );
-    this.#applicant = new Applicant(context);
+    this.#requester = new Applicant(context);
   }
 
   get wakeAt(): Instant {
-    return Math.min(this.genesisBallot.wakeAt, this.#applicant.wakeAt);
+    return Math.min(this.genesisBallot.wakeAt, this.#requester.wakeAt);
   }
 
   get stage(): JoinStage {
-    if (this.#applicant.isApplying) return this.#context.joinKey.isPresent ? "applying" : "pending";
+    if (this.#requester.isApplying) return this.#context.joinKey.isPresent ? "applying" : "pending";
     return this.genesisBallot.isUnderWay ? "founding" : "searching";
   }
 
@@ -53,14 +53,14 @@ export class Joiner {
 
   drive(now: Instant): void {
     this.genesisBallot.drive(now);
-    if (!this.#hasJoined) this.#applicant.drive(now);
+    if (!this.#hasJoined) this.#requester.drive(now);
   }
 
   /** Handles a record from the network. Throws if it is invalid. */
   receive(record: Uint8Array, from: Address, now: Instant): void {
     switch (recordName(record)) {
       case "answer":
-        return this.#receiveAnswer(record, from, now);
+        return this.#receiveResponse(record, from, now);
       case "farewell":
         return this.#onDissolutionNotice(record, now);
       default:
@@ -100,8 +100,8 @@ export class Joiner {
     this.#join(genesis, seeds, now);
   }
 
-  #receiveAnswer(record: Uint8Array, from: Address, now: Instant): void {
-    const admitted = this.#applicant.receive(record, from);
+  #receiveResponse(record: Uint8Array, from: Address, now: Instant): void {
+    const admitted = this.#requester.receive(record, from);
     if (!admitted) return;
     const { genesis, admission, ring, revocations } = admitted;
     // A founder that gets the genesis record in a join response still receives its secrets from it.

@@ -10,7 +10,7 @@ import type { Ledger } from "../records/ledger.ts";
 /** About this many members respond to a non-member's beacon, regardless of the cluster size. */
 const RESPONDERS = 3;
 /** The minimum interval between responses to one node. */
-const ANSWER_AGAIN_MS = 1_500;
+const RESPONSE_INTERVAL_MS = 1_500;
 const MAX_ANSWERED = 5_000;
 /** Shorter than the lifetime of a diagnostic, and longer than neighbors remember a contested identity. */
 const YIELDED_BEACON_MS = 45_000;
@@ -65,7 +65,7 @@ export class BeaconSender {
   /** Whether this node is one of the few that respond to this beacon. */
   mayAnswer({ nodeId, isDirect }: ReceivedBeacon, otherMembers: number, now: Instant): boolean {
     if (!isDirect && this.#context.rng.fraction() >= RESPONDERS / (otherMembers + 1)) return false;
-    if (now - (this.#answered.get(nodeId) ?? -Infinity) < ANSWER_AGAIN_MS) return false;
+    if (now - (this.#answered.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
     if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
     this.#answered.set(nodeId, now);
     return true;

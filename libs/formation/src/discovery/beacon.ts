@@ -104,7 +104,7 @@ const opened = new ByteMemo<ReceivedBeacon>(512);
 
 function open(bytes: Uint8Array, joinKeys: JoinKeys): ReceivedBeacon {
   const { payload, signer } = openRecord(BEACON, bytes);
-  return { ...payload, nodeId: nodeIdOf(signer), standing: standingOf(payload, signer, joinKeys) };
+  return { ...payload, nodeId: nodeIdOf(signer), standing: keyRelationOf(payload, signer, joinKeys) };
 }
 
 /**
@@ -124,7 +124,7 @@ function sharedBytes({
   return encodeCbor(shared);
 }
 
-function standingOf({ mac, ...plain }: Beacon, signer: Uint8Array, joinKeys: JoinKeys): Standing {
+function keyRelationOf({ mac, ...plain }: Beacon, signer: Uint8Array, joinKeys: JoinKeys): Standing {
   if (isKeylessTag(plain.tag)) return "keyless";
   const key = joinKeys.find(plain.tag);
   return key?.isHeldBy(signer, mac, () => sharedBytes(plain)) ? "same-key" : "other-key";

@@ -13,7 +13,7 @@ import { isUsableAgreementKey } from "../records/usable-key.ts";
 /** How many members are sent a new key directly. The others request it from them. */
 const DIRECT_RECIPIENTS = 64;
 /** The minimum interval between responses to one member, including notices that it is behind. */
-const ANSWER_AGAIN_MS = 500;
+const RESPONSE_INTERVAL_MS = 500;
 const MAX_ANSWERED = 5_000;
 
 /** A message that could not be decrypted because its key is missing. None of these fields is authenticated. */
@@ -97,7 +97,7 @@ export class KeyRingManager {
   miss({ sender, from, ringKeyId }: MissingKey, now: Instant): void {
     if (!this.#ledger.roster.isAdmitted(sender)) return;
     if (ringKeyId > this.#ring.newestHeld) this.onKeyAnnounced(sender, ringKeyId, from, now);
-    else if (this.#mayAnswer(sender, now)) this.#sendBeacon(from);
+    else if (this.#mayRespond(sender, now)) this.#sendBeacon(from);
   }
 
   /** Throws a RecordError, a CodecError or an AdmissionError if the request is invalid. */
@@ -105,7 +105,7 @@ export class KeyRingManager {
     const { clusterId, to, nodeId, sealingKey, newest, admission } = openRingRequest(bytes);
     if (clusterId !== this.#ledger.genesis.clusterId || to !== this.#context.identity.nodeId) return;
     this.#acceptAdmission(nodeId, admission, now);
-    if (newest >= this.#ring.newestHeld || !this.#mayAnswer(nodeId, now)) return;
+    if (newest >= this.#ring.newestHeld || !this.#mayRespond(nodeId, now)) return;
     // This may be the only way for a node that was revoked while offline to find out.
     if (this.#ledger.roster.isRevoked(nodeId)) this.#notify(nodeId, from);
     else this.#sendKeys(nodeId, sealingKey, from);
@@ -115,8 +115,8 @@ export class KeyRingManager {
   receiveHanding(bytes: Uint8Array, from: Address, now: Instant): void {
     const { genesis, ring, roster } = this.#ledger;
     const { box, from: sender } = openRingHanding(bytes);
-    const handing = receiveRingKeys(this.#context.sealing, box, genesis.clusterId);
-    const { keys, records, revocations, admission } = handing;
+    const transfer = receiveRingKeys(this.#context.sealing, box, genesis.clusterId);
+    const { keys, records, revocations, admission } = transfer;
     this.#acceptAdmission(sender, admission, now);
     // A revoked server could still sign revocations, so accept them only from a member.
     if (!roster.isAdmitted(sender)) return;
@@ -162,14 +162,14 @@ export class KeyRingManager {
     const { keys, records } = this.#ring.retired().contents;
     const { revocations } = roster.records();
     const admission = roster.admissionOf(identity.nodeId);
-    const handing = {
+    const transfer = {
       clusterId: genesis.clusterId,
       keys: [...keys],
       records: [...records],
       revocations: [...revocations],
       ...(admission && { admission }),
     };
-    const box = handRingKeys(sealingKey, handing, rng);
+    const box = handRingKeys(sealingKey, transfer, rng);
     emit({ kind: "send", to: address, bytes: frame(signRingHanding(box, identity)) });
   }
 
@@ -187,8 +187,8 @@ export class KeyRingManager {
     emit({ kind: "send", to: address, bytes: frame(signRingRequest(request, identity)) });
   }
 
-  #mayAnswer(nodeId: NodeId, now: Instant): boolean {
-    if (now - (this.#answered.get(nodeId) ?? -Infinity) < ANSWER_AGAIN_MS) return false;
+  #mayRespond(nodeId: NodeId, now: Instant): boolean {
+    if (now - (this.#answered.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
     if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
     this.#answered.set(nodeId, now);
     return true;

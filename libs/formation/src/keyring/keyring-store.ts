@@ -34,15 +34,15 @@ export class KeyRingStore {
 
   /** Adds received or generated keys, with their records. Throws if a record is invalid. */
   take(contents: Partial<RingContents>): void {
-    this.#keep(this.#ring.with(contents));
+    this.#save(this.#ring.with(contents));
   }
 
   /** Deletes the keys that are older than the encryption key. */
   retire(): void {
-    this.#keep(this.#ring.retired());
+    this.#save(this.#ring.retired());
   }
 
-  #keep(ring: KeyRing): void {
+  #save(ring: KeyRing): void {
     // Skip redundant writes: gossip repeats both stages of a key, and pings are not acknowledged during a
     // write.
     if (ring === this.#ring) return;

@@ -29,7 +29,7 @@ export const RingRequest = z.object({
 export type RingRequest = z.infer<typeof RingRequest>;
 
 const REQUEST: RecordType<RingRequest> = { name: "ring-request", version: 1, payload: RingRequest };
-const HANDING: RecordType<{ box: Uint8Array }> = {
+const TRANSFER: RecordType<{ box: Uint8Array }> = {
   name: "ring-handing",
   version: 1,
   payload: z.object({ box: Bytes }),
@@ -45,13 +45,13 @@ export function openRingRequest(bytes: Uint8Array): RingRequest & { readonly nod
   return { ...payload, nodeId: nodeIdOf(signer) };
 }
 
-/** Signs a box from `handRingKeys` for sending. */
+/** Signs a box from `sealRingKeys` for sending. */
 export function signRingHanding(box: Uint8Array, identity: Identity): Uint8Array {
-  return signRecord(HANDING, { box }, identity);
+  return signRecord(TRANSFER, { box }, identity);
 }
 
 /** Throws a RecordError. The keys are trusted because of the authority's records, not because of their sender. */
 export function openRingHanding(bytes: Uint8Array): { readonly box: Uint8Array; readonly from: NodeId } {
-  const { payload, signer } = openRecord(HANDING, bytes);
+  const { payload, signer } = openRecord(TRANSFER, bytes);
   return { box: payload.box, from: nodeIdOf(signer) };
 }

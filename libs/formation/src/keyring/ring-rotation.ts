@@ -10,7 +10,7 @@ const CHECK_MS = 100;
  * After a revocation, the first server in order rotates. Each further one waits this much longer before it
  * takes over.
  */
-const TURN_MS = 3_000;
+const TAKEOVER_DELAY_MS = 3_000;
 
 /** Creates and activates gossip keys on a server. It does nothing on other nodes. */
 export class RingRotation {
@@ -97,11 +97,11 @@ export class RingRotation {
       this.#dueAt = undefined;
       return false;
     }
-    this.#dueAt ??= now + this.#context.config.ringFollowMs + this.#turn() * TURN_MS;
+    this.#dueAt ??= now + this.#context.config.ringFollowMs + this.#rank() * TAKEOVER_DELAY_MS;
     return now >= this.#dueAt;
   }
 
-  #turn(): number {
+  #rank(): number {
     const own = this.#context.identity.nodeId;
     const servers = this.#context.peers().filter(({ isServer, isAlive }) => isServer && isAlive);
     return servers.filter(({ nodeId }) => compareText(nodeId, own) < 0).length;

@@ -20,8 +20,8 @@ export class RingSearch {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
   readonly #holders = new Map<NodeId, Holder & { tries: number }>();
-  #askAt: Instant = Infinity;
-  #askedAt: Instant = -Infinity;
+  #requestAt: Instant = Infinity;
+  #requestedAt: Instant = -Infinity;
   #tries = 0;
 
   constructor(context: FormationContext, ledger: Ledger) {
@@ -30,7 +30,7 @@ export class RingSearch {
   }
 
   get wakeAt(): Instant {
-    return this.#askAt;
+    return this.#requestAt;
   }
 
   /** Schedules a request to a member that claims to have a missing key. */
@@ -38,7 +38,10 @@ export class RingSearch {
     if (this.#holders.size >= MAX_HOLDERS && !this.#holders.has(holder.nodeId)) return;
     if (!this.#holders.has(holder.nodeId)) this.#tries = 0;
     this.#holders.set(holder.nodeId, { ...holder, tries: this.#holders.get(holder.nodeId)?.tries ?? 0 });
-    this.#askAt = Math.min(this.#askAt, Math.max(now, this.#askedAt + this.#context.config.ringAskMs));
+    this.#requestAt = Math.min(
+      this.#requestAt,
+      Math.max(now, this.#requestedAt + this.#context.config.ringAskMs),
+    );
   }
 
   found(): void {
@@ -46,7 +49,7 @@ export class RingSearch {
     for (const [nodeId, { ringKeyId }] of this.#holders)
       if (ringKeyId <= newestHeld) this.#holders.delete(nodeId);
     this.#tries = 0;
-    if (this.#holders.size === 0) this.#askAt = Infinity;
+    if (this.#holders.size === 0) this.#requestAt = Infinity;
   }
 
   /** Returns the member to send a request to now, if any. */
@@ -54,15 +57,16 @@ export class RingSearch {
     const { config, rng } = this.#context;
     const { isBehind } = this.#ledger.ring.ring;
     // An announced key usually arrives without a request, so wait first.
-    if (isBehind && this.#askAt === Infinity) this.#askAt = now + config.ringAskMs * (1 + rng.fraction());
-    if (!isBehind && this.#holders.size === 0) this.#askAt = Infinity;
-    if (now < this.#askAt) return undefined;
+    if (isBehind && this.#requestAt === Infinity)
+      this.#requestAt = now + config.ringAskMs * (1 + rng.fraction());
+    if (!isBehind && this.#holders.size === 0) this.#requestAt = Infinity;
+    if (now < this.#requestAt) return undefined;
     const holders = this.#candidates();
     const chosen = holders[randomInteger(rng, holders.length)];
     this.#tries += 1;
-    this.#askedAt = now;
+    this.#requestedAt = now;
     const policy = { initialMs: config.ringAskMs, maxMs: config.ringAskMaxMs, factor: 2 };
-    this.#askAt = now + backoffMs(policy, Math.ceil(this.#tries / Math.max(1, holders.length)), rng);
+    this.#requestAt = now + backoffMs(policy, Math.ceil(this.#tries / Math.max(1, holders.length)), rng);
     if (chosen) this.#noteTry(chosen.nodeId);
     return chosen;
   }

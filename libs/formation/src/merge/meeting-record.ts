@@ -4,10 +4,10 @@ import { Bytes, bytesOf } from "../records/fields.ts";
 import type { JoinKey } from "../admission/join-key.ts";
 
 /** A cluster's status report to a member of another cluster. The MAC proves that the sender has the join key. */
-const Meeting = z.object({ standing: Bytes, mac: bytesOf(32) });
-type Meeting = z.infer<typeof Meeting>;
+const ReportEnvelope = z.object({ standing: Bytes, mac: bytesOf(32) });
+type ReportEnvelope = z.infer<typeof ReportEnvelope>;
 
-const MEETING: RecordType<Meeting> = { name: "meeting", version: 1, payload: Meeting };
+const REPORT_ENVELOPE: RecordType<ReportEnvelope> = { name: "meeting", version: 1, payload: ReportEnvelope };
 
 /** Returns undefined without a join key, because the receiver would reject the report. */
 export function signMeeting(
@@ -16,7 +16,7 @@ export function signMeeting(
   joinKey: JoinKey,
 ): Uint8Array | undefined {
   const mac = joinKey.mac("meeting", identity.publicKey, standing);
-  return mac && signRecord(MEETING, { standing, mac }, identity);
+  return mac && signRecord(REPORT_ENVELOPE, { standing, mac }, identity);
 }
 
 /**
@@ -24,7 +24,7 @@ export function signMeeting(
  * if it is invalid.
  */
 export function openMeeting(bytes: Uint8Array, joinKeys: readonly JoinKey[]): Uint8Array | undefined {
-  const { payload, signer } = openRecord(MEETING, bytes);
+  const { payload, signer } = openRecord(REPORT_ENVELOPE, bytes);
   const { standing, mac } = payload;
   return joinKeys.some((key) => key.isMac(mac, "meeting", signer, standing)) ? standing : undefined;
 }

@@ -20,7 +20,7 @@ export interface OtherCluster {
 /** A member is visible if its last beacon is within this many beacon periods. */
 const MEMBER_BEACONS = 3;
 /** More clusters than this on one network are not an accident. */
-const MAX_STANDINGS = 16;
+const MAX_REPORTS = 16;
 
 /**
  * Exchanges status reports between clusters that see each other. The leading server sends its report to a
@@ -39,8 +39,8 @@ export class Meetings {
   others(now: Instant): readonly OtherCluster[] {
     const fresh = now - this.#context.config.standingFreshMs;
     return [...this.#near(now).keys()].map((clusterId) => {
-      const heard = this.#reports.get(clusterId);
-      return { clusterId, ...(heard && heard.at >= fresh && { standing: heard.standing }) };
+      const received = this.#reports.get(clusterId);
+      return { clusterId, ...(received && received.at >= fresh && { standing: received.standing }) };
     });
   }
 
@@ -81,7 +81,7 @@ export class Meetings {
     this.#reports.delete(clusterId);
     this.#reports.set(clusterId, { standing, at: now });
     const oldest = this.#reports.keys().next().value;
-    if (this.#reports.size > MAX_STANDINGS && oldest !== undefined) this.#reports.delete(oldest);
+    if (this.#reports.size > MAX_REPORTS && oldest !== undefined) this.#reports.delete(oldest);
     return true;
   }
 

@@ -120,7 +120,7 @@ export class EpochBallot {
     this.#now = now;
     if (!this.#isServer || this.#isSettled) return;
     this.#noteAlive(now);
-    this.#runner?.drive(now, this.#turn(now));
+    this.#runner?.drive(now, this.#priority(now));
     this.#count();
     if (now >= this.#reportAt) this.#report(now);
   }
@@ -140,7 +140,7 @@ export class EpochBallot {
     return this.#context.rules.mayVote({ epoch, joined: this.#state.joined });
   }
 
-  #turn(now: Instant): ProposerTurn {
+  #priority(now: Instant): ProposerTurn {
     const { current, ballots, joined } = this.#state;
     if (!current) return "none";
     const next = current.epoch + 1;

@@ -147,7 +147,7 @@ export class GenesisBallot {
     if (!this.#context.store.mayBootstrap) return this.#runner.stop();
     this.#noteView(now);
     this.#noteNetworks(now);
-    this.#runner.drive(now, this.#turn(now));
+    this.#runner.drive(now, this.#priority(now));
   }
 
   /** Sends the decided genesis record to a node. */
@@ -155,7 +155,7 @@ export class GenesisBallot {
     this.#sendTo(address, { kind: "decided", value: record });
   }
 
-  #turn(now: Instant): ProposerTurn {
+  #priority(now: Instant): ProposerTurn {
     const { identity, neighbours, config, store } = this.#context;
     const isMemberNear = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,

@@ -36,7 +36,7 @@ export class Ledger {
   readonly #authority: Authority;
   readonly #store: NodeStore;
   /** The verified records, so that repeats in gossip need no signature check. */
-  readonly #learnt = new Map<string, { readonly bytes: Uint8Array; readonly version: number }>();
+  readonly #verified = new Map<string, { readonly bytes: Uint8Array; readonly version: number }>();
   #established: EstablishedPayload | undefined;
 
   constructor(genesis: Genesis, store: NodeStore, dissolutions: DissolutionStore) {
@@ -91,10 +91,10 @@ export class Ledger {
    * or AdmissionError if it is invalid. Records from gossip are on disk by `persistBy`.
    */
   learn(statement: Statement, persistBy: Instant): number | undefined {
-    const learnt = this.#learnt.get(statement.key);
+    const learnt = this.#verified.get(statement.key);
     if (learnt && equalBytes(learnt.bytes, statement.bytes)) return learnt.version;
     const version = this.#take(statement, persistBy);
-    if (version !== undefined) this.#learnt.set(statement.key, { bytes: statement.bytes, version });
+    if (version !== undefined) this.#verified.set(statement.key, { bytes: statement.bytes, version });
     return version;
   }
 
