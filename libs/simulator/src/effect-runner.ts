@@ -65,7 +65,7 @@ export class EffectRunner {
         return app.receive(machine, effect.topic, effect.body);
       case "misconduct":
         throw new InvariantViolation(
-          `${machine.number} takes ${this.#host.fleet.find(effect.nodeId).number} for a liar, by its ${effect.what}, and nobody lies`,
+          `${machine.number} reports misconduct (${effect.what}) by ${this.#host.fleet.find(effect.nodeId).number}, but all nodes are correct`,
         );
       case "diagnostic":
         return note(machine, `reports ${effect.diagnostic.kind}`);
@@ -117,7 +117,10 @@ export class EffectRunner {
         clusters.noteMember(machine.nodeId, effect.clusterId, effect.index);
         return faults.trigger("decided", machine.number);
       case "epoch":
-        note(machine, `is told: epoch ${effect.epoch} by ${fleet.find(effect.initialiser).number}`);
+        note(
+          machine,
+          `learns that epoch ${effect.epoch} is initialized by ${fleet.find(effect.initialiser).number}`,
+        );
         this.#clusterOf(machine).noteEpoch(effect.epoch, effect.initialiser);
         if (effect.epoch > 0) faults.trigger("superseded", machine.number);
         else if (effect.initialiser === machine.nodeId) faults.trigger("appointed", machine.number);

@@ -20,7 +20,7 @@ export function findIncomplete(host: EndingHost): string | undefined {
   const machines = remaining(host);
   for (const { number, protocol } of machines) {
     if (!protocol) return `${number} is down`;
-    if (protocol.roster === undefined) return `${number} is no member: ${protocol.status.stage}`;
+    if (protocol.roster === undefined) return `${number} is not a member: ${protocol.status.stage}`;
   }
   if (host.focus === "genesis") return undefined;
   const disagreement = findDisagreement(host);
@@ -41,7 +41,7 @@ export function findDisagreement(host: EndingHost): string | undefined {
   if (!wrong) return undefined;
   const alive = aliveOn(wrong, host);
   const ghost = [...alive].find((nodeId) => !machines.some((machine) => machine.nodeId === nodeId));
-  if (ghost) return `${wrong.number} holds ${host.fleet.find(ghost).number} alive, which is gone`;
+  if (ghost) return `${wrong.number} considers ${host.fleet.find(ghost).number} alive, which is gone`;
   const unseen = machines.find(
     (other) => other !== wrong && other.clusterId === wrong.clusterId && !alive.has(other.nodeId),
   );
@@ -84,7 +84,7 @@ export function findViewMismatch({ fleet, views, revoked }: EndingHost): string 
   const mismatched = fleet.all.find(
     (machine) => machine.isUp && membersAlive(machine).size !== views.alive(machine).size,
   );
-  return mismatched && `${mismatched.number} has other members alive than it told of`;
+  return mismatched && `${mismatched.number} has other members alive than its events reported`;
 }
 
 /** Returns the nodes that are neither permanently failed nor revoked. */

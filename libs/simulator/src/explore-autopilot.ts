@@ -36,6 +36,6 @@ for (let seed = first; seed < first + count; seed += 1) {
 }
 const done = Object.entries(acts).map(([kind, number]) => `${kind} ${number}`);
 console.log(
-  `${count} histories of ${minutes} + ${minutes} minutes, ${crashes} crashes, acts: ${done.join(", ")}; ${failures} failed`,
+  `${count} runs of ${minutes} + ${minutes} minutes, ${crashes} crashes, actions: ${done.join(", ")}; ${failures} failed`,
 );
 process.exitCode = failures === 0 ? 0 : 1;

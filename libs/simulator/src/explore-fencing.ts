@@ -31,7 +31,5 @@ for (let seed = first; seed < first + count; seed += 1) {
   failures += 1;
   console.error(`seed ${seed}: ${report.violation}`);
 }
-console.log(
-  `${count} histories of ${values.seconds} s: the service began ${starts} times; ${failures} failed`,
-);
+console.log(`${count} runs of ${values.seconds} s: the service started ${starts} times; ${failures} failed`);
 process.exitCode = failures === 0 ? 0 : 1;

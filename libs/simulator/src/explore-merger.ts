@@ -31,8 +31,8 @@ const settled = reports.map(({ settledMs }) => settledMs).toSorted((left, right)
 const seconds = (at: number): string =>
   ((settled[Math.floor(at * (settled.length - 1))] ?? 0) / 1_000).toFixed(0);
 console.log(
-  `${count} histories, ${reports.reduce((sum, { crashes }) => sum + crashes, 0)} crashes: ` +
+  `${count} runs, ${reports.reduce((sum, { crashes }) => sum + crashes, 0)} crashes: ` +
     `${reports.filter(({ clusters }) => clusters === 1).length} ended with one cluster, ${reports.filter(({ clusters }) => clusters > 1).length} with two in use; ` +
-    `settled ${seconds(0.5)} s after the last fault (median), ${seconds(1)} s (most); ${failures} failed`,
+    `settled ${seconds(0.5)} s after the last fault (median), ${seconds(1)} s (maximum); ${failures} failed`,
 );
 process.exitCode = failures > 0 ? 1 : 0;

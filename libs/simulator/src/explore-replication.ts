@@ -33,6 +33,6 @@ for (let seed = first; seed < first + count; seed += 1) {
   console.error(`seed ${seed}: ${report.violation}`);
 }
 console.log(
-  `${count} histories of ${values.seconds} s: ${acknowledgements} acknowledged snapshots, ${takeovers} takeovers; ${failures} failed`,
+  `${count} runs of ${values.seconds} s: ${acknowledgements} acknowledged snapshots, ${takeovers} takeovers; ${failures} failed`,
 );
 process.exitCode = failures === 0 ? 0 : 1;

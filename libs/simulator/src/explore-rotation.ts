@@ -43,11 +43,11 @@ const longest = outcomes.map(({ longestMs }) => longestMs).sort((left, right) =>
 const seconds = (at: number): string =>
   ((longest[Math.floor(at * (longest.length - 1))] ?? 0) / 1_000).toFixed(1);
 console.log(
-  `${count} histories of ${machines} machines, ${loss * 100} % loss: ${sum(outcomes, (one) => one.rotations)} rotations, ` +
-    `longest of a history ${seconds(0.5)} s (median), ${seconds(1)} s (most); ` +
-    `suspicions of members that were there ${sum(outcomes, (one) => one.suspicions)} ` +
+  `${count} runs of ${machines} nodes, ${loss * 100} % loss: ${sum(outcomes, (one) => one.rotations)} rotations, ` +
+    `longest per run ${seconds(0.5)} s (median), ${seconds(1)} s (maximum); ` +
+    `suspicions of members that were up ${sum(outcomes, (one) => one.suspicions)} ` +
     `(without rotations ${sum(controls, (one) => one.suspicions)}), false deaths ${sum(outcomes, (one) => one.falseDeaths)} ` +
     `(${sum(controls, (one) => one.falseDeaths)}); ${sum(outcomes, (one) => one.overheard)} messages overheard by revoked nodes, ` +
-    `0 opened; ${failures} failed`,
+    `0 decrypted; ${failures} failed`,
 );
 process.exitCode = failures > 0 ? 1 : 0;

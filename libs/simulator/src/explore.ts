@@ -72,7 +72,7 @@ async function explore(): Promise<void> {
   const jobs = Math.min(count, wholeNumber("--jobs", values.jobs));
   const withinMs = values.within === undefined ? Infinity : 1_000 * wholeNumber("--within", values.within);
   const focus = FOCUSES.find((name) => name === values.focus);
-  if (!focus) throw new RangeError(`--focus is one of ${FOCUSES.join(", ")}`);
+  if (!focus) throw new RangeError(`--focus must be one of ${FOCUSES.join(", ")}`);
 
   const startedAt = performance.now();
   const reports: Report[] = [];
@@ -119,13 +119,13 @@ function summary(reports: readonly Report[], machines: number, jobs: number, sec
     inSeconds("wellMs"),
   ];
   return [
-    `${reports.length} histories of ${machines} machines in ${seconds.toFixed(1)} s by ${jobs} jobs: ` +
-      `${(reports.length / seconds).toFixed(2)} histories/s, ${cpuSeconds(reports.length)} s of a processor's time for each`,
+    `${reports.length} runs of ${machines} nodes in ${seconds.toFixed(1)} s by ${jobs} jobs: ` +
+      `${(reports.length / seconds).toFixed(2)} runs/s, ${cpuSeconds(reports.length)} s of CPU time each`,
     `virtual seconds: median ${quantile(durations, 0.5)}; members agreed after the last fault: ` +
       `median ${quantile(convergences, 0.5)}, 99 % ${quantile(convergences, 0.99)}, longest ${quantile(convergences, 1)}`,
-    `all was well: median ${quantile(recoveries, 0.5)}, 99 % ${quantile(recoveries, 0.99)}, longest ${quantile(recoveries, 1)}`,
-    `${count(({ epochs }) => epochs > 1)} went past epoch 0, ${count(({ clusters }) => clusters > 1)} founded more than one ` +
-      `cluster (nobody was told how many to expect), ${count(({ needsPerson }) => needsPerson)} need a person, ` +
+    `cluster healthy: median ${quantile(recoveries, 0.5)}, 99 % ${quantile(recoveries, 0.99)}, longest ${quantile(recoveries, 1)}`,
+    `${count(({ epochs }) => epochs > 1)} went past epoch 0, ${count(({ clusters }) => clusters > 1)} created more than one ` +
+      `cluster (no expected size was configured), ${count(({ needsPerson }) => needsPerson)} need an administrator, ` +
       `${reports.length - outcomes.length} failed`,
   ].join("\n");
 }
@@ -154,6 +154,6 @@ function commit(): string {
 function wholeNumber(option: string, text: string): number {
   const number = Number(text);
   if (!Number.isInteger(number) || number < 1)
-    throw new RangeError(`${option} is a whole number from 1, not ${text}`);
+    throw new RangeError(`${option} must be a positive integer, not ${text}`);
   return number;
 }

@@ -140,7 +140,7 @@ export class FaultInjector {
     const servers = machine.protocol?.genesis?.payload.servers ?? [];
     if (servers.filter((nodeId) => !this.#host.isRevoked(nodeId)).length < 3) return;
     machine.isLost = true;
-    this.#host.note("is lost for good", number);
+    this.#host.note("fails permanently", number);
   }
 
   /** In a one-way partition, `side` still receives packets, but those that it sends are dropped. */

@@ -29,7 +29,7 @@ export class ClusterInvariants {
   noteEpoch(epoch: number, initialiser: NodeId): void {
     const known = this.#initialisers.get(epoch) ?? initialiser;
     this.#initialisers.set(epoch, known);
-    require(known === initialiser, `epoch ${epoch} is begun by ${known} and by ${initialiser}`);
+    require(known === initialiser, `epoch ${epoch} is initialized by ${known} and by ${initialiser}`);
     this.#highestEpoch = Math.max(this.#highestEpoch, epoch);
     this.#requireNoEpochAfterEstablished();
   }
@@ -80,7 +80,7 @@ export class Clusters {
     require(home === clusterId, `${nodeId} is a member of ${home} and of ${clusterId}`);
     this.of(clusterId).noteIndex(nodeId, index);
     require(this.#expected === undefined ||
-      this.#clusters.size <= 1, `two clusters were founded: ${[...this.#clusters.keys()].join(" and ")}`);
+      this.#clusters.size <= 1, `two clusters were created: ${[...this.#clusters.keys()].join(" and ")}`);
   }
 
   /**

@@ -48,7 +48,7 @@ const SCENARIOS = { grow: 0.4, kill: 0.25, hiccup: 0.25, revoke: 0.25, watch: 0.
 type Scenario = keyof typeof SCENARIOS | "blackout";
 const WATCH_MS = 60_000;
 /** A process that pauses for this long must not be declared failed. */
-const HICCUP_MS = 2_000;
+const PAUSE_MS = 2_000;
 
 /**
  * Waits for the cluster to recover from the last fault, runs the scenarios that need a healthy cluster, and
@@ -109,7 +109,7 @@ export class RecoveryPhase {
     const needsPerson = missing !== undefined && this.#needsAdministrator(now);
     if (missing !== undefined && !needsPerson) {
       if (now > this.#quietAt + HEALTHY_WITHIN_MS)
-        throw new Error(`not well after the last fault: ${missing}`);
+        throw new Error(`not healthy after the last fault: ${missing}`);
       return;
     }
     if (now < this.#watchUntil) return;
@@ -152,11 +152,11 @@ export class RecoveryPhase {
       case "kill":
         return this.#kill(now);
       case "hiccup":
-        return this.#hiccup(now);
+        return this.#pauseProcess(now);
       case "blackout":
         return this.#blackout(now);
       case "watch":
-        note("all is well, and is to stay so");
+        note("the cluster is healthy and must stay healthy");
         this.#watchUntil = now + WATCH_MS;
         return;
       default:
@@ -201,7 +201,7 @@ export class RecoveryPhase {
   #blackout(now: Instant): void {
     const { fleet, faults, network, rng, note } = this.#host;
     if (rng.fraction() < 0.5) network.hasMulticast = false;
-    note(`a power cut; multicast is ${network.hasMulticast ? "carried" : "filtered"}`);
+    note(`a power cut; multicast is ${network.hasMulticast ? "forwarded" : "filtered"}`);
     for (const machine of fleet.numbers)
       faults.inject({
         kind: "crash",
@@ -224,13 +224,13 @@ export class RecoveryPhase {
     );
   }
 
-  #hiccup(now: Instant): void {
+  #pauseProcess(now: Instant): void {
     const { fleet, runner, note } = this.#host;
     const victim = this.#pick(fleet.all.filter(({ isUp }) => isUp));
     if (!victim) return;
-    note(`${victim.number} does not run for ${HICCUP_MS} ms`);
-    runner.freeze(victim, HICCUP_MS);
-    this.#watchUntil = now + 10 * HICCUP_MS;
+    note(`${victim.number} does not run for ${PAUSE_MS} ms`);
+    runner.freeze(victim, PAUSE_MS);
+    this.#watchUntil = now + 10 * PAUSE_MS;
   }
 
   #pick(machines: readonly SimulatedMachine[]): SimulatedMachine | undefined {
@@ -271,7 +271,7 @@ export class RecoveryPhase {
       const stale = servers
         .map((nodeId) => fleet.find(nodeId))
         .find(({ number, isUp }) => isUp && kubernetes.isStale(number, established.epoch));
-      if (stale) throw new InvariantViolation(`${stale.number} keeps what it began under a former epoch`);
+      if (stale) throw new InvariantViolation(`${stale.number} still has state from a former epoch`);
     }
     const contradiction = this.#host.focus === "all" ? findViewMismatch(this.#scene) : undefined;
     if (contradiction !== undefined) throw new InvariantViolation(contradiction);

@@ -150,7 +150,7 @@ export class Revocations {
     this.#shutOut.set(held, shutOut);
     if (shutOut.has(nodeId))
       throw new InvariantViolation(
-        `${number}, which was revoked, holds ring key ${held}, made to shut it out`,
+        `${number}, which was revoked, holds ring key ${held}, created to exclude it`,
       );
   }
 }

@@ -40,13 +40,13 @@ const QUIET_MS = 6_000;
 export function simulateRotation(options: RotationOptions): RotationOutcome {
   installFastCrypto();
   try {
-    return new RotationHistory(options).run();
+    return new RotationRun(options).run();
   } catch (cause) {
     throw new SimulationError(`seed ${options.seed}: ${describeError(cause)}`, { cause });
   }
 }
 
-class RotationHistory {
+class RotationRun {
   readonly #options: RotationOptions;
   readonly #rng: Rng;
   readonly #queue = new EventQueue();
@@ -120,7 +120,7 @@ class RotationHistory {
     this.#isWatched = false;
     if (isDown) this.#start(away);
     else for (const other of others) this.#cut(away, other, "restore");
-    this.#runUntil("who was away is back", () =>
+    this.#runUntil("the absent nodes are back", () =>
       this.#machines.every((machine) => this.#hasNewest(machine) && this.#seesAll(machine)),
     );
     this.#runFor(2 * QUIET_MS);
@@ -153,8 +153,8 @@ class RotationHistory {
     this.#start(revoked);
     this.#runFor(20_000);
     const held = decodeNodeState(revoked.disk).ringKeys.map(({ id }) => id);
-    if (Math.max(...held) > before) throw new Error("the revoked node was handed a newer ring key");
-    if (this.#eavesdropper.opened > 0) throw new Error("the revoked node opened a later message");
+    if (Math.max(...held) > before) throw new Error("the revoked node received a newer ring key");
+    if (this.#eavesdropper.opened > 0) throw new Error("the revoked node decrypted a later message");
     const missing = others.find((one) => others.some((other) => !seesAlive(one, other)));
     if (missing) throw new Error(`${missing.number} does not see all that are left`);
   }
@@ -165,7 +165,7 @@ class RotationHistory {
     const before = Math.max(...present.map(newestOf));
     const startedAt = this.#now;
     for (const server of servers) this.#step(server, { kind: "rotate-ring-key" });
-    this.#runUntil("all who are there have rotated", () =>
+    this.#runUntil("all running nodes have rotated", () =>
       present.every((machine) => sealingOf(machine) > before && this.#hasNewest(machine)),
     );
     this.#longestMs = Math.max(this.#longestMs, this.#now - startedAt);

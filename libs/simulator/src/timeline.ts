@@ -30,9 +30,9 @@ export class Timeline {
   /** Advances to the next event and runs it. Throws if time has stopped advancing. */
   advance(): void {
     const event = this.#queue.take();
-    invariant(event, "something is always to come");
+    invariant(event, "the event queue is never empty");
     this.#atOnce = event.at > this.#now ? 0 : this.#atOnce + 1;
-    if (this.#atOnce > MAX_EVENTS_AT_ONCE) throw new Error("a machine spins");
+    if (this.#atOnce > MAX_EVENTS_AT_ONCE) throw new Error("a node is in a busy loop");
     this.#now = event.at;
     event.action();
   }

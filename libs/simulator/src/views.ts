@@ -40,7 +40,9 @@ export class Views {
     const revocations = this.#host.revocations();
     const isOfRevoked = [observer.nodeId, nodeId].some((one) => revocations.has(one));
     if (status === "failed" && isUp && !isOfRevoked && !this.#host.isDisturbed())
-      throw new InvariantViolation(`${observer.number} holds ${subject} failed though nothing went wrong`);
+      throw new InvariantViolation(
+        `${observer.number} declares ${subject} failed although no fault was injected`,
+      );
     if (status === "alive" && !revocations.has(observer.nodeId) && revocations.isOut(nodeId))
       throw new InvariantViolation(`${subject}, which was revoked, is a member on ${observer.number}`);
     if (status === "suspect") this.#suspectedBy.get(nodeId)?.add(observer.number);
@@ -64,7 +66,7 @@ export class Views {
     const suspectedBy = this.#suspectedBy.get(victim.nodeId)?.size ?? 0;
     if (suspectedBy * 2 < others.length)
       throw new InvariantViolation(
-        `only ${suspectedBy} of ${others.length} suspected ${victim.number} before they held it failed`,
+        `only ${suspectedBy} of ${others.length} suspected ${victim.number} before they declared it failed`,
       );
   }
 

@@ -26,7 +26,7 @@ export function itPassesRuns(from: number): void {
       );
       console.log(stdout.replace(/^/gm, "      "));
       expect(status, stderr).to.equal(0);
-      expect(stdout).to.match(new RegExp(`^${seeds} histories of ${machines} machines `));
+      expect(stdout).to.match(new RegExp(`^${seeds} runs of ${machines} nodes `));
     }).timeout(TIMEOUT_MS);
   }
 }

@@ -73,7 +73,7 @@ export class SimulatedAutopilot {
     const isStillValid = etcd.idOf(nodeId) === memberId && !isBack;
     if (!etcd.has(nodeId) || (this.#rules.lateRemovalIsFenced && !isStillValid)) return;
     this.#journal.change("bury late", () => etcd.remove(nodeId));
-    if (isBack) this.#journal.violations.push(`buried one that had come back: ${this.#journal.show()}`);
+    if (isBack) this.#journal.violations.push(`removed a member that had come back: ${this.#journal.show()}`);
   }
 
   #snapshot(one: ModelMachine): AutopilotSnapshot {

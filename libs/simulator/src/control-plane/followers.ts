@@ -60,7 +60,8 @@ export class Followers {
     for (const nodeId of unhealthy) {
       if (!one.servers.includes(nodeId)) this.#journal.change("bury for a joiner", () => etcd.remove(nodeId));
     }
-    if (etcd.has(one.nodeId)) this.#journal.change("forget an earlier life", () => etcd.remove(one.nodeId));
+    if (etcd.has(one.nodeId))
+      this.#journal.change("remove its own stale member", () => etcd.remove(one.nodeId));
     one.joining = "granted";
     one.stepAt = now + SECOND * (1 + randomInteger(rng, 10));
   }
@@ -103,7 +104,7 @@ export class Followers {
     const { voteIsGivenBack, wipeIsChecked } = this.#rules;
     if (voteIsGivenBack && !this.#world.isServed(one)) return;
     if (voteIsGivenBack && wipeIsChecked && !this.#world.isMajorityWithout(one)) return;
-    this.#journal.change(`${one.rank} wipes its vote's data`, () => {
+    this.#journal.change(`${one.rank} wipes its data as a voter`, () => {
       if (voteIsGivenBack) etcd.remove(one.nodeId);
       one.joining = "no";
     });

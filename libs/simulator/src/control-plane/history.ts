@@ -37,17 +37,17 @@ export interface RecordedHistory extends HistoryReport {
  * change.
  */
 export function runHistory(options: HistoryOptions): HistoryReport {
-  return new History(options).run(options.durationS);
+  return new AutopilotRun(options).run(options.durationS);
 }
 
-/** Like `runHistory`, but also records what is needed to replay the run against real etcd. */
+/** Like `simulateAutopilot`, but also records what is needed to replay the run against real etcd. */
 export function recordHistory(options: HistoryOptions): RecordedHistory {
   const recording = new Recording();
-  const report = new History(options, recording).run(options.durationS);
+  const report = new AutopilotRun(options, recording).run(options.durationS);
   return { ...report, moments: recording.moments };
 }
 
-class History {
+class AutopilotRun {
   readonly #seed: number;
   readonly #world: World;
   readonly #journal: Journal;
@@ -119,9 +119,9 @@ class History {
       (one) => one.isOn && (one.role === "server") !== etcd.voters.includes(one.nodeId) && !isNeeded(one),
     );
     return [
-      ...(isDeadListed ? [`at the end a lost member is listed: ${this.#journal.show()}`] : []),
+      ...(isDeadListed ? [`a failed member is still listed at the end: ${this.#journal.show()}`] : []),
       ...(mismatched.length > 0
-        ? [`at the end ${mismatched.length} machines are not what etcd says: ${this.#journal.show()}`]
+        ? [`the roles of ${mismatched.length} nodes do not match etcd at the end: ${this.#journal.show()}`]
         : []),
     ];
   }

@@ -64,7 +64,7 @@ function injectFault(world: FencedWorld): void {
     case 4:
       return cutOff(world, host, lastsMs);
     case 5:
-      world.note(`the API is away for ${lastsMs} ms`);
+      world.note(`the API is down for ${lastsMs} ms`);
       world.apiDownUntil = world.now + lastsMs;
       return;
     case 6:
@@ -91,7 +91,7 @@ function freeze(world: FencedWorld, { replica }: Host, lastsMs: number): void {
 function disconnectFromApi(world: FencedWorld, host: Host, lastsMs: number): void {
   const { id } = host.replica;
   const isBusy = randomInteger(world.rng, 3) === 0;
-  world.note(`${id} does not reach the API for ${lastsMs} ms${isBusy ? ", and has much to do" : ""}`);
+  world.note(`${id} does not reach the API for ${lastsMs} ms${isBusy ? ", and is overloaded" : ""}`);
   if (isBusy) world.busyUntil.set(id, world.now + lastsMs);
   world.disconnectFromApi(host, lastsMs);
 }
@@ -127,7 +127,7 @@ function cutOff(world: FencedWorld, host: Host, lastsMs: number): void {
  */
 function checkApiOutage(world: FencedWorld): void {
   const [home] = world.running;
-  if (!home) return world.ledger.reportViolation("in calm nobody runs the service");
+  if (!home) return world.ledger.reportViolation("no node runs the service after the faults have ended");
   const { starts, replica } = home;
   const replicas = replica.core?.report().replicas ?? [];
   const spare = replicas.filter((id) => id !== replica.id).slice(0, Math.floor((replicas.length - 1) / 2));
@@ -138,6 +138,6 @@ function checkApiOutage(world: FencedWorld): void {
   while (world.now < end && world.ledger.violation === undefined) {
     world.runUntil(world.now + 100);
     if (home.runs === undefined || home.starts !== starts)
-      world.ledger.reportViolation(`the service on ${replica.id} did not outlive the API's absence`);
+      world.ledger.reportViolation(`the service on ${replica.id} did not survive the API outage`);
   }
 }

@@ -131,12 +131,12 @@ export class FencedWorld {
 
   /** Requests that the holder release the Lease. */
   requestMove(): void {
-    this.note("the service is to move");
+    this.note("a move of the service is requested");
     this.#lease.write(this.#lease.lease, { isReleaseWanted: true });
   }
 
   requestReplicas(replicas: readonly ReplicaId[]): void {
-    this.note(`the set shall be ${replicas.join(" ")}`);
+    this.note(`the desired set is ${replicas.join(" ")}`);
     for (const { replica } of this.hosts) replica.deliver({ kind: "wish-replicas", replicas });
   }
 
@@ -194,7 +194,7 @@ export class FencedWorld {
     );
     const holder = Nominator.choose(available, lease.holder);
     if (holder === undefined) return;
-    this.note(`${holder} is named for epoch ${lease.epoch + 1}`);
+    this.note(`${holder} is nominated for epoch ${lease.epoch + 1}`);
     this.#lease.write(lease, { epoch: lease.epoch + 1, holder, isReleaseWanted: false });
   }
 

@@ -52,16 +52,16 @@ const QUIET_MS = 60_000;
  */
 export function runMergerHistory(options: MergerHistoryOptions): MergerHistoryReport {
   installFastCrypto();
-  const history = new MergerHistory(options);
+  const mergerRun = new MergerRun(options);
   try {
-    return history.run();
+    return mergerRun.run();
   } catch (cause) {
-    const events = history.trace.lines.join("\n  ");
+    const events = mergerRun.trace.lines.join("\n  ");
     throw new SimulationError(`seed ${options.seed}: ${describeError(cause)}\n  ${events}`, { cause });
   }
 }
 
-class MergerHistory {
+class MergerRun {
   readonly trace = new Trace();
   readonly #options: MergerHistoryOptions;
   readonly #rng: Rng;
@@ -71,7 +71,7 @@ class MergerHistory {
   readonly #runner: MachineRunner;
   readonly #apis = new Map<string, ModelApi>();
   /** The nodes that are resetting after their cluster dissolved, each with its start count at that time. */
-  readonly #ending = new Map<SimulatedMachine, number>();
+  readonly #resetting = new Map<SimulatedMachine, number>();
   #crashes = 0;
 
   constructor(options: MergerHistoryOptions) {
@@ -105,13 +105,13 @@ class MergerHistory {
     this.#runLeaders();
     this.#runFor(10_000 * this.#rng.fraction());
     this.#split(halves, "restore");
-    this.#note(undefined, "the sides hear each other");
+    this.#note(undefined, "the partition heals");
     if (isDisturbed) this.#disturb();
     const faultsEndedAt = this.#timeline.now;
     this.#runUntil("all is settled", SETTLED_WITHIN_MS, () => this.#isSettled());
     const settledMs = this.#timeline.now - faultsEndedAt;
     this.#runFor(QUIET_MS);
-    if (!this.#isSettled()) throw new Error("it does not stay so");
+    if (!this.#isSettled()) throw new Error("the clusters did not stay settled");
     return { clusters: this.#living().length, settledMs, crashes: this.#crashes };
   }
 
@@ -124,7 +124,7 @@ class MergerHistory {
     const isHome = ({ protocol }: SimulatedMachine): boolean =>
       living.some(({ clusterId }) => clusterId === protocol?.status.clusterId);
     const used = living.filter(({ isInUse }) => isInUse).length;
-    return living.length === Math.max(1, used) && this.#fleet.all.every(isHome) && this.#ending.size === 0;
+    return living.length === Math.max(1, used) && this.#fleet.all.every(isHome) && this.#resetting.size === 0;
   }
 
   #living(): readonly ModelApi[] {
@@ -206,10 +206,10 @@ class MergerHistory {
   #hasQuorum(machine: SimulatedMachine): boolean {
     const servers = machine.protocol?.servers ?? [];
     const clusterId = machine.protocol?.status.clusterId;
-    if (!servers.includes(machine.nodeId) || this.#ending.has(machine)) return false;
+    if (!servers.includes(machine.nodeId) || this.#resetting.has(machine)) return false;
     const reached = servers
       .map((nodeId) => this.#fleet.find(nodeId))
-      .filter((other) => other.protocol?.status.clusterId === clusterId && !this.#ending.has(other))
+      .filter((other) => other.protocol?.status.clusterId === clusterId && !this.#resetting.has(other))
       .filter(
         (other) =>
           other === machine ||
@@ -246,9 +246,9 @@ class MergerHistory {
     const home = machine.homeId === undefined ? undefined : this.#apis.get(machine.homeId);
     if (home && home.clusterId !== clusterId && home.decision?.kind !== "dissolved")
       throw new Error(
-        `${machine.number} is in ${short(home.clusterId)}, which lives, and in ${short(clusterId)}`,
+        `${machine.number} is in ${short(home.clusterId)}, which still exists, and in ${short(clusterId)}`,
       );
-    if (home && !this.#apis.has(clusterId)) throw new Error(`${machine.number} founds again`);
+    if (home && !this.#apis.has(clusterId)) throw new Error(`${machine.number} creates a cluster again`);
     machine.homeId = clusterId;
     this.#note(machine.number, `is in ${short(clusterId)}`);
     if (!this.#apis.has(clusterId))
@@ -268,12 +268,12 @@ class MergerHistory {
   /** Resets the node's Kubernetes, which takes a while, and then restarts the process without a cluster. */
   #end(machine: SimulatedMachine): void {
     const { starts } = machine;
-    this.#note(machine.number, "hears that its cluster has dissolved");
-    this.#ending.set(machine, starts);
+    this.#note(machine.number, "learns that its cluster has dissolved");
+    this.#resetting.set(machine, starts);
     this.#timeline.after(2_000 + 20_000 * this.#rng.fraction(), () => {
       if (machine.starts !== starts || !machine.isUp) return;
       this.#runner.step(machine, { kind: "forget-cluster" });
-      this.#ending.delete(machine);
+      this.#resetting.delete(machine);
       this.#runner.crash(machine, 1_000, false);
     });
   }

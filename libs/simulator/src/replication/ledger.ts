@@ -52,7 +52,7 @@ export class Ledger {
     if (known && (isSame || known.isPublished)) return false;
     const parent = before && this.#snapshot.get(showPosition(before));
     if (!parent && this.#acknowledged)
-      this.reportViolation(`${name} begins anew though something was acknowledged`);
+      this.reportViolation(`${name} has no parent although a snapshot was acknowledged`);
     this.#snapshot.set(name, {
       manifest,
       digest,
@@ -71,7 +71,7 @@ export class Ledger {
   acknowledge(position: Position): void {
     const snapshot = this.#snapshot.get(showPosition(position));
     if (!snapshot)
-      return this.reportViolation(`${showPosition(position)} is acknowledged, and nobody sealed it`);
+      return this.reportViolation(`${showPosition(position)} is acknowledged but was never created`);
     const last = this.#acknowledged;
     this.acknowledgements += 1;
     if (last && !descends(snapshot, last) && !descends(last, snapshot)) {
@@ -91,15 +91,15 @@ export class Ledger {
   restored(manifest: Manifest, content: ReadonlyMap<string, string>, epoch: number | undefined): void {
     this.takeovers += 1;
     const snapshot = this.#snapshot.get(showPosition(manifest));
-    if (!snapshot) return this.reportViolation(`${showPosition(manifest)} is restored, and nobody sealed it`);
+    if (!snapshot) return this.reportViolation(`${showPosition(manifest)} is restored but was never created`);
     if (!sameContent(snapshot.content, content)) {
-      this.reportViolation(`the directory that is to be ${showPosition(manifest)} is a mixture`);
+      this.reportViolation(`the directory restored from ${showPosition(manifest)} has different content`);
     }
     // A paused candidate may still be restoring when a later epoch has progressed. No replica will follow it,
     // so only earlier epochs count.
     const before = [...this.#acknowledgedIn.keys()].filter((one) => one < (epoch ?? 0));
     const last = this.#acknowledgedIn.get(Math.max(...before));
-    if (last) this.#expect(snapshot, last, "a leader goes on from");
+    if (last) this.#expect(snapshot, last, "a leader resumes from");
   }
 
   /** Checks the state that a node reads from its disk after a restart. */
@@ -109,7 +109,7 @@ export class Ledger {
       this.publish(manifest);
       const known = this.#snapshot.get(showPosition(manifest));
       if (known?.digest !== hashOf(encodeManifest(manifest))) {
-        this.reportViolation(`${replica} keeps ${showPosition(manifest)}, which nobody sealed so`);
+        this.reportViolation(`${replica} stores ${showPosition(manifest)}, whose manifest was never created`);
       }
     }
   }
@@ -127,12 +127,12 @@ export class Ledger {
     if (choice.kind === "waiting") return;
     if (choice.kind === "empty") {
       if (this.#acknowledged)
-        this.reportViolation("nobody is said to have anything, and something was acknowledged");
+        this.reportViolation("all replicas are reported empty although a snapshot was acknowledged");
       return;
     }
     const snapshot = this.#snapshot.get(showPosition(choice.position));
     if (snapshot && this.#acknowledged)
-      this.#expect(snapshot, this.#acknowledged, "the newest is said to be");
+      this.#expect(snapshot, this.#acknowledged, "the newest snapshot is reported as");
   }
 
   contentOf(position: Position): ReadonlyMap<string, string> | undefined {

@@ -40,7 +40,7 @@ export class ReplicationWorld {
   #nominatedAt: Instant = -Infinity;
   #writes = 0;
   /** At most one node per run is destroyed or corrupted, because three replicas tolerate no more. */
-  #isHarmed = false;
+  #hasDamaged = false;
 
   constructor(seed: number, variation: ReplicationVariation) {
     this.rng = seededRng(seed);
@@ -112,7 +112,7 @@ export class ReplicationWorld {
         this.slowDiskMs = this.#chance(2) ? 5 : 400;
         return;
       case 9:
-        return this.#isHarmed ? undefined : this.#harm(machine);
+        return this.#hasDamaged ? undefined : this.#damage(machine);
       case 10:
         return this.#changeDesiredSet();
     }
@@ -124,33 +124,34 @@ export class ReplicationWorld {
     this.slowDiskMs = 5;
     this.network.conditions = { ...this.network.conditions, loss: 0.01 };
     this.desiredSet = this.desiredSet.map((id) => (this.#find(id).isDestroyed ? (this.#spare() ?? id) : id));
-    this.note(`calm; the set shall be ${this.desiredSet.join(" ")}`);
+    this.note(`faults end; the desired set is ${this.desiredSet.join(" ")}`);
   }
 
   /** Checks the invariants that must hold after the recovery period. */
   checkEnd(): void {
     const leader = this.#leader;
     const status = leader?.core?.status();
-    if (!leader || status?.role.kind !== "leader")
-      return this.ledger.reportViolation("at the end nobody leads");
+    if (!leader || status?.role.kind !== "leader") return this.ledger.reportViolation("no leader at the end");
     const { position, replicas = [] } = status.report;
     const content = position && this.ledger.contentOf(position);
     if (!content || !sameContent(content, leader.directory)) {
-      this.ledger.reportViolation("at the end the newest snapshot is not what the leader's directory is");
+      this.ledger.reportViolation("at the end the newest snapshot differs from the leader's directory");
     }
     const destroyed = this.machines.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id);
     const desired = [...this.desiredSet].sort().join(" ");
     const isReached =
       [...replicas].sort().join(" ") === desired || destroyed.some((id) => this.desiredSet.includes(id));
     if (!isReached && this.desiredSet.includes(leader.id)) {
-      this.ledger.reportViolation(`at the end the set is ${replicas.join(" ")}, wished was ${desired}`);
+      this.ledger.reportViolation(
+        `at the end the set is ${replicas.join(" ")}, but the desired set is ${desired}`,
+      );
     }
     for (const id of replicas) {
       const report = this.#find(id).core?.report();
       if (destroyed.includes(id) || !report) continue;
       const isSame =
         report.position?.epoch === position?.epoch && report.position?.sequence === position?.sequence;
-      if (!isSame) this.ledger.reportViolation(`at the end ${id} does not keep what the leader keeps`);
+      if (!isSame) this.ledger.reportViolation(`at the end ${id} is not at the position of the leader`);
     }
   }
 
@@ -264,10 +265,10 @@ export class ReplicationWorld {
   }
 
   /** Destroys a node permanently, or corrupts a file on its disk. */
-  #harm(machine: ReplicaMachine): void {
-    this.#isHarmed = true;
+  #damage(machine: ReplicaMachine): void {
+    this.#hasDamaged = true;
     if (this.#chance(2) && this.#spare() !== undefined) {
-      this.note(`${machine.id} burns`);
+      this.note(`${machine.id} is destroyed`);
       machine.stop(true);
       machine.isDestroyed = true;
       this.desiredSet = this.desiredSet.map((id) => (id === machine.id ? (this.#spare() ?? id) : id));
@@ -281,7 +282,7 @@ export class ReplicationWorld {
     ];
     const path = paths[randomInteger(this.rng, Math.max(1, paths.length))];
     if (path === undefined || !report) return;
-    this.note(`${machine.id} keeps a damaged ${path}`);
+    this.note(`${machine.id} has a damaged ${path}`);
     machine.disk.corrupt(path);
     this.#stop(machine, this.#chance(2));
   }
@@ -291,7 +292,7 @@ export class ReplicationWorld {
     const size = Math.min(available.length, this.#chance(2) ? 3 : 5);
     if (size < 3) return;
     this.desiredSet = shuffled(this.rng, available).slice(0, size);
-    this.note(`the set shall be ${this.desiredSet.join(" ")}`);
+    this.note(`the desired set is ${this.desiredSet.join(" ")}`);
   }
 
   #spare(): ReplicaId | undefined {

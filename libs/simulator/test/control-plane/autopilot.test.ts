@@ -44,12 +44,12 @@ const mutants: readonly Mutant[] = [
   {
     name: "a node wipes its data after a late join failure but stays a voter",
     rules: { voteIsGivenBack: false },
-    violation: /wipes its vote's data cost the majority/,
+    violation: /wipes its data as a voter cost the majority/,
   },
   {
     name: "a voter removes itself although the quorum depends on it",
     rules: { wipeIsChecked: false },
-    violation: /wipes its vote's data cost the majority/,
+    violation: /wipes its data as a voter cost the majority/,
     seed: 141,
   },
   {
@@ -61,7 +61,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "an autopilot that does nothing",
     rules: { plan: (observed, now) => planAutopilot({ ...observed, pause: "for ever" }, now) },
-    violation: /at the end a lost member is listed/,
+    violation: /a failed member is still listed at the end/,
   },
 ];
 
@@ -110,7 +110,7 @@ describe("detects a broken autopilot:", () => {
         if (known !== undefined) expect(runHistory({ seed, durationS }).violations).to.deep.equal([]);
         if (violations.some((what) => violation.test(what))) return;
       }
-      expect.fail("no history shows it");
+      expect.fail("no run detects it");
     }).timeout(60_000);
   }
 });

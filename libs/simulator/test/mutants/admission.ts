@@ -14,7 +14,7 @@ export const admissionMutants: readonly Mutant[] = [
       }),
     },
     // The roster rejects duplicate indexes, so a node that gets a used index never joins.
-    violation: /index .* belongs to|is no member/,
+    violation: /index .* belongs to|is not a member/,
     seed: 2,
   },
   {
@@ -27,7 +27,7 @@ export const admissionMutants: readonly Mutant[] = [
         return plan.kind === "take" ? { ...plan, kind: "given" } : plan;
       },
     },
-    violation: /index .* belongs to|is no member/,
+    violation: /index .* belongs to|is not a member/,
     seed: 40,
   },
   {
@@ -43,7 +43,7 @@ export const admissionMutants: readonly Mutant[] = [
       };
       return () => void Object.defineProperties(Roster.prototype, { isAdmitted, isRevoked });
     },
-    violation: /made to shut it out/,
+    violation: /created to exclude it/,
     seed: 6,
   },
   {

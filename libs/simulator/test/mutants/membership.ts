@@ -7,7 +7,7 @@ export const membershipMutants: readonly Mutant[] = [
     machines: 3,
     focus: "all",
     variation: { membershipRules: { nextIncarnation: (incarnation) => incarnation } },
-    violation: /does not see|other members alive|went wrong/,
+    violation: /does not see|other members alive|no fault was injected/,
     seed: 1,
   },
   {
@@ -15,7 +15,7 @@ export const membershipMutants: readonly Mutant[] = [
     machines: 3,
     focus: "all",
     variation: { membershipRules: { nextIncarnation: (incarnation) => Math.max(0, incarnation - 1) } },
-    violation: /does not see|goes back|went wrong/,
+    violation: /does not see|goes back|no fault was injected/,
     seed: 1,
   },
   {
@@ -23,7 +23,7 @@ export const membershipMutants: readonly Mutant[] = [
     machines: 12,
     focus: "all",
     variation: { membershipRules: { isPassedOn: () => false } },
-    violation: /suspected .* before they held it failed|does not know in time/,
+    violation: /suspected .* before they declared it failed|does not know in time/,
     seed: 21,
   },
   {
@@ -31,7 +31,7 @@ export const membershipMutants: readonly Mutant[] = [
     machines: 8,
     focus: "all",
     variation: { membershipConfig: { suspicionMs: 0 } },
-    violation: /went wrong/,
+    violation: /no fault was injected/,
     seed: 3,
   },
   {
@@ -40,7 +40,7 @@ export const membershipMutants: readonly Mutant[] = [
     machines: 24,
     focus: "all",
     variation: { membershipConfig: { retransmitFactor: 0 }, membershipRules: { mayCatchUp: () => false } },
-    violation: /does not know in time|suspected .* before they held it failed|does not see/,
+    violation: /does not know in time|suspected .* before they declared it failed|does not see/,
     seed: 3,
   },
   {

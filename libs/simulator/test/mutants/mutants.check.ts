@@ -16,7 +16,7 @@ describe("detects a broken core:", () => {
   for (const mutant of mutants) {
     it(mutant.name, () => {
       const found = findFailingSeed(mutant);
-      if (!found) expect.fail(`no history of ${MAX_SEEDS} shows it`);
+      if (!found) expect.fail(`none of ${MAX_SEEDS} runs detects it`);
       caught.push([mutant.name, found.seed, found.reason]);
     }).timeout(10 * MINUTES);
   }

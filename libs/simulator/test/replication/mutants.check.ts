@@ -22,7 +22,7 @@ describe("detects broken replication:", () => {
         caught.push([name, seed, report.violation]);
         return;
       }
-      expect.fail(`no history of ${MAX_SEEDS} shows it`);
+      expect.fail(`none of ${MAX_SEEDS} runs detects it`);
     }).timeout(20 * MINUTES);
   }
 

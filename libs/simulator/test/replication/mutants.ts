@@ -10,8 +10,8 @@ export interface ReplicationMutant {
   readonly seed: number;
 }
 
-const LOST = /is lost|is acknowledged beside|begins anew|nobody is said/;
-const TORN = /which nobody sealed so|is a mixture|is lost|two snapshots|nobody sealed it/;
+const LOST = /is lost|is acknowledged beside|has no parent|are reported empty/;
+const TORN = /was never created|has different content|is lost|two snapshots/;
 
 /** Variants of replication with one injected bug each. */
 export const replicationMutants: readonly ReplicationMutant[] = [
