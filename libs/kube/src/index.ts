@@ -1,4 +1,4 @@
-/** A small Kubernetes client, and what controllers need around it. */
+/** A small Kubernetes client with the building blocks for controllers. */
 export * from "./client/client.ts";
 export * from "./client/connection.ts";
 export { KubeError, when } from "./client/error.ts";

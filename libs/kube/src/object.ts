@@ -1,10 +1,10 @@
-/** Metadata of every Kubernetes object, as far as controllers look at it. */
+/** The fields of object metadata that controllers use. */
 export interface ObjectMeta {
   readonly name: string;
   readonly namespace?: string;
   readonly uid?: string;
   readonly resourceVersion?: string;
-  /** Counts changes of the spec; changes of status and metadata leave it alone. */
+  /** Increments when the spec changes, but not when status or metadata change. */
   readonly generation?: number;
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
@@ -24,7 +24,7 @@ export interface OwnerReference {
   readonly blockOwnerDeletion?: boolean;
 }
 
-/** Which fields a manager owns by its last write, in the API's own notation (`fieldsV1`). */
+/** The fields that a manager owns after its last write, in the API's `fieldsV1` notation. */
 export interface ManagedFields {
   readonly manager?: string;
   readonly operation?: string;
@@ -32,14 +32,14 @@ export interface ManagedFields {
   readonly fieldsV1?: unknown;
 }
 
-/** Anything the API keeps. Plain data: what is not described by a type here passes through untouched. */
+/** Any Kubernetes object, as plain data. Fields that these types do not declare pass through unchanged. */
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: ObjectMeta;
 }
 
-/** An object of which nothing but the metadata is known. */
+/** An object of which only the metadata is typed. */
 export interface AnyObject extends KubeObject {
   readonly [field: string]: unknown;
 }
@@ -48,24 +48,24 @@ export interface ObjectList<T> {
   readonly items: readonly T[];
   readonly metadata: {
     readonly resourceVersion: string;
-    /** There is more: give this as `continue` of the next list. */
+    /** Set if there are more items. Pass it as `continue` to the next list call. */
     readonly continue?: string;
     readonly remainingItemCount?: number;
   };
 }
 
-/** What names an object among those of its resource. */
+/** Identifies an object within its resource. */
 export interface ObjectName {
   readonly name: string;
   readonly namespace?: string | undefined;
 }
 
-/** "namespace/name", or "name" alone: how stores, queues and logs call an object. */
+/** Returns the key that stores, queues and logs use for an object: "namespace/name", or "name" if it is cluster-scoped. */
 export function keyOf({ name, namespace }: ObjectName): string {
   return namespace === undefined ? name : `${namespace}/${name}`;
 }
 
-/** The name that {@link keyOf} made a key of. */
+/** The inverse of {@link keyOf}. */
 export function nameOf(key: string): ObjectName {
   const slash = key.indexOf("/");
   return slash === -1 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) };

@@ -18,11 +18,11 @@ export interface Resource<T extends KubeObject = AnyObject> {
   readonly kind: string;
   readonly plural: string;
   readonly namespaced: boolean;
-  /** Never there: it only carries the type. */
+  /** Never set. It only carries the type parameter. */
   readonly objectType?: T;
 }
 
-/** The resource of a custom resource's definition. */
+/** Returns the resource for a CustomResourceDefinition. */
 export function resourceOfDefinition<T extends KubeObject = AnyObject>(
   definition: Pick<ResourceDefinition, "group" | "version" | "kind" | "plural" | "scope">,
 ): Resource<T> {
@@ -30,7 +30,7 @@ export function resourceOfDefinition<T extends KubeObject = AnyObject>(
   return { group, version, kind, plural, namespaced: scope === "Namespaced" };
 }
 
-const clustered = <T extends KubeObject = AnyObject>(
+const clusterScoped = <T extends KubeObject = AnyObject>(
   group: string,
   version: string,
   kind: string,
@@ -52,10 +52,10 @@ const namespaced = <T extends KubeObject = AnyObject>(
 const RBAC = "rbac.authorization.k8s.io";
 const ADMISSION = "admissionregistration.k8s.io";
 
-/** Kubernetes' own resources that something here reads or writes. */
+/** The built-in resources that this project reads or writes. */
 export const RESOURCES = {
-  namespace: clustered("", "v1", "Namespace", "namespaces"),
-  node: clustered<Node>("", "v1", "Node", "nodes"),
+  namespace: clusterScoped("", "v1", "Namespace", "namespaces"),
+  node: clusterScoped<Node>("", "v1", "Node", "nodes"),
   pod: namespaced("", "v1", "Pod", "pods"),
   service: namespaced("", "v1", "Service", "services"),
   serviceAccount: namespaced("", "v1", "ServiceAccount", "serviceaccounts"),
@@ -72,22 +72,22 @@ export const RESOURCES = {
   event: namespaced<Event>("events.k8s.io", "v1", "Event", "events"),
   role: namespaced(RBAC, "v1", "Role", "roles"),
   roleBinding: namespaced(RBAC, "v1", "RoleBinding", "rolebindings"),
-  clusterRole: clustered(RBAC, "v1", "ClusterRole", "clusterroles"),
-  clusterRoleBinding: clustered(RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings"),
-  certificateSigningRequest: clustered<CertificateSigningRequest>(
+  clusterRole: clusterScoped(RBAC, "v1", "ClusterRole", "clusterroles"),
+  clusterRoleBinding: clusterScoped(RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings"),
+  certificateSigningRequest: clusterScoped<CertificateSigningRequest>(
     "certificates.k8s.io",
     "v1",
     "CertificateSigningRequest",
     "certificatesigningrequests",
   ),
-  customResourceDefinition: clustered(
+  customResourceDefinition: clusterScoped(
     "apiextensions.k8s.io",
     "v1",
     "CustomResourceDefinition",
     "customresourcedefinitions",
   ),
-  admissionPolicy: clustered(ADMISSION, "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
-  admissionPolicyBinding: clustered(
+  admissionPolicy: clusterScoped(ADMISSION, "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
+  admissionPolicyBinding: clusterScoped(
     ADMISSION,
     "v1",
     "ValidatingAdmissionPolicyBinding",
@@ -101,8 +101,8 @@ export function apiVersionOf({ group, version }: Pick<Resource, "group" | "versi
 }
 
 /**
- * The resource of an object, among {@link RESOURCES} and `others`. Kinds have no rule for their plural, so one that is
- * in neither is an error.
+ * Finds an object's resource in `others` and {@link RESOURCES}. Throws if it is in neither, because the plural cannot be
+ * derived from the kind.
  */
 export function resourceOf(
   object: Pick<KubeObject, "apiVersion" | "kind">,
@@ -119,8 +119,8 @@ export function resourceOf(
 }
 
 /**
- * Path of a resource's collection, of one object, or of a part of it: `/apis/apps/v1/namespaces/a/deployments/b/status`.
- * Without a namespace, the collection of a namespaced resource is that of all namespaces.
+ * Returns the path of a collection, an object or a subresource, such as `/apis/apps/v1/namespaces/a/deployments/b/status`.
+ * Without a namespace, the collection of a namespaced resource spans all namespaces.
  */
 export function pathOf(
   resource: Resource<KubeObject>,
@@ -140,7 +140,7 @@ export function pathOf(
   return [root, ...parts].join("/");
 }
 
-/** A name as one segment of a path. Kubernetes allows colons in some names and no slash in any. */
+/** Encodes a name as one path segment. Kubernetes allows colons in some names, but never a slash. */
 function segment(name: string): string {
   if (name === "" || name === "." || name === ".." || name.includes("/"))
     throw new RangeError(`"${name}" is not a name of an object`);

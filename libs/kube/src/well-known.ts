@@ -12,7 +12,7 @@ export interface Secret extends KubeObject {
   readonly immutable?: boolean;
 }
 
-/** Of discovery.k8s.io/v1: where a Service's connections go. */
+/** An EndpointSlice of discovery.k8s.io/v1: the backends of a Service. */
 export interface EndpointSlice extends KubeObject {
   readonly addressType: "IPv4" | "IPv6" | "FQDN";
   readonly endpoints?: readonly {
@@ -22,7 +22,7 @@ export interface EndpointSlice extends KubeObject {
   readonly ports?: readonly { readonly name?: string; readonly port?: number; readonly protocol?: string }[];
 }
 
-/** Of a Node, what this project reads or writes. */
+/** The fields of a Node that this project reads or writes. */
 export interface Node extends KubeObject {
   readonly spec?: {
     readonly podCIDR?: string;
@@ -50,7 +50,7 @@ export interface CertificateSigningRequest extends KubeObject {
     readonly signerName: string;
     readonly usages: readonly string[];
     readonly expirationSeconds?: number;
-    /** Who asked; the API server writes it. */
+    /** The requester. The API server sets it. */
     readonly username?: string;
   };
   readonly status?: {
@@ -76,7 +76,7 @@ export interface Lease extends KubeObject {
   };
 }
 
-/** Of events.k8s.io/v1. */
+/** An Event of events.k8s.io/v1. */
 export interface Event extends KubeObject {
   readonly eventTime: string;
   readonly reportingController: string;
@@ -97,7 +97,7 @@ export interface ObjectReference {
   readonly uid?: string;
 }
 
-/** Unix milliseconds as the MicroTime that Leases and Events want: JavaScript's ISO text has three decimals too few. */
+/** Formats Unix milliseconds as the MicroTime of Leases and Events, which needs six decimals instead of three. */
 export function microTime(unixMs: number): string {
   return new Date(unixMs).toISOString().replace("Z", "000Z");
 }

@@ -7,7 +7,7 @@ import { fieldsOf } from "./fake/fields.ts";
 const MANAGER = { fieldManager: "me" };
 const META = { apiVersion: "v1", kind: "Thing" } as const;
 
-/** Values as objects have them: maps, lists, and conditions, which are told apart by their type. */
+/** Arbitrary JSON values. The conditions below are a list that is keyed by `type`. */
 const { value } = fc.letrec((tie) => ({
   value: fc.oneof(
     { depthSize: "small" },
@@ -24,11 +24,11 @@ const conditions = fc.uniqueArray(
   fc.record({ type: fc.constantFrom("Ready", "Seen"), status: fc.constantFrom("True", "False") }),
   { selector: ({ type }) => type },
 );
-const wish = fc
+const anyDesired = fc
   .record({ spec: value, status: fc.record({ conditions, index: fc.nat(3) }) })
   .map((fields): AnyObject => ({ ...META, metadata: { name: "x", labels: { app: "x" } }, ...fields }));
 
-/** The object after an apply of `applied`, with something of somebody else beside it. */
+/** Returns the live object after an apply of `applied`, with additional fields of another manager. */
 function live(applied: AnyObject): AnyObject {
   const managedFields = [{ manager: "me", operation: "Apply", fieldsV1: fieldsOf(applied) }];
   const metadata = {
@@ -41,17 +41,17 @@ function live(applied: AnyObject): AnyObject {
 }
 
 describe("no-op detection", () => {
-  it("the same again is no write", () => {
+  it("an identical object needs no write", () => {
     fc.assert(
-      fc.property(wish, (wished) => {
-        expect(isApplied(live(wished), wished, MANAGER)).to.equal(true);
+      fc.property(anyDesired, (desired) => {
+        expect(isApplied(live(desired), desired, MANAGER)).to.equal(true);
       }),
     );
   });
 
-  it("something else is a write", () => {
+  it("a different object needs a write", () => {
     fc.assert(
-      fc.property(wish, wish, (before, after) => {
+      fc.property(anyDesired, anyDesired, (before, after) => {
         fc.pre(JSON.stringify(sorted(before)) !== JSON.stringify(sorted(after)));
         expect(isApplied(live(before), after, MANAGER)).to.equal(false);
       }),
@@ -62,25 +62,29 @@ describe("no-op detection", () => {
   const writes: readonly {
     readonly name: string;
     readonly live: AnyObject | undefined;
-    readonly wish?: AnyObject;
+    readonly desired?: AnyObject;
   }[] = [
-    { name: "there is none", live: undefined },
-    { name: "its managed fields are not known", live: { ...live(applied), metadata: { name: "x" } } },
-    { name: "somebody changed a field", live: { ...live(applied), spec: { a: 2, list: [1] } } },
-    { name: "somebody removed a field", live: { ...live(applied), spec: { list: [1] } } },
-    { name: "a field is wished for no more", live: live(applied), wish: { ...applied, spec: { list: [1] } } },
-    { name: "a new field is wished for", live: live(applied), wish: { ...applied, other: 1 } },
-    { name: "a list grew", live: live(applied), wish: { ...applied, spec: { a: 1, list: [1, 2] } } },
+    { name: "the object does not exist", live: undefined },
+    { name: "it has no managedFields", live: { ...live(applied), metadata: { name: "x" } } },
+    { name: "another client changed a field", live: { ...live(applied), spec: { a: 2, list: [1] } } },
+    { name: "another client removed a field", live: { ...live(applied), spec: { list: [1] } } },
+    {
+      name: "a field is no longer desired",
+      live: live(applied),
+      desired: { ...applied, spec: { list: [1] } },
+    },
+    { name: "a new field is desired", live: live(applied), desired: { ...applied, other: 1 } },
+    { name: "a list grew", live: live(applied), desired: { ...applied, spec: { a: 1, list: [1, 2] } } },
   ];
-  for (const { name, live: known, wish: wished = applied } of writes)
-    it(`a write: ${name}`, () => expect(isApplied(known, wished, MANAGER)).to.equal(false));
+  for (const { name, live: known, desired: candidate = applied } of writes)
+    it(`needs a write: ${name}`, () => expect(isApplied(known, candidate, MANAGER)).to.equal(false));
 
-  it("what another manager, or another part, applied is not this one's", () => {
+  it("ignores the fields of another manager or subresource", () => {
     expect(isApplied(live(applied), applied, { fieldManager: "you" })).to.equal(false);
     expect(isApplied(live(applied), applied, { ...MANAGER, subresource: "status" })).to.equal(false);
   });
 
-  it("spares the request", async () => {
+  it("applyIfNeeded skips the request", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.configMap]);
     using client = new KubeClient(fake.connection);
     const metadata = { name: "x", namespace: "default", labels: { a: "b" } };
@@ -99,7 +103,7 @@ describe("no-op detection", () => {
   });
 });
 
-/** With the keys of all maps, and conditions, in one order: two wishes that differ in order only are one. */
+/** Sorts map keys and conditions, so that objects that differ only in order compare equal. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) {
     const items = value.map(sorted);

@@ -49,7 +49,7 @@ describe("client on a real API server, as a named user", function () {
     ))
       await client.apply(resourceOf(object), object, { fieldManager: "tester", force: true });
     await waitFor(async () => (await client.list(CLUSTER_NODE)).items, {
-      what: "the definition",
+      what: "the CustomResourceDefinition",
       timeoutMs: 30_000,
     });
   });
@@ -59,12 +59,12 @@ describe("client on a real API server, as a named user", function () {
     await api?.[Symbol.asyncDispose]();
   });
 
-  it("a definition arrives with all its x-kubernetes- fields", async () => {
+  it("preserves the x-kubernetes- fields of a CustomResourceDefinition", async () => {
     const { stdout } = await api.kubectl(["get", "crd", "clusternodes.cluster-os.dev", "-o", "json"]);
     expect(stdout).to.contain("x-kubernetes-list-map-keys").and.contain("x-kubernetes-validations");
   });
 
-  it("creates once, finds, replaces at what it read, deletes", async () => {
+  it("creates, replaces, patches and deletes, and reports conflicts", async () => {
     const ref = { namespace: "cluster-os", name: "one" };
     const object = { apiVersion: "v1", kind: "ConfigMap", metadata: ref, data: { a: "1" } };
     const created = await client.create(RESOURCES.configMap, object);
@@ -81,14 +81,14 @@ describe("client on a real API server, as a named user", function () {
     ];
     const patched = await client.patch(RESOURCES.configMap, ref, test, { type: "json" });
     expect(patched.data).to.deep.equal({ b: "3" });
-    const other = { preconditions: { uid: "of-another-life" } };
+    const other = { preconditions: { uid: "another-uid" } };
     const kept: unknown = await client.delete(RESOURCES.configMap, ref, other).catch((e: unknown) => e);
     expect(kept).to.include({ status: 409 });
     await client.delete(RESOURCES.configMap, ref);
     expect(await client.find(RESOURCES.configMap, ref)).to.equal(undefined);
   });
 
-  it("two writers of conditions each keep their own", async () => {
+  it("two writers of conditions do not overwrite each other", async () => {
     const node = await client.create(CLUSTER_NODE, clusterNodeObject("n-conditions"));
     const write = async (writer: string, type: string, status: "True" | "False") => {
       const live = await client.get(CLUSTER_NODE, node.metadata);
@@ -107,7 +107,7 @@ describe("client on a real API server, as a named user", function () {
     expect(found).to.have.members(["Ready=False", "MeshConnected=False"]);
   });
 
-  it("applies an object and its status, each under its manager", async () => {
+  it("applies an object and its status with separate field managers", async () => {
     const node = clusterNodeObject("n-a");
     await client.apply(CLUSTER_NODE, node, { fieldManager: "tester" });
     const status = { index: 7 };
@@ -157,7 +157,7 @@ describe("client on a real API server, as a named user", function () {
     expect(approved["status"]).to.have.nested.property("conditions[0].type", "Approved");
   });
 
-  it("lists in pages, and watches on from there", async () => {
+  it("lists in pages, then watches from the list's version", async () => {
     for (let index = 0; index < 5; index += 1)
       await client.create(RESOURCES.configMap, configMap(`page-${index}`));
     const selection = { namespace: "cluster-os", labelSelector: "test=pages" };
@@ -181,16 +181,16 @@ describe("client on a real API server, as a named user", function () {
     await watch.return();
   });
 
-  it("what is too old is expired", async () => {
+  it("reports a compacted version as expired", async () => {
     const events = client.watch(RESOURCES.configMap, { resourceVersion: "1" });
     const error: unknown = await events.next().catch((e: unknown) => e);
     if (error instanceof KubeError) expect(error.isExpired).to.equal(true);
     await events.return().catch(() => undefined);
   });
 
-  it("may do no more than it was granted", async () => {
-    const refused: unknown = await client.list(RESOURCES.secret).catch((e: unknown) => e);
-    expect(refused).to.include({ status: 403, reason: "Forbidden", isForbidden: true });
+  it("reports an RBAC denial as Forbidden", async () => {
+    const denied: unknown = await client.list(RESOURCES.secret).catch((e: unknown) => e);
+    expect(denied).to.include({ status: 403, reason: "Forbidden", isForbidden: true });
   });
 
   function configMap(name: string) {

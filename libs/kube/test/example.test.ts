@@ -10,11 +10,11 @@ const SOURCE = new URL("example/greeting-controller.ts", import.meta.url);
 const GUIDE = new URL("../../../docs/guides/operators.md", import.meta.url);
 
 describe("the example of docs/guides/operators.md", () => {
-  it("is in the guide as it stands here", async () => {
+  it("is identical to the listing in the guide", async () => {
     expect(await readFile(GUIDE, "utf8")).to.contain(`\`\`\`ts\n${await readFile(SOURCE, "utf8")}\`\`\``);
   });
 
-  it("decides on a greeting", () => {
+  it("computes the desired greeting", () => {
     const guest = {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -24,7 +24,7 @@ describe("the example of docs/guides/operators.md", () => {
     expect(greetingFor(guest).data).to.deep.equal({ text: "Hello, stranger!" });
   });
 
-  it("greets, greets anew, mends, and rests", async () => {
+  it("creates, updates and repairs a greeting, and then stops writing", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.configMap, RESOURCES.lease, RESOURCES.event]);
     const stop = new AbortController();
     const running = runGreetings(fake.connection, silentLogger, stop.signal);
@@ -53,7 +53,7 @@ describe("the example of docs/guides/operators.md", () => {
       metadata: { name: "ada", labels: { greet: "please" } },
     });
     await delay(100);
-    expect(fake.requests.get("apply"), "writes when nothing is to be done").to.equal(applied);
+    expect(fake.requests.get("apply"), "writes while nothing needs to change").to.equal(applied);
     stop.abort();
     await running;
   });

@@ -1,4 +1,4 @@
-import { setImmediate as turn } from "node:timers/promises";
+import { setImmediate as nextTick } from "node:timers/promises";
 import { seededRng } from "@cluster-os/std";
 import { RESOURCES } from "../src/index.ts";
 import type { WorldChange } from "./changes.ts";
@@ -10,7 +10,7 @@ import {
   type InformerTarget,
 } from "./informer.contract.ts";
 
-describe("informer on an API server that goes wrong", () => {
+describe("informer on an API server with injected faults", () => {
   for (const seed of [1, 2]) describeInformer("fake", { seed, changes: CHANGES, objects: 500 }, startFake);
 });
 
@@ -18,8 +18,8 @@ async function startFake({ seed }: InformerContract): Promise<InformerTarget> {
   const fake = await FakeApiServer.start([RESOURCES.configMap]);
   const { world } = fake;
   fake.faults = randomFaults(seededRng(seed + 1000), { readsPer: 5, eventsPer: 40 });
-  let rounds = 0;
-  const act = ({ kind, name, value }: WorldChange): void => {
+  let batches = 0;
+  const applyChange = ({ kind, name, value }: WorldChange): void => {
     const metadata = { name, namespace: "default", labels: { test: "informer" } };
     const object = { apiVersion: "v1", kind: "ConfigMap", metadata, data: { value } };
     if (kind === "create") world.create("configmaps", object);
@@ -28,7 +28,7 @@ async function startFake({ seed }: InformerContract): Promise<InformerTarget> {
   };
   return {
     connection: fake.connection,
-    // Short times, so that what takes minutes on a real one happens many times here.
+    // Short intervals, so that events that are minutes apart in production happen many times during the test.
     settings: {
       pageSize: 100,
       watchMs: 1000,
@@ -36,13 +36,13 @@ async function startFake({ seed }: InformerContract): Promise<InformerTarget> {
       inactivityMs: 100,
       backoff: { initialMs: 4, maxMs: 60, factor: 2 },
     },
-    change: async (round) => {
-      round.forEach(act);
-      rounds += 1;
-      if (rounds % 10 === 0) fake.sendBookmarks();
-      // Older history goes, as etcd's does.
-      if (rounds % 5 === 0) world.compact(1500);
-      await turn();
+    change: async (batch) => {
+      batch.forEach(applyChange);
+      batches += 1;
+      if (batches % 10 === 0) fake.sendBookmarks();
+      // Compact the history, as etcd does.
+      if (batches % 5 === 0) world.compact(1500);
+      await nextTick();
       await new Promise((resolve) => setTimeout(resolve, 8));
     },
     truth: async () =>

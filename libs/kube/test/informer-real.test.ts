@@ -20,7 +20,7 @@ import { startTcpProxy } from "./tcp-proxy.ts";
 const ALL = ["get", "list", "watch", "create", "update", "patch", "delete"];
 const LABELS = { test: "informer" };
 
-describe("controllers' parts on a real API server, as a named user", function () {
+describe("controller building blocks on a real API server, as a named user", function () {
   this.timeout(300_000);
   let api: ApiServer;
   let connection: Connection;
@@ -49,11 +49,11 @@ describe("controllers' parts on a real API server, as a named user", function ()
     await api?.[Symbol.asyncDispose]();
   });
 
-  /** The informer's connections are reset over and over, while another connection makes the changes. */
+  /** Resets the informer's connections repeatedly, while a separate connection makes the changes. */
   async function startReal(): Promise<InformerTarget> {
     const proxy = await startTcpProxy(Number(new URL(connection.server).port));
     const resets = setInterval(() => proxy.reset(), 1700);
-    const act = async ({ kind, name, value }: WorldChange): Promise<unknown> => {
+    const applyChange = async ({ kind, name, value }: WorldChange): Promise<unknown> => {
       const ref = { name, namespace: "default" };
       const metadata = { ...ref, labels: LABELS };
       if (kind === "delete") return await client.delete(RESOURCES.configMap, ref);
@@ -73,7 +73,7 @@ describe("controllers' parts on a real API server, as a named user", function ()
         auditEveryMs: 1000,
         backoff: { initialMs: 10, maxMs: 100, factor: 2 },
       },
-      change: async (round) => void (await Promise.all(round.map(act))),
+      change: async (batch) => void (await Promise.all(batch.map(applyChange))),
       truth: async () => {
         const { items } = await client.list(RESOURCES.configMap, { labelSelector: "test=informer" });
         return new Map(
@@ -90,9 +90,9 @@ describe("controllers' parts on a real API server, as a named user", function ()
 
   describeInformer("real", { seed: 4, changes: CHANGES, objects: 500 }, startReal);
 
-  it("knows that a second apply would change nothing, also where the API filled in defaults", async () => {
+  it("detects a no-op apply, even after the API has filled in defaults", async () => {
     const labels = { app: "x" };
-    const wish = {
+    const desired = {
       apiVersion: "apps/v1",
       kind: "Deployment",
       metadata: { name: "x", namespace: "default", labels },
@@ -116,24 +116,24 @@ describe("controllers' parts on a real API server, as a named user", function ()
       },
     };
     const manager = { fieldManager: "tester" };
-    const first = await applyIfNeeded(client, RESOURCES.deployment, undefined, wish, manager);
-    expect(isApplied(first, wish, manager)).to.equal(true);
-    const again = await client.apply(RESOURCES.deployment, wish, manager);
+    const first = await applyIfNeeded(client, RESOURCES.deployment, undefined, desired, manager);
+    expect(isApplied(first, desired, manager)).to.equal(true);
+    const again = await client.apply(RESOURCES.deployment, desired, manager);
     expect(again.metadata.resourceVersion).to.equal(first.metadata.resourceVersion);
-    expect(isApplied(first, { ...wish, spec: { ...wish.spec, replicas: 3 } }, manager)).to.equal(false);
-    const { replicas: _, ...fewer } = wish.spec;
-    expect(isApplied(first, { ...wish, spec: fewer }, manager)).to.equal(false);
-    const scaled = await client.patch(RESOURCES.deployment, wish.metadata, { spec: { replicas: 5 } });
-    expect(isApplied(scaled, wish, manager)).to.equal(false);
+    expect(isApplied(first, { ...desired, spec: { ...desired.spec, replicas: 3 } }, manager)).to.equal(false);
+    const { replicas: _, ...fewer } = desired.spec;
+    expect(isApplied(first, { ...desired, spec: fewer }, manager)).to.equal(false);
+    const scaled = await client.patch(RESOURCES.deployment, desired.metadata, { spec: { replicas: 5 } });
+    expect(isApplied(scaled, desired, manager)).to.equal(false);
   });
 
   it("writes events and their series", async () => {
-    const surroundings = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
+    const common = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
     const recorder = new EventRecorder({
       client,
       controller: "cluster-os.dev/test",
       instance: "me",
-      ...surroundings,
+      ...common,
     });
     const regarding = { apiVersion: "v1", kind: "Node", metadata: { name: "n-a" } };
     const what = { type: "Normal", reason: "Left", action: "Cordon", note: "it left" } as const;
@@ -144,7 +144,7 @@ describe("controllers' parts on a real API server, as a named user", function ()
     expect([event.series?.count, event.regarding.name, event.note]).to.deep.equal([3, "n-a", "it left"]);
   });
 
-  it("elects, and hands over", async () => {
+  it("elects a leader and hands over", async () => {
     const lost: string[] = [];
     const candidate = (identity: string): LeaderElector =>
       new LeaderElector({

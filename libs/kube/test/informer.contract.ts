@@ -16,19 +16,19 @@ import {
 } from "../src/index.ts";
 import { history, type WorldChange } from "./changes.ts";
 
-/** An API whose ConfigMaps of namespace `default` are changed while an informer looks. */
+/** An API server whose ConfigMaps in the namespace `default` change while an informer watches them. */
 export interface InformerTarget extends AsyncDisposable {
   readonly connection: Connection;
-  /** Makes these changes, at once or one after the other. */
-  change(round: readonly WorldChange[]): Promise<void>;
-  /** The versions of all objects by key, as they really are. */
+  /** Applies a batch of changes, concurrently or in sequence. */
+  change(batch: readonly WorldChange[]): Promise<void>;
+  /** Returns the actual version of each object, by key. */
   truth(): Promise<ReadonlyMap<string, string>>;
-  /** From now on nothing goes wrong any more. */
+  /** Stops injecting faults. */
   heal(): void;
   readonly settings?: Partial<InformerOptions<ConfigMap>>;
 }
 
-/** The long run takes minutes, so only `make test-full` asks for it. */
+/** The long run takes minutes, so only `make test-full` enables it. */
 export const CHANGES = process.env["CLUSTER_OS_TEST_FULL"] === "1" ? 10_000 : 2_500;
 
 export interface InformerContract {
@@ -38,9 +38,9 @@ export interface InformerContract {
 }
 
 /**
- * What holds of an informer and a controller on it, whatever goes wrong below: at the end the store is the truth, every
- * key's last version was delivered and reconciled, no key was reconciled twice at once, no version came after a later
- * one, no event was lost between two lists, and nothing is left in memory.
+ * Tests the guarantees of an informer and its controller under any faults. In the end the store matches the API, and each key's
+ * last version was delivered and reconciled. No key was reconciled concurrently, no version arrived out of order, no event was
+ * missed between two lists, and no memory leaked.
  */
 export function describeInformer(
   name: string,
@@ -53,14 +53,14 @@ export function describeInformer(
     await using target = await start(contract);
     using client = new KubeClient(target.connection, { timeoutMs: 5000 });
     const rng = seededRng(seed);
-    const surroundings = { clock: systemClock, rng, logger: silentLogger };
+    const common = { clock: systemClock, rng, logger: silentLogger };
     let missed = 0;
     let audits = 0;
     await using informer = new Informer({
       client,
       resource: RESOURCES.configMap,
       selection: { namespace: "default", labelSelector: "test=informer" },
-      ...surroundings,
+      ...common,
       ...target.settings,
       metrics: {
         listed: () => {},
@@ -86,7 +86,7 @@ export function describeInformer(
     await using controller = new Controller({
       name: "contract",
       concurrency: 8,
-      ...surroundings,
+      ...common,
       reconcile: async (key) => {
         if (running.has(key)) twice.push(key);
         running.add(key);
@@ -102,24 +102,24 @@ export function describeInformer(
     controller.start();
 
     const heapMib: number[] = [];
-    const rounds = history(seededRng(seed), objects, 20);
+    const batches = history(seededRng(seed), objects, 20);
     for (let done = 0; done < changes; done += 20) {
-      await target.change(rounds.next().value as readonly WorldChange[]);
+      await target.change(batches.next().value as readonly WorldChange[]);
       if (done % Math.ceil(changes / 5 / 20) === 0 && done >= changes / 2) heapMib.push(heapInUse());
     }
     target.heal();
 
-    const truth = await target.truth();
+    const actual = await target.truth();
     const versions = (): ReadonlyMap<string, string> =>
       new Map(informer.store.list().map(({ metadata }) => [keyOf(metadata), metadata.resourceVersion ?? ""]));
     const hasAudited = (): boolean => target.settings?.auditEveryMs === undefined || audits > 0;
-    await waitFor(() => isEqual(versions(), truth) && isEqual(reconciled, truth) && hasAudited(), {
-      what: "the store's and the controller's agreement with the truth",
+    await waitFor(() => isEqual(versions(), actual) && isEqual(reconciled, actual) && hasAudited(), {
+      what: "the store and the controller to match the API",
       timeoutMs: 20_000,
     }).catch(() => {});
-    expect(sorted(versions()), "the store").to.deep.equal(sorted(truth));
-    expect(sorted(delivered), "what handlers were told last").to.deep.equal(sorted(truth));
-    expect(sorted(reconciled), "what was reconciled last").to.deep.equal(sorted(truth));
+    expect(sorted(versions()), "the store").to.deep.equal(sorted(actual));
+    expect(sorted(delivered), "the last versions delivered to handlers").to.deep.equal(sorted(actual));
+    expect(sorted(reconciled), "the last versions reconciled").to.deep.equal(sorted(actual));
     expect({ missed, twice, backwards }).to.deep.equal({ missed: 0, twice: [], backwards: [] });
     if (target.settings?.auditEveryMs !== undefined) expect(audits, "audits").to.be.greaterThan(0);
     heapMib.push(heapInUse());
@@ -138,7 +138,7 @@ function isEqual(left: ReadonlyMap<string, string>, right: ReadonlyMap<string, s
   return left.size === right.size && [...right].every(([key, version]) => left.get(key) === version);
 }
 
-/** After everything that is garbage was collected. */
+/** Returns the heap size in MiB after a garbage collection. */
 function heapInUse(): number {
   setFlagsFromString("--expose-gc");
   (runInNewContext("gc") as () => void)();

@@ -20,108 +20,129 @@ import {
 import { BACKOFF, isSeen, planNext, STALE_LISTS, type Act, type Ending } from "../src/informer/plan.ts";
 import { FakeApiServer, NO_FAULTS, type RequestFault, type WatchFault } from "./fake/index.ts";
 
-describe("what an informer does next", () => {
+describe("an informer's next action", () => {
   const error = (status: number | undefined, retryAfterMs?: number): KubeError =>
     new KubeError("", { status, retryAfterMs });
   const table: readonly {
     readonly name: string;
-    readonly act: Act;
-    readonly ending: Ending;
+    readonly action: Act;
+    readonly result: Ending;
     readonly failures?: number;
     readonly isAuditDue?: boolean;
     readonly expected: readonly [Act, number, number];
   }[] = [
-    { name: "a list: watch from there", act: "list", ending: "done", expected: ["watch", 0, 0] },
+    { name: "watches after a list", action: "list", result: "done", expected: ["watch", 0, 0] },
     {
-      name: "a list between failures: they are not forgotten yet",
-      act: "list",
-      ending: "done",
+      name: "retains the failure count after a successful list",
+      action: "list",
+      result: "done",
       failures: 3,
       expected: ["watch", 0, 3],
     },
     {
-      name: "a watch that ended: the next",
-      act: "watch",
-      ending: "done",
+      name: "watches again after a watch ends cleanly",
+      action: "watch",
+      result: "done",
       failures: 3,
       expected: ["watch", 0, 0],
     },
     {
-      name: "an audit when it is time",
-      act: "watch",
-      ending: "done",
+      name: "audits when an audit is due",
+      action: "watch",
+      result: "done",
       isAuditDue: true,
       expected: ["audit", 0, 0],
     },
-    { name: "an audit: watch on", act: "audit", ending: "done", isAuditDue: true, expected: ["watch", 0, 0] },
-    { name: "a watch with nothing in it", act: "watch", ending: "stalled", expected: ["watch", 100, 1] },
     {
-      name: "a broken watch: soon again",
-      act: "watch",
-      ending: error(undefined),
+      name: "watches after an audit",
+      action: "audit",
+      result: "done",
+      isAuditDue: true,
+      expected: ["watch", 0, 0],
+    },
+    {
+      name: "backs off after a stalled watch",
+      action: "watch",
+      result: "stalled",
       expected: ["watch", 100, 1],
     },
     {
-      name: "the third time: later",
-      act: "watch",
-      ending: error(500),
+      name: "retries a broken watch quickly",
+      action: "watch",
+      result: error(undefined),
+      expected: ["watch", 100, 1],
+    },
+    {
+      name: "backs off further after the third failure",
+      action: "watch",
+      result: error(500),
       failures: 2,
       expected: ["watch", 400, 3],
     },
-    { name: "expired: a list at once", act: "watch", ending: error(410), expected: ["list", 0, 1] },
     {
-      name: "expired again: a list, not at once",
-      act: "watch",
-      ending: error(410),
-      failures: 1,
-      expected: ["list", 200, 2],
+      name: "lists at once after a watch has expired",
+      action: "watch",
+      result: error(410),
+      expected: ["list", 0, 1],
     },
-    { name: "a list that expired half-way", act: "list", ending: error(410), expected: ["list", 0, 1] },
-    { name: "a list that failed", act: "list", ending: error(503), expected: ["list", 100, 1] },
-    { name: "a list from the past", act: "list", ending: "stale", expected: ["list", 100, 1] },
-    { name: "asked to wait", act: "watch", ending: error(429, 7000), expected: ["watch", 7000, 1] },
     {
-      name: "asked to wait less than is due",
-      act: "list",
-      ending: error(429, 1),
+      name: "backs off after a second expiry",
+      action: "watch",
+      result: error(410),
       failures: 1,
       expected: ["list", 200, 2],
     },
     {
-      name: "an audit when it is time, though the watch broke",
-      act: "watch",
-      ending: error(undefined),
+      name: "restarts a list whose continue token has expired",
+      action: "list",
+      result: error(410),
+      expected: ["list", 0, 1],
+    },
+    { name: "retries a failed list", action: "list", result: error(503), expected: ["list", 100, 1] },
+    { name: "retries a stale list", action: "list", result: "stale", expected: ["list", 100, 1] },
+    { name: "honors Retry-After", action: "watch", result: error(429, 7000), expected: ["watch", 7000, 1] },
+    {
+      name: "uses the backoff if it is longer than Retry-After",
+      action: "list",
+      result: error(429, 1),
+      failures: 1,
+      expected: ["list", 200, 2],
+    },
+    {
+      name: "audits when an audit is due, even after a broken watch",
+      action: "watch",
+      result: error(undefined),
       isAuditDue: true,
       expected: ["audit", 100, 1],
     },
     {
-      name: "no audit of a server that has enough to do",
-      act: "watch",
-      ending: error(503),
+      name: "does not audit an overloaded server",
+      action: "watch",
+      result: error(503),
       isAuditDue: true,
       expected: ["watch", 100, 1],
     },
     {
-      name: "an audit that failed: never mind",
-      act: "audit",
-      ending: error(500),
+      name: "watches after a failed audit",
+      action: "audit",
+      result: error(500),
       expected: ["watch", 100, 1],
     },
     {
-      name: "an audit of what is no longer kept",
-      act: "audit",
-      ending: error(410),
+      name: "lists after an audit of a compacted version",
+      action: "audit",
+      result: error(410),
       expected: ["list", 0, 1],
     },
   ];
   const rng = { fraction: () => 1, bytes: () => new Uint8Array() };
-  for (const { name, act, ending, failures = 0, isAuditDue = false, expected } of table)
+  for (const { name, action, result, failures = 0, isAuditDue = false, expected } of table)
     it(name, () => {
-      const next = planNext(act, ending, { failures, isAuditDue, backoff: BACKOFF }, rng);
+      const next = planNext(action, result, { failures, isAuditDue, backoff: BACKOFF }, rng);
       expect([next.act, next.afterMs, next.failures]).to.deep.equal(expected);
     });
 
-  it("versions are compared as numbers, however long", () => {
+  it("compares versions as integers of any length", () => {
     const cases = [
       ["9", "10", true],
       ["10", "9", false],
@@ -147,7 +168,7 @@ describe("informer", () => {
     client = new KubeClient(fake.connection);
     for (const name of ["a", "b", "c"]) create(name);
     missed = 0;
-    informer = make({});
+    informer = createInformer({});
   });
   afterEach(async () => {
     await informer.stop();
@@ -155,20 +176,20 @@ describe("informer", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  const surroundings = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
-  function make(options: Partial<InformerOptions<ConfigMap>>): Informer<ConfigMap> {
-    const made = new Informer({
+  const common = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
+  function createInformer(options: Partial<InformerOptions<ConfigMap>>): Informer<ConfigMap> {
+    const created = new Informer({
       client,
       resource: RESOURCES.configMap,
       pageSize: 2,
       indexers: { value: ({ data }) => Object.values(data ?? {}) },
       metrics: { listed: () => {}, failed: () => {}, missed: (_, count) => void (missed += count) },
-      ...surroundings,
+      ...common,
       ...options,
     });
     changes = [];
-    made.store.onChange(({ kind, object }) => changes.push(`${kind} ${object.metadata.name}`));
-    return made;
+    created.store.onChange(({ kind, object }) => changes.push(`${kind} ${object.metadata.name}`));
+    return created;
   }
   function create(name: string, data: Record<string, string> = {}): void {
     const metadata = { name, namespace: "default" };
@@ -188,19 +209,19 @@ describe("informer", () => {
       timeoutMs: 8000,
       everyMs: 2,
     });
-  /** The next request of this verb goes wrong. */
+  /** Injects a fault into the next request with this verb. */
   const failNext = (verb: string, fault: RequestFault): void => {
     fake.faults = {
       ...NO_FAULTS,
-      request: (asked) => {
-        if (asked !== verb) return undefined;
+      request: (requested) => {
+        if (requested !== verb) return undefined;
         fake.faults = NO_FAULTS;
         return fault;
       },
     };
   };
 
-  it("takes a list in pages, then what happens", async () => {
+  it("lists in pages, then follows changes", async () => {
     expect(informer.hasSynced).to.equal(false);
     await started();
     expect(informer.hasSynced).to.equal(true);
@@ -220,18 +241,20 @@ describe("informer", () => {
     expect(() => informer.store.byIndex("colour", "red")).to.throw('no index "colour"');
   });
 
-  it("a handler that comes late is told what is there; one that left is told nothing", async () => {
+  it("replays stored objects to a new handler, and stops notifying a removed one", async () => {
     await started();
     const late: string[] = [];
-    const leave = informer.store.onChange(({ kind, object }) => late.push(`${kind} ${object.metadata.name}`));
+    const unsubscribe = informer.store.onChange(({ kind, object }) =>
+      late.push(`${kind} ${object.metadata.name}`),
+    );
     expect(late).to.deep.equal(["added a", "added b", "added c"]);
-    leave();
+    unsubscribe();
     patch("a", "1");
     await seen("a", "1");
     expect(late).to.have.length(3);
   });
 
-  it("a handler that throws stops neither the informer nor the others", async () => {
+  it("a handler that throws stops neither the informer nor other handlers", async () => {
     informer.store.onChange(() => {
       throw new Error("a mistake");
     });
@@ -243,7 +266,7 @@ describe("informer", () => {
     expect(after).to.deep.equal(["a", "b", "c", "a"]);
   });
 
-  it("one that was replaced under its name, unseen, is deleted and added", async () => {
+  it("reports an object that was recreated between watches as deleted and added", async () => {
     await started();
     fake.breakWatches({ kind: "error", code: 410 });
     remove("a");
@@ -252,26 +275,26 @@ describe("informer", () => {
     expect(changes.slice(3)).to.deep.equal(["deleted a", "added a"]);
   });
 
-  it("keeps no managedFields unless it is told to", async () => {
-    const wish = {
+  it("drops managedFields by default", async () => {
+    const desired = {
       apiVersion: "v1",
       kind: "ConfigMap",
       metadata: { name: "a", namespace: "default" },
       data: {},
     };
-    await client.apply(RESOURCES.configMap, wish, { fieldManager: "me" });
+    await client.apply(RESOURCES.configMap, desired, { fieldManager: "me" });
     await started();
     expect(informer.store.get("default/a")?.metadata).to.not.have.property("managedFields");
     await informer.stop();
-    informer = make({ keepManagedFields: true });
+    informer = createInformer({ keepManagedFields: true });
     informer.start();
     await informer.synced();
     expect(informer.store.get("default/a")?.metadata.managedFields).to.have.length(1);
   });
 
-  it("keeps what it is asked to keep, of lists and of watches", async () => {
+  it("trims objects from both lists and watches", async () => {
     fake.world.mergePatch("configmaps", "default/a", { data: { value: "old", ballast: "x" } });
-    informer = make({ keep: (map) => ({ ...map, data: { value: map.data?.["value"] ?? "" } }) });
+    informer = createInformer({ keep: (map) => ({ ...map, data: { value: map.data?.["value"] ?? "" } }) });
     await started();
     expect(informer.store.get("default/a")?.data).to.deep.equal({ value: "old" });
     patch("a", "new");
@@ -289,9 +312,9 @@ describe("informer", () => {
     { kind: "replay", count: 10 },
   ];
   for (const fault of watchFaults)
-    it(`a watch: ${Object.values(fault).join(" ")}`, async () => {
-      // Short where it is what is tested: a busy machine is silent now and then.
-      informer = make(fault.kind === "silence" ? { inactivityMs: 100 } : {});
+    it(`recovers from a fault in an open watch: ${Object.values(fault).join(" ")}`, async () => {
+      // Use a short timeout only for the test of that timeout, because a busy host can trigger it.
+      informer = createInformer(fault.kind === "silence" ? { inactivityMs: 100 } : {});
       await started();
       patch("a", "1");
       await seen("a", "1");
@@ -312,17 +335,17 @@ describe("informer", () => {
   ];
   for (const verb of ["list", "watch"])
     for (const fault of requestFaults)
-      it(`a ${verb}: ${Object.values(fault).join(" ")}`, async () => {
+      it(`recovers from a fault in a ${verb} request: ${Object.values(fault).join(" ")}`, async () => {
         failNext(verb, fault);
-        const begun = performance.now();
+        const startedAt = performance.now();
         await started();
         patch("a", "1");
         await seen("a", "1");
         expect(changes).to.deep.equal(["added a", "added b", "added c", "updated a"]);
-        if ("retryAfterSeconds" in fault) expect(performance.now() - begun).to.be.greaterThan(1000);
+        if ("retryAfterSeconds" in fault) expect(performance.now() - startedAt).to.be.greaterThan(1000);
       });
 
-  it("a list from a server that lags behind does not turn time back", async () => {
+  it("a list from a lagging server does not roll the store back", async () => {
     await started();
     patch("a", "1");
     create("d", { value: "1" });
@@ -333,8 +356,8 @@ describe("informer", () => {
     expect(changes.slice(3)).to.deep.equal(["updated a", "added d"]);
   });
 
-  it("a cluster that was restored from a backup is believed in the end", async () => {
-    informer = make({ backoff: { initialMs: 2, maxMs: 2, factor: 1 } });
+  it("eventually accepts the state of a cluster that was restored from a backup", async () => {
+    informer = createInformer({ backoff: { initialMs: 2, maxMs: 2, factor: 1 } });
     await started();
     create("d", { value: "1" });
     await seen("d", "1");
@@ -344,15 +367,19 @@ describe("informer", () => {
     };
     const before = fake.requests.get("list") ?? 0;
     fake.breakWatches({ kind: "error", code: 410 });
-    await waitFor(() => changes.includes("deleted d"), { what: "the past", timeoutMs: 8000, everyMs: 2 });
+    await waitFor(() => changes.includes("the restored state"), {
+      what: "the past",
+      timeoutMs: 8000,
+      everyMs: 2,
+    });
     expect((fake.requests.get("list") ?? 0) - before).to.be.greaterThanOrEqual(STALE_LISTS);
   });
 
-  it("an audit finds what was lost, and puts it right", async () => {
+  it("an audit detects and repairs a missed event", async () => {
     await informer.stop();
-    informer = make({ auditEveryMs: 0 });
+    informer = createInformer({ auditEveryMs: 0 });
     await started();
-    // What the store would hold if an event had been lost.
+    // Simulate a missed event.
     const { metadata, ...rest } = informer.store.get("default/a") as ConfigMap;
     informer.store.put({ ...rest, metadata: { ...metadata, resourceVersion: "1" } });
     fake.breakWatches({ kind: "replay", count: 1 });
@@ -364,7 +391,7 @@ describe("informer", () => {
     expect(informer.store.get("default/a")?.metadata.resourceVersion).to.equal(metadata.resourceVersion);
   });
 
-  it("whoever waits for the start is told of the end", async () => {
+  it("synced() rejects when the informer is stopped", async () => {
     fake.faults = { ...NO_FAULTS, request: () => ({ kind: "status", code: 500 }) };
     informer.start();
     const waiting = informer.synced().catch((error: unknown) => (error as Error).message);
@@ -373,7 +400,7 @@ describe("informer", () => {
   });
 });
 
-describe("what reaches a queue", () => {
+describe("feeding a work queue", () => {
   const object = (metadata: Partial<AnyObject["metadata"]>): AnyObject => ({
     apiVersion: "v1",
     kind: "Pod",
@@ -384,7 +411,7 @@ describe("what reaches a queue", () => {
     now: Partial<AnyObject["metadata"]>,
   ): Change<AnyObject> => ({ kind: "updated", previous: object(previous), object: object(now) });
 
-  it("predicates look at what changed", () => {
+  it("predicates filter updates by the changed field", () => {
     expect(generationChanged(update({ generation: 1 }, { generation: 2 }))).to.equal(true);
     expect(generationChanged(update({ generation: 2 }, { generation: 2, labels: {} }))).to.equal(false);
     expect(labelsChanged(update({ labels: { a: "1" } }, { labels: { a: "2" } }))).to.equal(true);
@@ -394,7 +421,7 @@ describe("what reaches a queue", () => {
       expect(generationChanged({ kind, object: object({}) }), kind).to.equal(true);
   });
 
-  it("an object is its controller's, and of who controlled it before", () => {
+  it("enqueues both the previous and the current controlling owner", () => {
     const owner = (name: string) => ({
       ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name, uid: name, controller: true }],
     });

@@ -10,12 +10,12 @@ const LEASE = {
   kind: "Lease",
   metadata: { name: "l", namespace: "n" },
 };
-/** Where nothing is to expire: a busy machine may keep this process waiting for a second. */
-const PATIENT = { leaseMs: 12_000, renewDeadlineMs: 8000, retryMs: 60 };
-/** Where the leader is to give up: two seconds before another may lead. */
-const HASTY = { leaseMs: 3000, renewDeadlineMs: 1000, retryMs: 60 };
+/** For tests in which nothing may expire. A busy host can stall this process for a second. */
+const LONG_TIMES = { leaseMs: 12_000, renewDeadlineMs: 8000, retryMs: 60 };
+/** For tests in which the leader must give up, two seconds before another candidate may lead. */
+const SHORT_TIMES = { leaseMs: 3000, renewDeadlineMs: 1000, retryMs: 60 };
 
-describe("what a candidate does", () => {
+describe("a candidate's next action", () => {
   const lease = (spec: Lease["spec"], seenAt = 0): SeenLease => ({
     lease: { ...LEASE, ...(spec && { spec }) },
     seenAt,
@@ -27,89 +27,89 @@ describe("what a candidate does", () => {
     lease: withContent(of.lease, { spec: { ...of.lease.spec }, successor: name }),
   });
   const long = { leaseDurationSeconds: 15, renewTime: "long ago", acquireTime: "then", leaseTransitions: 3 };
-  const mine = { holderIdentity: "me", leaseDurationSeconds: 15, renewTime: now };
+  const claim = { holderIdentity: "me", leaseDurationSeconds: 15, renewTime: now };
   const table = [
     {
-      name: "no lease: makes it",
+      name: "creates a missing Lease",
       seen: undefined,
       at: 0,
-      expected: { kind: "create", spec: { ...mine, acquireTime: now, leaseTransitions: 0 } },
+      expected: { kind: "create", spec: { ...claim, acquireTime: now, leaseTransitions: 0 } },
     },
     {
-      name: "another's: waits",
+      name: "waits while another candidate holds the Lease",
       seen: lease({ ...long, holderIdentity: "you" }),
       at: 14_999,
       expected: { kind: "wait" },
     },
     {
-      name: "another's, not renewed for as long as it says, on this clock: takes it",
+      name: "takes a Lease that has expired by the local clock",
       seen: lease({ ...long, holderIdentity: "you" }),
       at: 15_000,
-      expected: { kind: "replace", spec: { ...mine, acquireTime: now, leaseTransitions: 4 } },
+      expected: { kind: "replace", spec: { ...claim, acquireTime: now, leaseTransitions: 4 } },
     },
     {
-      name: "given back: takes it at once",
+      name: "takes a released Lease at once",
       seen: lease({ ...long, holderIdentity: "" }, 9),
       at: 9,
-      expected: { kind: "replace", spec: { ...mine, acquireTime: now, leaseTransitions: 4 } },
+      expected: { kind: "replace", spec: { ...claim, acquireTime: now, leaseTransitions: 4 } },
     },
     {
-      name: "an empty lease: takes it at once",
+      name: "takes an empty Lease at once",
       seen: lease(undefined, 9),
       at: 9,
-      expected: { kind: "replace", spec: { ...mine, acquireTime: now, leaseTransitions: 1 } },
+      expected: { kind: "replace", spec: { ...claim, acquireTime: now, leaseTransitions: 1 } },
     },
     {
-      name: "its own: renews it",
+      name: "renews its own Lease",
       seen: lease({ ...long, holderIdentity: "me" }),
       at: 1,
-      expected: { kind: "replace", spec: { ...long, ...mine } },
+      expected: { kind: "replace", spec: { ...long, ...claim } },
     },
     {
-      name: "its own, and misplaced: looks for a successor",
+      name: "a misplaced leader requests a successor",
       seen: lease({ ...long, holderIdentity: "me" }),
       at: 1,
       isMisplaced: true,
-      expected: { kind: "replace", spec: { ...long, ...mine }, successor: "" },
+      expected: { kind: "replace", spec: { ...long, ...claim }, successor: "" },
     },
     {
-      name: "its own, misplaced, and somebody offered: renews it until everything has ended",
+      name: "a misplaced leader with a successor renews until it has stopped",
       seen: successor(lease({ ...long, holderIdentity: "me" }), "you"),
       at: 1,
       isMisplaced: true,
-      expected: { kind: "replace", spec: { ...long, ...mine }, successor: "you" },
+      expected: { kind: "replace", spec: { ...long, ...claim }, successor: "you" },
     },
     {
-      name: "its own, and no longer misplaced: looks for nobody",
+      name: "a leader that is no longer misplaced withdraws the request",
       seen: successor(lease({ ...long, holderIdentity: "me" }), "you"),
       at: 1,
-      expected: { kind: "replace", spec: { ...long, ...mine } },
+      expected: { kind: "replace", spec: { ...long, ...claim } },
     },
     {
-      name: "another's who looks for a successor: offers",
+      name: "volunteers when the leader requests a successor",
       seen: successor(lease(spec), ""),
       at: 1,
       expected: { kind: "offer", spec, successor: "me" },
     },
     {
-      name: "another's who looks for a successor, and misplaced as well: waits",
+      name: "does not volunteer if it is misplaced too",
       seen: successor(lease(spec), ""),
       at: 1,
       isMisplaced: true,
       expected: { kind: "wait" },
     },
     {
-      name: "another's who has found a successor: waits",
-      seen: successor(lease(spec), "somebody"),
+      name: "waits if the leader already has a successor",
+      seen: successor(lease(spec), "third"),
       at: 1,
       expected: { kind: "wait" },
     },
     {
-      name: "another's who found one and fell silent: takes it, misplaced or not",
-      seen: successor(lease(spec), "somebody"),
+      name: "takes an expired Lease that names a successor, even if it is misplaced",
+      seen: successor(lease(spec), "third"),
       at: 15_000,
       isMisplaced: true,
-      expected: { kind: "replace", spec: { ...mine, acquireTime: now, leaseTransitions: 1 } },
+      expected: { kind: "replace", spec: { ...claim, acquireTime: now, leaseTransitions: 1 } },
     },
   ];
   for (const { name, seen, at, isMisplaced = false, expected } of table)
@@ -119,7 +119,7 @@ describe("what a candidate does", () => {
       ).to.deep.equal(expected),
     );
 
-  it("what is left behind is nobody's, or the successor's for a whole lease", () => {
+  it("a released Lease has no holder, or passes to the successor for a full duration", () => {
     const { lease: left } = lease({ ...long, holderIdentity: "me" });
     expect(planRelease(left, 50_000, 15_000)).to.deep.equal({
       spec: { ...long, holderIdentity: "", leaseDurationSeconds: 1, renewTime: now },
@@ -135,7 +135,7 @@ describe("what a candidate does", () => {
     });
   });
 
-  it("what else stands on a lease stays", () => {
+  it("preserves other annotations of the Lease", () => {
     const metadata = { ...LEASE.metadata, annotations: { theirs: "1" } };
     const wanted = withContent({ ...LEASE, metadata }, { spec, successor: "" });
     expect(wanted.metadata.annotations).to.deep.equal({ theirs: "1", "cluster-os.dev/successor": "" });
@@ -161,7 +161,7 @@ describe("leader election", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  function candidate(identity: string, times = PATIENT, isMisplaced?: () => boolean): LeaderElector {
+  function candidate(identity: string, times = LONG_TIMES, isMisplaced?: () => boolean): LeaderElector {
     const client = new KubeClient(fake.connection, {
       onRequest: ({ method }) => void requests.push(`${identity} ${method}`),
     });
@@ -188,33 +188,33 @@ describe("leader election", () => {
   const leaders = () => electors.filter(({ isLeader }) => isLeader).length;
   const lease = () => fake.world.get("leases", "n/l") as unknown as Lease;
   const failWrites = (): void => {
-    // A lease that no write fits any more, as if the API were away for this candidate.
+    // Fail all reads and updates, as during an API outage.
     fake.faults = { ...NO_FAULTS, request: () => ({ kind: "status", code: 500 }) };
     fake.world.replace = () => {
       throw new Error("away");
     };
   };
 
-  it("one of several leads, and stays", async () => {
+  it("elects one stable leader among several candidates", async () => {
     const all = ["a", "b", "c"].map((identity) => candidate(identity));
     await Promise.race(all.map((elector) => elector.elected()));
-    for (let look = 0; look < 10; look += 1) {
+    for (let check = 0; check < 10; check += 1) {
       expect(leaders()).to.equal(1);
       await delay(80);
     }
     expect([lease().spec?.leaseTransitions, lost]).to.deep.equal([0, []]);
   });
 
-  it("gives the lease back, and the next leads sooner than it would end", async () => {
+  it("releases the Lease, so that the next leader need not wait for it to expire", async () => {
     const first = candidate("a");
     await first.elected();
     const second = candidate("b");
     await delay(100);
-    const begun = performance.now();
+    const startedAt = performance.now();
     await first.stop();
     expect(lease().spec?.holderIdentity).to.be.oneOf(["", "b"]);
     await second.elected();
-    expect(performance.now() - begun).to.be.lessThan(PATIENT.leaseMs / 2);
+    expect(performance.now() - startedAt).to.be.lessThan(LONG_TIMES.leaseMs / 2);
     expect(lease().spec?.leaseTransitions).to.equal(1);
     expect(lost).to.deep.equal([]);
   });
@@ -237,10 +237,10 @@ describe("leader election", () => {
     requests.length = 0;
     await waitFor(() => requests.length >= 5, { what: "five renewals", timeoutMs: 8000 });
     expect(new Set(requests)).to.deep.equal(new Set(["a PUT"]));
-    const begun = performance.now();
+    const startedAt = performance.now();
     await first.stop();
     await second.elected();
-    expect(performance.now() - begun).to.be.lessThan(times.retryMs / 2);
+    expect(performance.now() - startedAt).to.be.lessThan(times.retryMs / 2);
     await waitFor(() => fake.openWatches === 0, { what: "the end of the watch", timeoutMs: 8000 });
   });
 
@@ -261,16 +261,16 @@ describe("leader election", () => {
     await second.elected();
   });
 
-  it("a leader that would be lost with what it mends is relieved by one that would not", async () => {
-    let place = "b";
-    const first = candidate("a", PATIENT, () => place === "a");
+  it("a misplaced leader hands over to a better-placed candidate", async () => {
+    let misplaced = "b";
+    const first = candidate("a", LONG_TIMES, () => misplaced === "a");
     await first.elected();
-    const second = candidate("b", PATIENT, () => place === "b");
+    const second = candidate("b", LONG_TIMES, () => misplaced === "b");
     await delay(200);
     expect([leaders(), lease().metadata.annotations ?? {}]).to.deep.equal([1, {}]);
-    place = "a";
+    misplaced = "a";
     await first.relieved();
-    expect([first.isLeader, second.isLeader], "it leads until it has ended").to.deep.equal([true, false]);
+    expect([first.isLeader, second.isLeader], "it leads until it has stopped").to.deep.equal([true, false]);
     await first.stop();
     expect(lease().spec?.holderIdentity).to.equal("b");
     await second.elected();
@@ -281,36 +281,36 @@ describe("leader election", () => {
     expect([lease().spec?.leaseTransitions, lost]).to.deep.equal([1, []]);
   });
 
-  it("who cannot renew gives up before another may lead", async () => {
-    const first = candidate("a", HASTY);
+  it("a leader that cannot renew gives up before another may lead", async () => {
+    const first = candidate("a", SHORT_TIMES);
     await first.elected();
     failWrites();
-    await waitFor(() => lost.length > 0, { what: "the end", timeoutMs: 8000, everyMs: 5 });
+    await waitFor(() => lost.length > 0, { what: "the loss of leadership", timeoutMs: 8000, everyMs: 5 });
     expect(first.isLeader).to.equal(false);
     expect(lost).to.deep.equal(["a: the lease l could not be renewed for 1 s"]);
-    // Counted from before the first look at the lease, so a slow look leaves less of it.
+    // The deadline counts from before the first read of the Lease, so a slow read shortens it.
     const age = lostAt - Date.parse(lease().spec?.renewTime ?? "");
-    expect(age).to.be.greaterThan(0).and.lessThan(HASTY.leaseMs);
+    expect(age).to.be.greaterThan(0).and.lessThan(SHORT_TIMES.leaseMs);
   });
 
-  it("who finds another in the lease is none any more", async () => {
+  it("a leader gives up when the Lease has another holder", async () => {
     const first = candidate("a");
     await first.elected();
     fake.world.mergePatch("leases", "n/l", { spec: { holderIdentity: "z" } });
-    await waitFor(() => lost.length > 0, { what: "the end", timeoutMs: 8000, everyMs: 5 });
+    await waitFor(() => lost.length > 0, { what: "the loss of leadership", timeoutMs: 8000, everyMs: 5 });
     expect(lost).to.deep.equal(["a: the lease l is now held by z"]);
   });
 
-  it("a write of which no answer came is no reason to give up", async () => {
+  it("a leader survives a write whose response was lost", async () => {
     const first = candidate("a");
     await first.elected();
-    const unanswered = microTime(Date.now() - 1);
-    fake.world.mergePatch("leases", "n/l", { spec: { renewTime: unanswered } });
-    await waitFor(() => lease().spec?.renewTime !== unanswered, { what: "a renewal", timeoutMs: 8000 });
+    const unacknowledged = microTime(Date.now() - 1);
+    fake.world.mergePatch("leases", "n/l", { spec: { renewTime: unacknowledged } });
+    await waitFor(() => lease().spec?.renewTime !== unacknowledged, { what: "a renewal", timeoutMs: 8000 });
     expect([first.isLeader, lost]).to.deep.equal([true, []]);
   });
 
-  it("times that would let two lead are refused", () => {
+  it("rejects times that would allow two leaders", () => {
     const options = { clock: systemClock, rng: seededRng(1), logger: silentLogger, onLost: () => {} };
     const client = new KubeClient(fake.connection);
     const times = { leaseMs: 1000, renewDeadlineMs: 1000 };

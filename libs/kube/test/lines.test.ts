@@ -3,14 +3,14 @@ import fc from "fast-check";
 import { LineSplitter } from "../src/client/lines.ts";
 
 describe("line splitter", () => {
-  it("gives the same lines, however the bytes are cut", () => {
+  it("returns the same lines for any chunk boundaries", () => {
     const line = fc.string({ unit: "grapheme", maxLength: 40 }).map((text) => text.replaceAll("\n", " "));
     const cuts = fc.array(fc.nat(200), { maxLength: 20 });
     fc.assert(
-      fc.property(fc.array(line, { maxLength: 12 }), line, cuts, (lines, rest, places) => {
+      fc.property(fc.array(line, { maxLength: 12 }), line, cuts, (lines, rest, offsets) => {
         const bytes = Buffer.from([...lines, rest].join("\n"), "utf8");
         const splitter = new LineSplitter();
-        const seen = chunksOf(bytes, places).flatMap((chunk) => splitter.push(chunk));
+        const seen = chunksOf(bytes, offsets).flatMap((chunk) => splitter.push(chunk));
         expect(seen).to.deep.equal(lines);
         expect(splitter.isInsideLine).to.equal(rest !== "");
       }),
@@ -18,9 +18,9 @@ describe("line splitter", () => {
   });
 });
 
-function chunksOf(bytes: Buffer, places: readonly number[]): Buffer[] {
-  const borders = [0, ...places.map((place) => Math.min(place, bytes.length)), bytes.length].sort(
+function chunksOf(bytes: Buffer, offsets: readonly number[]): Buffer[] {
+  const boundaries = [0, ...offsets.map((offset) => Math.min(offset, bytes.length)), bytes.length].sort(
     (a, b) => a - b,
   );
-  return borders.slice(1).map((end, index) => bytes.subarray(borders[index], end));
+  return boundaries.slice(1).map((end, index) => bytes.subarray(boundaries[index], end));
 }

@@ -6,8 +6,8 @@ import { feed, Informer, KubeClient, LeaderElector, Manager, RESOURCES, type Lea
 import { KubeMetrics } from "../src/manager/metrics.ts";
 import { FakeApiServer, NO_FAULTS } from "./fake/index.ts";
 
-describe("manager, of caches that fill late", () => {
-  it("starts no controller once it was stopped", async () => {
+describe("manager with caches that sync late", () => {
+  it("starts no controller after it was stopped", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     const informer = { hasSynced: false, synced: () => promise, start: () => {}, stop: async () => {} };
     let starts = 0;
@@ -23,7 +23,7 @@ describe("manager, of caches that fill late", () => {
   });
 });
 
-const surroundings = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
+const common = { clock: systemClock, rng: seededRng(1), logger: silentLogger };
 
 describe("manager", () => {
   let fake: FakeApiServer;
@@ -55,7 +55,7 @@ describe("manager", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  /** Time limits that no machine is too busy for, but where they are what is tested. */
+  /** The default timeouts are long enough for a busy host. Tests of the timeouts pass shorter ones. */
   function start(
     { timeoutMs, stuckAfterMs } = { timeoutMs: 8000, stuckAfterMs: 8000 },
     hasColdStandby = false,
@@ -63,7 +63,7 @@ describe("manager", () => {
     const informer = new Informer({
       client,
       resource: RESOURCES.configMap,
-      ...surroundings,
+      ...common,
       metrics: metrics.informers,
     });
     const controller = new Controller({
@@ -72,7 +72,7 @@ describe("manager", () => {
       timeoutMs,
       stuckAfterMs,
       metrics: metrics.ofController("maps"),
-      ...surroundings,
+      ...common,
     });
     feed(informer, controller);
     const elector = new LeaderElector({
@@ -82,7 +82,7 @@ describe("manager", () => {
       identity: "me",
       onLost: (error) => steps.push(error.message),
       times: { leaseMs: 12_000, renewDeadlineMs: 8000, retryMs: 60 },
-      ...surroundings,
+      ...common,
     });
     manager = new Manager({
       logger: silentLogger,
@@ -94,43 +94,43 @@ describe("manager", () => {
     });
     running = manager.addInformer(informer).addController(controller).run(stop.signal);
   }
-  const ask = async (path: string) => {
-    const answer = await fetch(`http://127.0.0.1:${manager.port}${path}`);
-    return { status: answer.status, text: await answer.text() };
+  const get = async (path: string) => {
+    const response = await fetch(`http://127.0.0.1:${manager.port}${path}`);
+    return { status: response.status, text: await response.text() };
   };
-  const until = (what: string, look: () => boolean | Promise<boolean>) =>
-    waitFor(async () => await look(), { what, timeoutMs: 8000, everyMs: 5 });
+  const until = (what: string, check: () => boolean | Promise<boolean>) =>
+    waitFor(async () => await check(), { what, timeoutMs: 8000, everyMs: 5 });
   const holder = () => (fake.world.get("leases", "n/l") as unknown as Lease).spec?.holderIdentity;
 
-  it("fills caches, is elected, runs, and goes the same way back", async () => {
+  it("syncs caches, wins the election, reconciles and shuts down", async () => {
     fake.faults = {
       ...NO_FAULTS,
       request: (verb) => (verb === "list" ? { kind: "status", code: 500 } : undefined),
     };
     start();
     await until("a server", () => manager.port !== undefined);
-    expect(await ask("/readyz")).to.deep.equal({
+    expect(await get("/readyz")).to.deep.equal({
       status: 503,
       text: "the cache of configmaps is not synced\n",
     });
-    expect(await ask("/healthz")).to.deep.equal({ status: 200, text: "ok\n" });
+    expect(await get("/healthz")).to.deep.equal({ status: 200, text: "ok\n" });
     expect(steps).to.deep.equal([]);
     fake.faults = NO_FAULTS;
     await until("a reconcile", () => steps.length > 0);
     expect([steps, holder()]).to.deep.equal([["n/a"], "me"]);
-    expect(await ask("/readyz")).to.deep.equal({ status: 200, text: "ok\n" });
-    expect((await ask("/elsewhere")).status).to.equal(404);
+    expect(await get("/readyz")).to.deep.equal({ status: 200, text: "ok\n" });
+    expect((await get("/elsewhere")).status).to.equal(404);
     stop.abort();
     await running;
     expect([steps, holder(), fake.openWatches]).to.deep.equal([["n/a"], "", 0]);
   });
 
-  it("who is stopped before it leads begins nothing", async () => {
+  it("starts nothing if it is stopped before it leads", async () => {
     const spec = { holderIdentity: "another", leaseDurationSeconds: 15 };
     const metadata = { name: "l", namespace: "n" };
     fake.world.create("leases", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec });
     start();
-    await until("readiness", async () => (await ask("/readyz").catch(() => ({ status: 0 }))).status === 200);
+    await until("readiness", async () => (await get("/readyz").catch(() => ({ status: 0 }))).status === 200);
     stop.abort();
     await running;
     expect([steps, holder()]).to.deep.equal([[], "another"]);
@@ -141,18 +141,18 @@ describe("manager", () => {
     const metadata = { name: "l", namespace: "n" };
     fake.world.create("leases", { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec });
     start(undefined, true);
-    await until("readiness", async () => (await ask("/readyz").catch(() => ({ status: 0 }))).status === 200);
-    expect((await ask("/metrics")).text).not.to.contain('resource="configmaps"');
+    await until("readiness", async () => (await get("/readyz").catch(() => ({ status: 0 }))).status === 200);
+    expect((await get("/metrics")).text).not.to.contain('resource="configmaps"');
     fake.world.mergePatch("leases", "n/l", { spec: { holderIdentity: "" } });
     await until("a reconcile", () => steps.length > 0);
     expect([steps, holder(), manager.missing()]).to.deep.equal([["n/a"], "me", []]);
   });
 
-  it("counts under the names that dashboards know", async () => {
+  it("exposes metrics under the standard names", async () => {
     start();
     await until("a reconcile", () => steps.length > 0);
-    await until("its count", async () => (await ask("/metrics")).text.includes('result="success"'));
-    const { text } = await ask("/metrics");
+    await until("its count", async () => (await get("/metrics")).text.includes('result="success"'));
+    const { text } = await get("/metrics");
     for (const line of [
       'controller_runtime_reconcile_total{controller="maps",result="success"} 1',
       'workqueue_adds_total{name="maps"} 1',
@@ -166,21 +166,24 @@ describe("manager", () => {
       .and.match(/reconcile_time_seconds_bucket/);
   });
 
-  it("a reconcile that ignores its abort makes it sick", async () => {
-    // Only the first: it counts as failed, and is tried again.
+  it("fails /healthz while a reconcile ignores its abort signal", async () => {
+    // The reconcile blocks until `stuck` resolves. It counts as failed, and is retried.
     const stuck = Promise.withResolvers<void>();
     reconcile = () => stuck.promise;
     start({ timeoutMs: 50, stuckAfterMs: 50 });
-    await until("sickness", async () => (await ask("/healthz").catch(() => ({ status: 0 }))).status === 503);
-    expect((await ask("/healthz")).text).to.equal("controller maps is stuck\n");
+    await until(
+      "a failing /healthz",
+      async () => (await get("/healthz").catch(() => ({ status: 0 }))).status === 503,
+    );
+    expect((await get("/healthz")).text).to.equal("controller maps is stuck\n");
     stuck.resolve();
-    await until("health", async () => (await ask("/healthz")).status === 200);
+    await until("health", async () => (await get("/healthz")).status === 200);
   });
 
-  it("a reconcile that is under way ends before the lease is given back", async () => {
+  it("finishes a running reconcile before it releases the Lease", async () => {
     const order: string[] = [];
     reconcile = async () => {
-      order.push(`begun, ${holder()} leads`);
+      order.push(`started, ${holder()} leads`);
       await new Promise((resolve) => setTimeout(resolve, 30));
       order.push(`ended, ${holder()} leads`);
     };
@@ -188,6 +191,6 @@ describe("manager", () => {
     await until("a reconcile", () => order.length > 0);
     stop.abort();
     await running;
-    expect([order, holder()]).to.deep.equal([["begun, me leads", "ended, me leads"], ""]);
+    expect([order, holder()]).to.deep.equal([["started, me leads", "ended, me leads"], ""]);
   });
 });

@@ -12,7 +12,7 @@ export interface Rule {
   readonly resourceNames?: readonly string[];
 }
 
-/** A user of a real API server who may do what the rules say and nothing else: never the administrator. */
+/** Connects to a real API server as a user who has only the permissions in `rules`, never as the administrator. */
 export async function connectAs(api: ApiServer, user: string, rules: readonly Rule[]): Promise<Connection> {
   const apiVersion = "rbac.authorization.k8s.io/v1";
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: user };
@@ -22,10 +22,10 @@ export async function connectAs(api: ApiServer, user: string, rules: readonly Ru
     { apiVersion, kind: "ClusterRoleBinding", metadata: { name: user }, roleRef, subjects },
   ];
   const granted = await api.kubectl(["apply", "-f", "-"], { input });
-  if (!granted.isDone) throw new Error(`cannot grant rights to ${user}: ${granted.stderr}`);
-  const folder = await mkdtemp(join(tmpdir(), "named-user-"));
+  if (!granted.isDone) throw new Error(`cannot grant permissions to ${user}: ${granted.stderr}`);
+  const directory = await mkdtemp(join(tmpdir(), "named-user-"));
   try {
-    const key = join(folder, "key.pem");
+    const key = join(directory, "key.pem");
     const request = ["req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
     const { stdout } = await execa("openssl", [...request, "-keyout", key, "-subj", `/O=testers/CN=${user}`]);
     const cert = await api.signClient(stdout, 3600);
@@ -35,6 +35,6 @@ export async function connectAs(api: ApiServer, user: string, rules: readonly Ru
       credentials: { cert, key: await readFile(key, "utf8") },
     };
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }

@@ -36,18 +36,18 @@ describe("paths", () => {
       expected: "/apis/certificates.k8s.io/v1/certificatesigningrequests/x/approval",
     },
     {
-      name: "a custom resource, whose namespace is nobody's",
+      name: "a cluster-scoped custom resource ignores the namespace",
       path: pathOf(CLUSTER_NODE, { name: "n-a", namespace: "ignored" }, "status"),
       expected: "/apis/cluster-os.dev/v1alpha1/clusternodes/n-a/status",
     },
   ];
   for (const { name, path, expected } of table) it(name, () => expect(path).to.equal(expected));
 
-  it("an object without the namespace it needs is a mistake, not another object", () => {
+  it("throws if a namespaced object has no namespace", () => {
     expect(() => pathOf(lease, { name: "a" })).to.throw(RangeError, "its namespace is missing");
   });
 
-  it("no name leads out of its place", () => {
+  it("no name can escape its path segment", () => {
     fc.assert(
       fc.property(fc.string(), fc.string(), (namespace, name) => {
         let path: string;
@@ -66,7 +66,7 @@ describe("paths", () => {
 });
 
 describe("resources", () => {
-  it("are found by an object's own words", () => {
+  it("are found by apiVersion and kind", () => {
     expect(resourceOf({ apiVersion: "apps/v1", kind: "Deployment" }).plural).to.equal("deployments");
     expect(resourceOf({ apiVersion: "v1", kind: "Secret" })).to.equal(RESOURCES.secret);
     const clusterNode = { apiVersion: "cluster-os.dev/v1alpha1", kind: "ClusterNode" };

@@ -11,11 +11,11 @@ import { FakeApiServer } from "./fake/index.ts";
 const OPERATOR = join(import.meta.dirname, "example/operator-that-yields.ts");
 
 describe("runOperator", () => {
-  it("a leader that gave its lease away is a candidate again, in the same process, until SIGTERM", async function () {
+  it("a leader that has handed over its Lease becomes a candidate again, in the same process, until SIGTERM", async function () {
     this.timeout(60_000);
     await using fake = await FakeApiServer.start([RESOURCES.lease]);
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-operator-"));
-    const kubeconfig = join(folder, "kubeconfig");
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-operator-"));
+    const kubeconfig = join(directory, "kubeconfig");
     const named = { cluster: "c", user: "u" };
     const content = {
       "current-context": "x",
@@ -44,7 +44,7 @@ describe("runOperator", () => {
       "error",
     ];
     const operator = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "inherit"] });
-    const ended = once(operator, "exit");
+    const exited = once(operator, "exit");
     try {
       const first = await leader();
       const annotations = { "cluster-os.dev/successor": "another" };
@@ -54,15 +54,15 @@ describe("runOperator", () => {
         timeoutMs: 20_000,
         everyMs: 20,
       });
-      // The other one never renews it.
+      // The successor never renews the Lease.
       await leader(first);
       expect(operator.exitCode).to.equal(null);
       operator.kill("SIGTERM");
-      expect(await ended).to.deep.equal([0, null]);
+      expect(await exited).to.deep.equal([0, null]);
       expect(lease()?.spec?.holderIdentity).to.equal("");
     } finally {
       operator.kill("SIGKILL");
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });

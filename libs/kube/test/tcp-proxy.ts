@@ -1,23 +1,23 @@
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
-/** Stands between a client and a server, and breaks their connections when it is told to. */
+/** A TCP proxy that resets its connections on demand. */
 export interface TcpProxy extends AsyncDisposable {
   readonly port: number;
-  /** Resets every connection there is. */
+  /** Resets all open connections. */
   reset(): void;
 }
 
 export async function startTcpProxy(targetPort: number): Promise<TcpProxy> {
   const sockets = new Set<Socket>();
-  const keep = (socket: Socket): Socket => {
+  const track = (socket: Socket): Socket => {
     sockets.add(socket);
     return socket.on("close", () => sockets.delete(socket)).on("error", () => socket.destroy());
   };
-  const server = createServer((near) => {
-    const far = keep(connect(targetPort, "127.0.0.1"));
-    keep(near).pipe(far).pipe(near);
-    near.on("close", () => far.destroy());
-    far.on("close", () => near.destroy());
+  const server = createServer((downstream) => {
+    const upstream = track(connect(targetPort, "127.0.0.1"));
+    track(downstream).pipe(upstream).pipe(downstream);
+    downstream.on("close", () => upstream.destroy());
+    upstream.on("close", () => downstream.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const reset = (): void => sockets.forEach((socket) => void socket.resetAndDestroy());

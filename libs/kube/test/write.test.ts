@@ -26,7 +26,7 @@ import { EventBook, type Occurrence } from "../src/write/event-book.ts";
 import { FakeApiServer } from "./fake/index.ts";
 
 describe("finalizers", () => {
-  it("hold an object back until they are taken off", async () => {
+  it("block the deletion of an object until they are removed", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.configMap]);
     using client = new KubeClient(fake.connection);
     const ref = { name: "x", namespace: "default" };
@@ -51,7 +51,7 @@ describe("a condition", () => {
   const configurations = resourceOfDefinition<ClusterConfigurationObject>(ClusterConfiguration);
   const ref = { name: CLUSTER_CONFIGURATION_NAME };
 
-  it("is written when it changes, beside those of others, and begins when its status does", async () => {
+  it("is written only when it changes, preserves other conditions, and records the last status transition", async () => {
     await using fake = await FakeApiServer.start([configurations]);
     using client = new KubeClient(fake.connection);
     await client.create(configurations, clusterConfigurationObject(settingsOfFile({})));
@@ -87,7 +87,7 @@ describe("owners", () => {
     metadata: { name: "o", ...(namespace && { namespace }), ...(uid && { uid }) },
   });
 
-  it("own what is in their namespace, or anything when they have none", () => {
+  it("can own objects in their namespace, or any object if they are cluster-scoped", () => {
     expect(ownerReference(owner("n"), { name: "d", namespace: "n" })).to.include({
       name: "o",
       uid: "1",
@@ -99,7 +99,7 @@ describe("owners", () => {
     expect(() => ownerReference(owner("n", ""), { name: "d", namespace: "n" })).to.throw("has no uid");
   });
 
-  it("are known by their uid, not by their name", () => {
+  it("are identified by UID, not by name", () => {
     const ownerReferences = [ownerReference(owner("n"), { name: "d", namespace: "n" })];
     const dependent = {
       apiVersion: "v1",
@@ -133,10 +133,10 @@ describe("events", () => {
       logger: silentLogger,
     });
 
-  it("the same again is a count, until it rested", () => {
-    const book = new EventBook();
+  it("a repeated event increments its series until six idle minutes have passed", () => {
+    const correlator = new EventBook();
     let names = 0;
-    const record = (what: Occurrence, now: number) => book.record(what, now, () => `e${(names += 1)}`);
+    const record = (what: Occurrence, now: number) => correlator.record(what, now, () => `e${(names += 1)}`);
     expect(record(left, 0)).to.deep.equal({ kind: "create", name: "e1" });
     expect(record({ ...left, note: "again" }, MINUTE)).to.deep.equal({
       kind: "repeat",
@@ -148,18 +148,18 @@ describe("events", () => {
     expect(record(left, 13 * MINUTE)).to.deep.equal({ kind: "create", name: "e3" });
   });
 
-  it("an object that has no end of them is cut off, others are not", () => {
-    const book = new EventBook();
+  it("are rate-limited per object", () => {
+    const correlator = new EventBook();
     const kinds = Array.from({ length: 40 }, (_, index) =>
-      book.record({ ...left, reason: `R${index}` }, 0, () => "e"),
+      correlator.record({ ...left, reason: `R${index}` }, 0, () => "e"),
     ).map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === "create")).to.have.length(25);
     const other = { ...left, regarding: { ...node, name: "n-b" } };
-    expect(book.record(other, 0, () => "e").kind).to.equal("create");
-    expect(book.record(left, 5 * MINUTE, () => "e").kind).to.equal("create");
+    expect(correlator.record(other, 0, () => "e").kind).to.equal("create");
+    expect(correlator.record(left, 5 * MINUTE, () => "e").kind).to.equal("create");
   });
 
-  it("are made anew when the API forgot them", async () => {
+  it("are recreated after the API has deleted them", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.event]);
     using client = new KubeClient(fake.connection);
     const recorder = recorderOf(client);
@@ -174,7 +174,7 @@ describe("events", () => {
     expect(event.series?.count).to.equal(2);
   });
 
-  it("of which there are too many at once are dropped, and told when they happen again", async () => {
+  it("are dropped when the backlog is full, and created when they recur", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.event]);
     using client = new KubeClient(fake.connection);
     const recorder = recorderOf(client);
@@ -190,7 +190,7 @@ describe("events", () => {
     expect([fake.requests.get("create"), fake.requests.get("patch")]).to.deep.equal([1001, undefined]);
   });
 
-  it("are written beside what they are about, and never hold anybody up", async () => {
+  it("are written in the background, in the default namespace for a cluster-scoped object", async () => {
     await using fake = await FakeApiServer.start([RESOURCES.event]);
     using client = new KubeClient(fake.connection);
     const recorder = recorderOf(client);

@@ -9,19 +9,19 @@ import { type HttpCall, type HttpResponse, type HttpTransport, Transport } from 
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** How long the call may take, in milliseconds. For a watch: until it is open. Default: that of the client. */
+  /** Timeout in milliseconds. For a watch, it applies only until the watch is open. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface WriteOptions extends CallOptions {
-  /** "status", "approval", "scale": the part of the object that is written. */
+  /** The subresource to write, such as "status", "approval" or "scale". */
   readonly subresource?: string;
 }
 
 export interface ApplyOptions extends WriteOptions {
-  /** In whose name the fields are owned. */
+  /** The field manager that owns the applied fields. */
   readonly fieldManager: string;
-  /** Take fields over from other managers. Without it such a field is a conflict. */
+  /** Takes ownership of fields from other managers. Without it, such a field causes a conflict. */
   readonly force?: boolean;
 }
 
@@ -32,30 +32,30 @@ export interface PatchOptions extends WriteOptions {
 }
 
 export interface Selection {
-  /** Left out: all namespaces. */
+  /** Default: all namespaces. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
 }
 
 export interface ListOptions extends Selection, CallOptions {
-  /** Most items of one answer; the rest comes with `continue`. */
+  /** The maximum number of items in one response. Use `continue` to fetch the next page. */
   readonly limit?: number;
   readonly continue?: string | undefined;
-  /** "0": what the API server has cached. Left out: the newest state. */
+  /** "0" reads from the API server's cache. Default: the most recent state. */
   readonly resourceVersion?: string | undefined;
   readonly resourceVersionMatch?: "Exact" | "NotOlderThan";
 }
 
 export interface WatchOptions extends Selection, CallOptions {
-  /** Events after this one. Left out: all there is, as ADDED, and what comes. */
+  /** Starts after this version. Default: an ADDED event for each existing object, followed by new events. */
   readonly resourceVersion?: string;
-  /** After how long the server ends the watch, in seconds. */
+  /** The server closes the watch after this many seconds. */
   readonly timeoutSeconds?: number;
   readonly allowWatchBookmarks?: boolean;
   /**
-   * A watch on which nothing at all arrives for so long, in milliseconds, counts as dead. Default 90 s: the server sends
-   * a bookmark about every minute, and opening a watch anew for nothing costs little.
+   * Fails a watch that receives no data for this many milliseconds. Default 90 s: the server sends a bookmark about every
+   * minute, and an unnecessary reconnect is cheap.
    */
   readonly inactivityMs?: number;
   /** Called when the server has accepted the watch. */
@@ -65,7 +65,7 @@ export interface WatchOptions extends Selection, CallOptions {
 export interface DeleteOptions extends CallOptions {
   readonly propagationPolicy?: "Foreground" | "Background" | "Orphan";
   readonly gracePeriodSeconds?: number;
-  /** Only the object with these is deleted; another one under its name is a conflict. */
+  /** Deletes the object only if it matches. Otherwise the call fails with a conflict. */
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
 }
 
@@ -83,15 +83,15 @@ export type WatchEvent<T> =
 export interface RequestReport {
   readonly method: string;
   readonly host: string;
-  /** Undefined when no answer came. */
+  /** Undefined if there was no response. */
   readonly status: number | undefined;
   readonly durationMs: number;
 }
 
 export interface KubeClientOptions {
-  /** How long one call may take, in milliseconds. Default 30 s. */
+  /** The timeout of one call, in milliseconds. Default 30 s. */
   readonly timeoutMs?: number;
-  /** The node's `timeoutScale`. The informers of this client renew their watches so many times less often. Default 1. */
+  /** The node's timeout scale. It multiplies the watch duration of this client's informers. Default 1. */
   readonly patience?: number;
   readonly userAgent?: string;
   /** Replaces the client's own connections. It must also authenticate the requests. */
@@ -101,8 +101,8 @@ export interface KubeClientOptions {
 }
 
 /**
- * The Kubernetes API in its verbs. Objects go through as plain JSON, so nothing of them is lost that is not known here.
- * Every failure is a {@link KubeError}, but the caller's own abort, which throws the signal's reason.
+ * A client for the Kubernetes API. Objects are plain JSON, so unknown fields are preserved. Every failure is a
+ * {@link KubeError}, except that a call aborted by the caller throws the signal's reason.
  */
 export class KubeClient implements Disposable {
   readonly patience: number;
@@ -121,7 +121,7 @@ export class KubeClient implements Disposable {
     return this.request(`get ${resource.kind} ${keyOf(ref)}`, at("GET", pathOf(resource, ref)), options);
   }
 
-  /** Like {@link get}, but undefined when there is no such object. */
+  /** Like {@link get}, but returns undefined if the object does not exist. */
   find<T extends KubeObject>(
     resource: Resource<T>,
     ref: ObjectName,
@@ -132,24 +132,24 @@ export class KubeClient implements Disposable {
     );
   }
 
-  /** One page; all there is unless `limit` says otherwise. */
+  /** Returns one page. Without `limit`, it contains all objects. */
   async list<T extends KubeObject>(resource: Resource<T>, options: ListOptions = {}): Promise<ObjectList<T>> {
     const { namespace, signal: _signal, timeoutMs: _timeoutMs, ...query } = options;
     const call = { ...at("GET", pathOf(resource, { namespace })), query };
     const list = await this.request<ObjectList<T>>(`list ${resource.plural}`, call, options);
-    // The items of the API's own lists do not say what they are.
+    // Lists of built-in resources omit apiVersion and kind from their items.
     const header = { apiVersion: apiVersionOf(resource), kind: resource.kind };
     return { ...list, items: (list.items ?? []).map((item) => ({ ...header, ...item })) };
   }
 
-  /** Reason "AlreadyExists" when one of that name is there already; of several callers one creates. */
+  /** Creates the object, or fails with reason "AlreadyExists". Of several concurrent callers, only one succeeds. */
   create<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options?: CallOptions): Promise<T> {
     const { name, namespace } = object.metadata;
     const call = { ...at("POST", pathOf(resource, { namespace })), body: object };
     return this.request(`create ${resource.kind} ${keyOf({ name, namespace })}`, call, options);
   }
 
-  /** Writes the whole object at the resourceVersion that is in it; a conflict when somebody was faster. */
+  /** Replaces the whole object. Fails with a conflict if its resourceVersion is out of date. */
   replace<T extends KubeObject>(
     resource: Resource<T>,
     object: NoInfer<T>,
@@ -159,10 +159,10 @@ export class KubeClient implements Disposable {
       ...at("PUT", pathOf(resource, object.metadata, options?.subresource)),
       body: object,
     };
-    return this.request(`replace ${what(resource, object.metadata, options)}`, call, options);
+    return this.request(`replace ${describeTarget(resource, object.metadata, options)}`, call, options);
   }
 
-  /** Server-side apply: the fields in `object` become so, and the manager's; what it no longer has goes away. */
+  /** Performs a server-side apply: the manager sets and owns the fields in `object`, and drops those that it now omits. */
   apply<T extends KubeObject>(resource: Resource<T>, object: NoInfer<T>, options: ApplyOptions): Promise<T> {
     const { fieldManager, force, subresource } = options;
     const call = {
@@ -171,7 +171,7 @@ export class KubeClient implements Disposable {
       contentType: "application/apply-patch+yaml",
       body: object,
     };
-    return this.request(`apply ${what(resource, object.metadata, options)}`, call, options);
+    return this.request(`apply ${describeTarget(resource, object.metadata, options)}`, call, options);
   }
 
   patch<T extends KubeObject>(
@@ -187,10 +187,10 @@ export class KubeClient implements Disposable {
       contentType: `application/${type === "merge" ? "merge-patch" : "json-patch"}+json`,
       body: patch,
     };
-    return this.request(`patch ${what(resource, ref, options)}`, call, options);
+    return this.request(`patch ${describeTarget(resource, ref, options)}`, call, options);
   }
 
-  /** An object with finalizers stays, with a deletionTimestamp, until the last of them is taken off. */
+  /** Deletes the object. One with finalizers remains, with a deletionTimestamp, until the last finalizer is removed. */
   async delete(resource: Resource<KubeObject>, ref: ObjectName, options: DeleteOptions = {}): Promise<void> {
     const { propagationPolicy, gracePeriodSeconds, preconditions } = options;
     const body = { propagationPolicy, gracePeriodSeconds, preconditions };
@@ -199,8 +199,8 @@ export class KubeClient implements Disposable {
   }
 
   /**
-   * What happens to the resource's objects, until the server ends the watch, which it does sooner or later without an
-   * error. A line cut short, a broken connection, silence and the API's own ERROR are {@link KubeError}s.
+   * Yields watch events until the server closes the watch, which it eventually does without an error. A truncated line, a
+   * broken connection, an inactivity timeout and an ERROR event all throw a {@link KubeError}.
    */
   async *watch<T extends KubeObject>(
     resource: Resource<T>,
@@ -211,53 +211,57 @@ export class KubeClient implements Disposable {
     const selection = { labelSelector, fieldSelector, resourceVersion };
     const query = { watch: true, ...selection, timeoutSeconds, allowWatchBookmarks };
     const call = { ...at("GET", pathOf(resource, { namespace })), query };
-    const doing = `watch ${resource.plural}`;
+    const operation = `watch ${resource.plural}`;
     using deadline = new Deadline(options.signal, this.#timeoutMs(options));
     try {
-      const response = await this.#open(doing, call, deadline.signal);
+      const response = await this.#open(operation, call, deadline.signal);
       deadline.restart(options.inactivityMs ?? 90_000);
       options.onOpen?.();
       const splitter = new LineSplitter();
       for await (const chunk of response) {
         deadline.refresh();
-        for (const line of splitter.push(chunk)) yield eventOf<T>(doing, line);
+        for (const line of splitter.push(chunk)) yield eventOf<T>(operation, line);
       }
-      if (splitter.isInsideLine) throw new KubeError(`cannot ${doing}: cut off in the middle of a line`, {});
+      if (splitter.isInsideLine)
+        throw new KubeError(`cannot ${operation}: cut off in the middle of a line`, {});
     } catch (cause) {
-      throw this.#explain(doing, cause, options.signal, deadline);
+      throw this.#explain(operation, cause, options.signal, deadline);
     }
   }
 
-  /** Any other call: its JSON, or its text where the answer is none. `doing` is for the error: "get Node n-1". */
-  async request<T>(doing: string, call: HttpCall, options: CallOptions = {}): Promise<T> {
+  /**
+   * Sends any other request. Returns the parsed JSON, or the text of a response that is not JSON. `operation` appears in error
+   * messages, for example "get Node n-1".
+   */
+  async request<T>(operation: string, call: HttpCall, options: CallOptions = {}): Promise<T> {
     using deadline = new Deadline(options.signal, this.#timeoutMs(options));
     try {
-      const response = await this.#open(doing, call, deadline.signal);
+      const response = await this.#open(operation, call, deadline.signal);
       const text = (await buffer(response)).toString("utf8");
       const isJson = response.headers["content-type"]?.startsWith("application/json") ?? false;
       return (isJson ? JSON.parse(text) : text) as T;
     } catch (cause) {
-      throw this.#explain(doing, cause, options.signal, deadline);
+      throw this.#explain(operation, cause, options.signal, deadline);
     }
   }
 
-  /** Closes the connections; calls that are under way fail. */
+  /** Closes the connections. Calls in flight fail. */
   [Symbol.dispose](): void {
     this.#transport.close();
   }
 
-  async #open(doing: string, call: HttpCall, signal: AbortSignal): Promise<HttpResponse> {
-    const begun = performance.now();
+  async #open(operation: string, call: HttpCall, signal: AbortSignal): Promise<HttpResponse> {
+    const startedAt = performance.now();
     let status: number | undefined;
     try {
       const response = await this.#transport.open(call, signal);
       status = response.statusCode;
       if (status !== undefined && status >= 200 && status < 300) return response;
       const body = (await buffer(response)).toString("utf8");
-      const answer = { code: status ?? 0, retryAfter: response.headers["retry-after"] };
-      throw errorOfStatus(doing, parseJson(body) ?? { message: body.trim() || undefined }, answer);
+      const http = { code: status ?? 0, retryAfter: response.headers["retry-after"] };
+      throw errorOfStatus(operation, parseJson(body) ?? { message: body.trim() || undefined }, http);
     } finally {
-      const durationMs = performance.now() - begun;
+      const durationMs = performance.now() - startedAt;
       this.#options.onRequest?.({ method: call.method, host: this.#host, status, durationMs });
     }
   }
@@ -266,14 +270,14 @@ export class KubeClient implements Disposable {
     return options.timeoutMs ?? this.#options.timeoutMs ?? 30_000;
   }
 
-  #explain(doing: string, cause: unknown, signal: AbortSignal | undefined, deadline: Deadline): unknown {
+  #explain(operation: string, cause: unknown, signal: AbortSignal | undefined, deadline: Deadline): unknown {
     if (signal?.aborted) return signal.reason;
     if (cause instanceof KubeError) return cause;
     if (deadline.isOver) {
-      const message = `cannot ${doing}: ${this.#transport.server} stopped responding`;
+      const message = `cannot ${operation}: ${this.#transport.server} stopped responding`;
       return new KubeError(message, { reason: "Timeout" }, { cause });
     }
-    return new KubeError(`cannot ${doing}: ${this.#transport.server} is unreachable`, {}, { cause });
+    return new KubeError(`cannot ${operation}: ${this.#transport.server} is unreachable`, {}, { cause });
   }
 }
 
@@ -281,16 +285,20 @@ function at(method: HttpCall["method"], path: string): HttpCall {
   return { method, path };
 }
 
-function what(resource: Resource<KubeObject>, ref: ObjectName, options: WriteOptions | undefined): string {
-  const part = options?.subresource === undefined ? "" : `the ${options.subresource} of `;
-  return `${part}${resource.kind} ${keyOf(ref)}`;
+function describeTarget(
+  resource: Resource<KubeObject>,
+  ref: ObjectName,
+  options: WriteOptions | undefined,
+): string {
+  const prefix = options?.subresource === undefined ? "" : `the ${options.subresource} of `;
+  return `${prefix}${resource.kind} ${keyOf(ref)}`;
 }
 
-function eventOf<T>(doing: string, line: string): WatchEvent<T> {
+function eventOf<T>(operation: string, line: string): WatchEvent<T> {
   const event = parseJson(line) as WatchEvent<T> | { readonly type: "ERROR"; readonly object: unknown };
   if (typeof event?.type !== "string")
-    throw new KubeError(`cannot ${doing}: invalid watch event: ${line.slice(0, 200)}`, {});
-  if (event.type === "ERROR") throw errorOfStatus(doing, event.object);
+    throw new KubeError(`cannot ${operation}: invalid watch event: ${line.slice(0, 200)}`, {});
+  if (event.type === "ERROR") throw errorOfStatus(operation, event.object);
   return event;
 }
 

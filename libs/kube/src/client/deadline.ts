@@ -1,4 +1,4 @@
-/** A signal that aborts with `outer`, or by itself when its time is up. The time can be set anew as things go on. */
+/** A signal that aborts when `outer` does or when a timeout expires. The timeout can be restarted. */
 export class Deadline implements Disposable {
   readonly #controller = new AbortController();
   readonly #outer: AbortSignal | undefined;
@@ -17,12 +17,12 @@ export class Deadline implements Disposable {
     return this.#controller.signal;
   }
 
-  /** Whether the time was up. False when `outer` aborted. */
+  /** Whether the timeout has expired. An abort of `outer` does not set this. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** From now on there are `ms` milliseconds. */
+  /** Restarts the timer with a timeout of `ms` milliseconds. */
   restart(ms: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
@@ -31,7 +31,7 @@ export class Deadline implements Disposable {
     }, ms);
   }
 
-  /** Lets the same time begin again; cheap enough for every chunk of a stream. */
+  /** Restarts the timer with the same timeout. It is cheap enough to call for every chunk of a stream. */
   refresh(): void {
     this.#timer?.refresh();
   }

@@ -4,14 +4,14 @@ export interface KubeErrorDetails {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** The Kubernetes API refused, or was not reached. Every failure of a call but its caller's own abort is one of these. */
+/** The Kubernetes API rejected a call or was unreachable. Every failure has this type, except an abort by the caller. */
 export class KubeError extends Error {
   override readonly name = "KubeError";
-  /** HTTP status; undefined when no whole answer came. */
+  /** The HTTP status, or undefined if no complete response arrived. */
   readonly status: number | undefined;
-  /** The API's one word for programs: "NotFound", "AlreadyExists". "Timeout" and "Unreachable" are this client's. */
+  /** The API's machine-readable reason, such as "NotFound". The client itself sets "Timeout" and "Unreachable". */
   readonly reason: string;
-  /** How long the API asks to wait before the next try, in milliseconds. */
+  /** The delay that the API requests before a retry, in milliseconds. */
   readonly retryAfterMs: number | undefined;
 
   constructor(message: string, details: KubeErrorDetails, options?: ErrorOptions) {
@@ -25,7 +25,7 @@ export class KubeError extends Error {
     return this.status === 404;
   }
 
-  /** The object changed since it was read, or (reason "AlreadyExists") is there already. */
+  /** The object has changed since it was read, or already exists (reason "AlreadyExists"). */
   get isConflict(): boolean {
     return this.status === 409;
   }
@@ -38,7 +38,7 @@ export class KubeError extends Error {
     return this.status === 403;
   }
 
-  /** The resourceVersion or continue token is older than what the API keeps: only a new list helps. */
+  /** The resourceVersion or continue token has been compacted. The caller must list again. */
   get isExpired(): boolean {
     return this.status === 410;
   }
@@ -51,23 +51,23 @@ interface Status {
   readonly details?: { readonly retryAfterSeconds?: number };
 }
 
-/** The error for a `Status` object of the API: the body of a refusal, or the object of a watch's ERROR. */
+/** Converts an API `Status` object, from an error response or a watch's ERROR event, to an error. */
 export function errorOfStatus(
-  what: string,
+  operation: string,
   status: unknown,
-  answer: { readonly code?: number; readonly retryAfter?: string | undefined } = {},
+  http: { readonly code?: number; readonly retryAfter?: string | undefined } = {},
 ): KubeError {
   const { code, reason, message, details } = (status ?? {}) as Status;
-  const statusCode = answer.code ?? code;
-  const seconds = Number(answer.retryAfter ?? details?.retryAfterSeconds ?? Number.NaN);
-  return new KubeError(`cannot ${what}: ${message ?? `HTTP ${statusCode}`}`, {
+  const statusCode = http.code ?? code;
+  const seconds = Number(http.retryAfter ?? details?.retryAfterSeconds ?? Number.NaN);
+  return new KubeError(`cannot ${operation}: ${message ?? `HTTP ${statusCode}`}`, {
     status: statusCode,
     reason: reason ?? "Unknown",
     retryAfterMs: Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : undefined,
   });
 }
 
-/** `value` when the API answered so; any other error is thrown on. For "it is gone already" and the like. */
+/** Returns a `catch` handler that maps an expected KubeError, such as NotFound, to `value` and rethrows other errors. */
 export function when<T>(isExpected: (error: KubeError) => boolean, value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof KubeError && isExpected(error)) return value;

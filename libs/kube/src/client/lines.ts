@@ -1,26 +1,26 @@
 /**
- * Cuts a stream of bytes into lines. A line, and a character in it, may come in any number of chunks; what follows the
- * last newline waits for the next chunk.
+ * Splits a byte stream into lines. A line, or even a character, can span several chunks. The bytes after the last newline are
+ * buffered until the next chunk.
  */
 export class LineSplitter {
-  #begun: Uint8Array[] = [];
+  #partial: Uint8Array[] = [];
 
-  /** The lines that `chunk` completes, without their newlines. */
+  /** Returns the lines that `chunk` completes, without their newlines. */
   push(chunk: Uint8Array): string[] {
     const lines: string[] = [];
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
-      lines.push(Buffer.concat([...this.#begun, chunk.subarray(start, end)]).toString("utf8"));
-      this.#begun = [];
+      lines.push(Buffer.concat([...this.#partial, chunk.subarray(start, end)]).toString("utf8"));
+      this.#partial = [];
       start = end + 1;
     }
-    if (start < chunk.length) this.#begun.push(chunk.subarray(start));
+    if (start < chunk.length) this.#partial.push(chunk.subarray(start));
     return lines;
   }
 
-  /** Whether the stream, if it ended now, would have been cut in the middle of a line. */
+  /** Whether an incomplete line is buffered. */
   get isInsideLine(): boolean {
-    return this.#begun.length > 0;
+    return this.#partial.length > 0;
   }
 }
 

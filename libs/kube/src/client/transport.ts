@@ -12,11 +12,11 @@ const KEEP_ALIVE_MS = 15_000;
 
 export interface HttpCall {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** With its leading slash, without a query. */
+  /** Has a leading slash and no query. */
   readonly path: string;
-  /** Undefined values are left out. */
+  /** Undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;
-  /** Becomes JSON as it stands. */
+  /** Serialized as JSON. */
   readonly body?: unknown;
   readonly contentType?: string | undefined;
 }
@@ -27,7 +27,7 @@ export interface HttpResponse extends AsyncIterable<Buffer> {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** Carries the requests of a client. */
+/** Sends a client's HTTP requests. */
 export interface HttpTransport {
   /** The server's URL, for error messages. */
   readonly server: string;
@@ -36,8 +36,8 @@ export interface HttpTransport {
 }
 
 /**
- * HTTP/1.1 over connections that are kept open. One call has one connection, so a watch never holds up the others, and a
- * connection that broke takes one call with it.
+ * HTTP/1.1 over keep-alive connections. Each call has a connection to itself, so a watch never blocks other calls and a broken
+ * connection fails only one call.
  */
 export class Transport implements HttpTransport {
   readonly server: string;
@@ -65,7 +65,7 @@ export class Transport implements HttpTransport {
         });
   }
 
-  /** The answer once its head is there, whatever its status. Rejects with what node:http says when none comes. */
+  /** Resolves when the response headers arrive, whatever the status. Rejects with node:http's error if none arrive. */
   async open(call: HttpCall, signal: AbortSignal): Promise<IncomingMessage> {
     const content = call.body === undefined ? undefined : JSON.stringify(call.body);
     const headers = await this.#headers(call, content);
@@ -107,8 +107,8 @@ export class Transport implements HttpTransport {
       // The agent does this only for idle connections. A quiet watch needs it to notice a host that has vanished.
       if (!request.reusedSocket) request.once("socket", (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
       request.on("error", (cause: NodeJS.ErrnoException) => {
-        // The server closed an idle connection just as it was taken: it never saw the call. A POST that it did see
-        // would create twice, so that one is left to the caller.
+        // The server closed an idle connection just as it was reused, so it probably never saw the request. POST is not retried:
+        // if the server did see it, a retry would create the object twice.
         const isStale = request.reusedSocket && cause.code === "ECONNRESET" && call.method !== "POST";
         if (isStale && !signal.aborted) resolve(new StaleConnection(cause));
         else reject(cause);
@@ -128,8 +128,8 @@ class StaleConnection {
 
 /** The query string with its question mark, or an empty string. */
 export function queryOf(query: HttpCall["query"]): string {
-  const given = new URLSearchParams();
+  const params = new URLSearchParams();
   for (const [name, value] of Object.entries(query ?? {}))
-    if (value !== undefined) given.set(name, String(value));
-  return given.size === 0 ? "" : `?${given.toString()}`;
+    if (value !== undefined) params.set(name, String(value));
+  return params.size === 0 ? "" : `?${params.toString()}`;
 }

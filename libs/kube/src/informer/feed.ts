@@ -3,10 +3,10 @@ import { apiVersionOf, type Resource } from "../resource.ts";
 import type { Informer } from "./informer.ts";
 import type { Change } from "./store.ts";
 
-/** Whether a change matters. */
+/** Returns whether a change is relevant. */
 export type Predicate<T extends KubeObject> = (change: Change<T>) => boolean;
 
-/** A predicate that looks at updates only: what comes and what goes always matters. */
+/** Creates a predicate that filters only updates. Additions and deletions always pass. */
 function onUpdate<T extends KubeObject>(differs: (object: T, previous: T) => boolean): Predicate<T> {
   return (change) => change.kind !== "updated" || differs(change.object, change.previous);
 }
@@ -14,7 +14,7 @@ function onUpdate<T extends KubeObject>(differs: (object: T, previous: T) => boo
 const isDifferent = (left: unknown, right: unknown): boolean =>
   JSON.stringify(left) !== JSON.stringify(right);
 
-/** The spec changed. Status and metadata leave the generation alone. */
+/** Passes when the spec has changed. Changes of status and metadata do not increment the generation. */
 export const generationChanged: Predicate<KubeObject> = onUpdate(
   (object, previous) => object.metadata.generation !== previous.metadata.generation,
 );
@@ -24,7 +24,7 @@ export const labelsChanged: Predicate<KubeObject> = onUpdate((object, previous) 
 export const annotationsChanged: Predicate<KubeObject> = onUpdate((object, previous) =>
   isDifferent(object.metadata.annotations, previous.metadata.annotations),
 );
-/** Somebody deleted it, and finalizers still hold it. */
+/** Passes when the object gets a deletionTimestamp: it was deleted, but still has finalizers. */
 export const deletionStarted: Predicate<KubeObject> = onUpdate(
   (object, previous) =>
     object.metadata.deletionTimestamp !== undefined && previous.metadata.deletionTimestamp === undefined,
@@ -34,13 +34,13 @@ export function anyOf<T extends KubeObject>(...predicates: readonly Predicate<T>
   return (change) => predicates.some((predicate) => predicate(change));
 }
 
-/** The keys that a change of an object concerns. */
+/** Maps a changed object to the keys to reconcile. */
 export type Mapper<T extends KubeObject> = (object: T) => readonly string[];
 
 /** The object's own key. */
 export const ownKey: Mapper<KubeObject> = ({ metadata }) => [keyOf(metadata)];
 
-/** The key of the owner that controls it, if that is of this resource. */
+/** Maps an object to the key of its controlling owner, if that is of the resource `owner`. */
 export function controllerKey(owner: Resource<KubeObject>): Mapper<KubeObject> {
   return ({ metadata }) =>
     (metadata.ownerReferences ?? [])
@@ -55,13 +55,13 @@ export interface Enqueuer {
 }
 
 export interface FeedOptions<T extends KubeObject> {
-  /** Which changes matter. Default: all. */
+  /** Filters the changes. Default: all pass. */
   readonly when?: Predicate<T>;
-  /** Which keys they concern. Default: the object's own. */
+  /** Maps a change to keys. Default: the object's own key. */
   readonly map?: Mapper<T>;
 }
 
-/** Enqueues in `target` what the informer's changes concern. Returns how to stop that. */
+/** Enqueues the keys of the informer's changes in `target`. Returns a function that unsubscribes. */
 export function feed<T extends KubeObject>(
   informer: Pick<Informer<T>, "store">,
   target: Enqueuer,
@@ -69,7 +69,7 @@ export function feed<T extends KubeObject>(
 ): () => void {
   return informer.store.onChange((change) => {
     if (!when(change)) return;
-    // Who was concerned before may have to know that it no longer is.
+    // Also enqueue the keys of the previous version: a former owner, for example, must notice that it lost the object.
     const before = change.kind === "updated" ? map(change.previous) : [];
     for (const key of new Set([...before, ...map(change.object)])) target.enqueue(key);
   });

@@ -16,13 +16,13 @@ import { type Act, BACKOFF, type Ending, isSeen, planNext, STALE_LISTS } from ".
 import { type Indexers, Store } from "./store.ts";
 import { WatchGroup, type WatchGroupMember } from "./watch-group.ts";
 
-/** What an informer tells of itself as it happens. */
+/** Callbacks for an informer's metrics. */
 export interface InformerMetrics {
-  /** A complete list was taken. */
+  /** A full list succeeded. */
   listed(resource: string): void;
   /** A list or a watch failed. */
   failed(resource: string, error: KubeError): void;
-  /** An audit found so many differences: events that were lost. */
+  /** An audit found `count` differences, which means that events were missed. */
   missed(resource: string, count: number): void;
 }
 
@@ -32,43 +32,43 @@ export interface InformerOptions<T extends KubeObject> {
   readonly selection?: Selection;
   readonly indexers?: Indexers<T>;
   /**
-   * Keep `metadata.managedFields`, which {@link isApplied} needs. They often take more memory than the object, so they
-   * are dropped otherwise.
+   * Retains `metadata.managedFields`, which {@link isApplied} needs. They are dropped by default, because they often use more
+   * memory than the rest of the object.
    */
   readonly keepManagedFields?: boolean;
   /**
-   * What of an object is kept: at least its metadata, which tells versions apart. Default: all. A thousand objects of
-   * which a part is never looked at can take more memory than the process has.
+   * Trims an object before it is cached. The result must include the metadata, which identifies the version. Default: the whole
+   * object. With a thousand objects, unused fields can exhaust the process's memory.
    */
   readonly keep?: (object: T) => T;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
   readonly metrics?: InformerMetrics;
-  /** Items of one page of a list. Default 500; fewer for large objects, since a page is in memory as text first. */
+  /** Items per list page. Default 500. Use fewer for large objects, because a page is first buffered as text. */
   readonly pageSize?: number;
   /**
-   * How long a watch lasts before the server ends it, in milliseconds; up to a tenth more. Default 20 s. This default and the
-   * next one are multiplied by the client's `patience`. Informers that set neither option share a liveness probe: only one
-   * per client uses these defaults, and the watches of the others last five minutes.
+   * The duration of a watch, in milliseconds, plus up to 10% jitter. Default 20 s. This default and the next one are multiplied
+   * by the client's timeout scale. Informers that set neither option share a liveness probe: only one per client uses these
+   * defaults, and the watches of the others last five minutes.
    */
   readonly watchMs?: number;
-  /** A watch that is silent for so long is dead, in milliseconds; more than {@link watchMs} and its tenth. Default 25 s. */
+  /** Fails a watch that receives no data for this many milliseconds. Must exceed {@link watchMs} plus 10%. Default 25 s. */
   readonly inactivityMs?: number;
-  /** Every so often, at the end of a watch, everything is compared, in milliseconds. Default 10 min. */
+  /** The interval between audits, in milliseconds. An audit compares the store with a list after a watch. Default 10 min. */
   readonly auditEveryMs?: number;
-  /** Between two tries when the API fails. Default: 100 ms at first, 30 s at most. */
+  /** The delay between retries after API failures. Default: from 100 ms up to 30 s. */
   readonly backoff?: BackoffPolicy;
 }
 
-/** A watch that held for so long was a good one, though nothing may have happened. */
-const HELD_MS = 5000;
+/** A watch that stayed open for this long counts as successful, even without events. */
+const STABLE_WATCH_MS = 5000;
 /** The duration of a watch that relies on the probe of its {@link WatchGroup}. */
 const LONG_WATCH_MS = 300_000;
 
 /**
- * Keeps a {@link Store} of a resource's objects in step with the API: one list, then watches, each from where the last one
- * ended. No failure ends it, and none makes it forget where it was.
+ * Keeps a {@link Store} in sync with the API. It lists once, then resumes each watch where the previous one ended. A failure
+ * neither stops the informer nor resets its position.
  */
 export class Informer<T extends KubeObject> implements AsyncDisposable {
   readonly store: Store<T>;
@@ -124,7 +124,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     this.#running ??= this.#run();
   }
 
-  /** Resolves when the store first holds everything; rejects when the informer is stopped before. */
+  /** Resolves after the first complete list. Rejects if the informer is stopped before that. */
   synced(): Promise<void> {
     return this.#synced.promise;
   }
@@ -144,30 +144,30 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   async #run(): Promise<void> {
     const { signal } = this.#stop;
     const { client, rng, clock, backoff = BACKOFF } = this.#options;
-    for (let act: Act = "list"; ;) {
-      const begun = clock.now();
-      const ending = await this.#carryOut(act);
+    for (let action: Act = "list"; ;) {
+      const startedAt = clock.now();
+      const result = await this.#execute(action);
       if (signal.aborted) return;
-      if (act === "watch" && clock.now() - begun > HELD_MS) this.#failures = 0;
+      if (action === "watch" && clock.now() - startedAt > STABLE_WATCH_MS) this.#failures = 0;
       const isAuditDue = clock.now() >= this.#auditAt;
-      const next = planNext(act, ending, { failures: this.#failures, isAuditDue, backoff }, rng);
+      const next = planNext(action, result, { failures: this.#failures, isAuditDue, backoff }, rng);
       this.#failures = next.failures;
-      if (ending instanceof KubeError) this.#tellFailure(act, ending, next);
-      if (ending === "done") this.#lastFailure = undefined;
+      if (result instanceof KubeError) this.#reportFailure(action, result, next);
+      if (result === "done") this.#lastFailure = undefined;
       else {
         this.#isCurrent = false;
-        const hasTimedOut = ending instanceof KubeError && ending.reason === "Timeout";
+        const hasTimedOut = result instanceof KubeError && result.reason === "Timeout";
         WatchGroup.of(client).leave(this.#member, { hasTimedOut });
       }
-      act = next.act;
+      action = next.act;
       if (next.afterMs > 0) await delay(next.afterMs, signal).catch(() => {});
       if (signal.aborted) return;
     }
   }
 
-  async #carryOut(act: Act): Promise<Ending> {
+  async #execute(action: Act): Promise<Ending> {
     try {
-      switch (act) {
+      switch (action) {
         case "list":
           return await this.#list();
         case "audit":
@@ -175,18 +175,22 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
         case "watch":
           return await this.#watch();
         default:
-          return act satisfies never;
+          return action satisfies never;
       }
     } catch (error) {
       if (error instanceof KubeError) return error;
-      // A mistake of ours must not end the informer either.
-      return new KubeError(`cannot ${act} ${this.resource.plural}`, { reason: "Unknown" }, { cause: error });
+      // A bug in the client must not stop the informer either.
+      return new KubeError(
+        `cannot ${action} ${this.resource.plural}`,
+        { reason: "Unknown" },
+        { cause: error },
+      );
     }
   }
 
   async #list(): Promise<Ending> {
     const { objects, version } = await this.#pages({});
-    // Taken from a server that lags behind: it would turn the store back in time.
+    // A list from a lagging server would roll the store back.
     const isStale = isSeen(version, this.#version) && version !== this.#version;
     if (isStale && this.#failures < STALE_LISTS) return "stale";
     this.store.replace(objects);
@@ -217,7 +221,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     const { signal } = this.#stop;
     const objects: T[] = [];
     for (let next: string | undefined; ;) {
-      // The token says which version the other pages are of; naming it again is refused.
+      // The continue token encodes the version, and the API rejects a request that has both.
       const from = next === undefined ? at : { continue: next };
       const page = await client.list(resource, { ...selection, ...from, limit: pageSize, signal });
       for (const object of page.items) objects.push(this.#trim(object));
@@ -256,8 +260,8 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   async #consume(signal: AbortSignal): Promise<Ending> {
     const { client, resource, selection, clock } = this.#options;
     const { watchMs, inactivityMs } = this.#watchTimes();
-    const begun = clock.now();
-    let hasSpoken = false;
+    const startedAt = clock.now();
+    let hasReceived = false;
     const events = client.watch(resource, {
       ...selection,
       ...(this.#version !== undefined && { resourceVersion: this.#version }),
@@ -268,16 +272,16 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
       signal,
     });
     for await (const { type, object } of events) {
-      hasSpoken = true;
+      hasReceived = true;
       this.#failures = 0;
       const version = object.metadata.resourceVersion;
-      // Events come in order, so one that is not new was sent twice.
+      // Events arrive in order, so one that is not newer is a duplicate.
       if (version === undefined || isSeen(version, this.#version)) continue;
       if (type === "DELETED") this.store.delete(keyOf(object.metadata), this.#trim(object));
       else if (type !== "BOOKMARK") this.store.put(this.#trim(object));
       this.#version = version;
     }
-    return hasSpoken || clock.now() - begun > 1000 ? "done" : "stalled";
+    return hasReceived || clock.now() - startedAt > 1000 ? "done" : "stalled";
   }
 
   #trim(object: T): T {
@@ -291,14 +295,14 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     return ms * (1 + this.#options.rng.fraction() / 10);
   }
 
-  #tellFailure(
-    act: Act,
+  #reportFailure(
+    action: Act,
     error: KubeError,
     next: { readonly failures: number; readonly afterMs: number },
   ): void {
     this.#options.metrics?.failed(this.resource.plural, error);
     const { failures, afterMs } = next;
-    const fields = { act, failures, afterMs, error: describeError(error) };
+    const fields = { act: action, failures, afterMs, error: describeError(error) };
     const level = fields.error === this.#lastFailure ? "debug" : "warn";
     this.#lastFailure = fields.error;
     if (error.isExpired) this.#logger.info("the watch is too far behind; listing again", fields);

@@ -1,6 +1,6 @@
 import { keyOf, type KubeObject } from "../object.ts";
 
-/** What happened to an object. Of one that is gone, `object` is the last that was known. */
+/** A change of an object. For a deletion, `object` is the last known state. */
 export type Change<T> =
   | { readonly kind: "added"; readonly object: T }
   | { readonly kind: "updated"; readonly object: T; readonly previous: T }
@@ -8,23 +8,20 @@ export type Change<T> =
 
 export type ChangeHandler<T> = (change: Change<T>) => void;
 
-/** Values under which an object is found: for example the names of the nodes that a pod runs on. */
+/** Functions, by index name, that return the values under which an object is indexed, such as a pod's node name. */
 export type Indexers<T> = Readonly<Record<string, (object: T) => readonly string[]>>;
 
 export interface StoreOptions<T> {
   readonly indexers?: Indexers<T>;
-  /** A handler threw. The others get the change all the same. */
+  /** Called when a handler throws. The other handlers still receive the change. */
   readonly onHandlerError: (error: unknown) => void;
 }
 
-/**
- * The objects as they were last seen, by key ("namespace/name"). They are shared: nobody changes one. Kept by its
- * informer.
- */
+/** An informer's cache of objects, by key ("namespace/name"). The objects are shared and must not be modified. */
 export class Store<T extends KubeObject> {
   readonly #objects = new Map<string, T>();
   readonly #indexers: Indexers<T>;
-  /** Index name, value, keys. */
+  /** Index name -> indexed value -> object keys. */
   readonly #indexes = new Map<string, Map<string, Set<string>>>();
   readonly #handlers = new Set<ChangeHandler<T>>();
   readonly #onHandlerError: (error: unknown) => void;
@@ -36,7 +33,7 @@ export class Store<T extends KubeObject> {
     for (const name of Object.keys(indexers)) this.#indexes.set(name, new Map());
   }
 
-  /** Whether all that was there at the start is here. Before that, an object that is missing may well exist. */
+  /** Whether the first list has been stored. Until then, an object that is missing here may still exist. */
   get hasSynced(): boolean {
     return this.#hasSynced;
   }
@@ -53,46 +50,46 @@ export class Store<T extends KubeObject> {
     return [...this.#objects.values()];
   }
 
-  /** The objects that the named indexer gave this value. */
+  /** Returns the objects for which the indexer `name` returned `value`. */
   byIndex(name: string, value: string): readonly T[] {
     const index = this.#indexes.get(name);
     if (index === undefined) throw new RangeError(`the store has no index "${name}"`);
     return [...(index.get(value) ?? [])].map((key) => this.#objects.get(key) as T);
   }
 
-  /** Calls `handler` at every change, and at once for all that is here. Returns how to stop that. */
+  /** Calls `handler` now for each stored object, and then for each change. Returns a function that unsubscribes. */
   onChange(handler: ChangeHandler<T>): () => void {
     this.#handlers.add(handler);
-    for (const object of this.#objects.values()) this.#tell(handler, { kind: "added", object });
+    for (const object of this.#objects.values()) this.#notify(handler, { kind: "added", object });
     return () => void this.#handlers.delete(handler);
   }
 
-  /** The object is so now. Nothing happens if it was already: says whether something did. */
+  /** Adds or updates an object. Returns false, and does nothing, if this version is already stored. */
   put(object: T): boolean {
     const key = keyOf(object.metadata);
     const previous = this.#objects.get(key);
     if (previous !== undefined && isSame(previous, object)) return false;
-    // One that went and came again under its name was deleted in between, whether or not that was seen.
-    const isSuccessor = previous !== undefined && previous.metadata.uid !== object.metadata.uid;
-    if (isSuccessor) this.delete(key, previous);
+    // A different UID means that the object was deleted and recreated, even if the deletion was not observed.
+    const isRecreated = previous !== undefined && previous.metadata.uid !== object.metadata.uid;
+    if (isRecreated) this.delete(key, previous);
     this.#objects.set(key, object);
     this.#index(key, previous, object);
-    if (previous === undefined || isSuccessor) this.#tellAll({ kind: "added", object });
-    else this.#tellAll({ kind: "updated", object, previous });
+    if (previous === undefined || isRecreated) this.#notifyAll({ kind: "added", object });
+    else this.#notifyAll({ kind: "updated", object, previous });
     return true;
   }
 
-  /** The object is gone; `last` is what the API said of it at the end. */
+  /** Removes an object. `last` is its final state as reported by the API. */
   delete(key: string, last?: T): boolean {
     const previous = this.#objects.get(key);
     if (previous === undefined) return false;
     this.#objects.delete(key);
     this.#index(key, previous, undefined);
-    this.#tellAll({ kind: "deleted", object: last ?? previous });
+    this.#notifyAll({ kind: "deleted", object: last ?? previous });
     return true;
   }
 
-  /** These are all objects there are. Returns how many changes that was. */
+  /** Replaces the store's contents with `objects`. Returns the number of changes. */
   replace(objects: readonly T[]): number {
     const keys = new Set(objects.map(({ metadata }) => keyOf(metadata)));
     const gone = [...this.#objects.keys()].filter((key) => !keys.has(key));
@@ -116,11 +113,11 @@ export class Store<T extends KubeObject> {
     }
   }
 
-  #tellAll(change: Change<T>): void {
-    for (const handler of this.#handlers) this.#tell(handler, change);
+  #notifyAll(change: Change<T>): void {
+    for (const handler of this.#handlers) this.#notify(handler, change);
   }
 
-  #tell(handler: ChangeHandler<T>, change: Change<T>): void {
+  #notify(handler: ChangeHandler<T>, change: Change<T>): void {
     try {
       handler(change);
     } catch (error) {

@@ -20,22 +20,22 @@ import {
 export interface LeaderElectorOptions {
   readonly client: KubeClient;
   readonly namespace: string;
-  /** Of the Lease: one per set of replicas. */
+  /** The name of the Lease. All replicas use the same one. */
   readonly name: string;
-  /** Unlike every other candidate's, and unlike its own of an earlier start: the pod's name and uid, for example. */
+  /** Must be unique among the candidates and across restarts, for example the pod's name and UID. */
   readonly identity: string;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
   readonly times?: Partial<ElectionTimes>;
   /**
-   * Whether this process would be lost together with what it is to mend. Such a leader looks for another candidate, and is
-   * {@link LeaderElector.relieved} by it. Asked at every try. Left out: never.
+   * Returns whether this process would fail together with the component that it must recover. Such a leader requests a
+   * successor, and {@link LeaderElector.relieved} resolves when one volunteers. Called on every attempt. Default: false.
    */
   readonly isMisplaced?: () => boolean;
   /**
-   * The lease could not be renewed in time, or was taken: another may lead from now on, so end the process. There is no
-   * other way to be sure that nothing of what leading began goes on.
+   * Called when the Lease was not renewed in time or has another holder. Another replica may now lead, so the callback must
+   * exit the process. Only that guarantees that all of the leader's work has stopped.
    */
   readonly onLost: (error: Error) => void;
   /** The API has responded, or has delivered a renewal. While it is reachable, that happens about once per renewal. */
@@ -62,10 +62,10 @@ export class LeaderElector {
   #running: Promise<void> | undefined;
   #seen: SeenLease | undefined;
   #watched: Lease | undefined;
-  /** When the last renewal that succeeded was begun. Undefined: does not lead. */
+  /** The start time of the last successful renewal. Undefined until this candidate is elected. */
   #renewedAt: Instant | undefined;
   #watchdog: NodeJS.Timeout | undefined;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: LeaderElectorOptions) {
     this.#options = options;
@@ -93,13 +93,13 @@ export class LeaderElector {
     this.#informer.store.onChange(() => this.#wake.abort());
   }
 
-  /** Of the lease. */
+  /** The name of the Lease. */
   get name(): string {
     return this.#options.name;
   }
 
   get isLeader(): boolean {
-    return !this.#isOver && this.#renewedAt !== undefined && this.#ageMs() < this.#times.renewDeadlineMs;
+    return !this.#isStopped && this.#renewedAt !== undefined && this.#ageMs() < this.#times.renewDeadlineMs;
   }
 
   /** Whether this candidate has seen another one hold the Lease, and waits for it. */
@@ -108,17 +108,17 @@ export class LeaderElector {
     return holder !== "" && holder !== this.#options.identity;
   }
 
-  /** False only between a deadline that passed and the end of the process. */
+  /** False only between a missed renewal deadline and the exit of the process. */
   get isHealthy(): boolean {
     return this.#renewedAt === undefined || this.isLeader;
   }
 
-  /** Resolves when this candidate leads; rejects when it is stopped before. */
+  /** Resolves when this candidate becomes the leader. Rejects if it is stopped before that. */
   elected(): Promise<void> {
     return this.#elected.promise;
   }
 
-  /** Resolves when another candidate, who is better placed, waits for this leader to {@link stop}. */
+  /** Resolves when a better-placed candidate has volunteered as successor and waits for this leader to {@link stop}. */
   relieved(): Promise<void> {
     return this.#relieved.promise;
   }
@@ -127,10 +127,13 @@ export class LeaderElector {
     this.#running ??= this.#run();
   }
 
-  /** Gives the lease to who relieves it, or back, so that nobody need wait for its end. Call it when all that leading began has ended. */
+  /**
+   * Hands the Lease to the successor or releases it, so that other candidates need not wait for it to expire. Call it after all
+   * of the leader's work has stopped.
+   */
   async stop(): Promise<void> {
     const wasLeader = this.isLeader;
-    this.#isOver = true;
+    this.#isStopped = true;
     clearTimeout(this.#watchdog);
     const reason = new Error("the candidate was stopped");
     this.#elected.reject(reason);
@@ -144,20 +147,20 @@ export class LeaderElector {
     const { clock } = this.#options;
     const { retryMs, renewMs } = this.#times;
     const { signal } = this.#stop;
-    while (!this.#isOver) {
-      const begun = clock.now();
+    while (!this.#isStopped) {
+      const startedAt = clock.now();
       this.#wake = new AbortController();
-      await this.#try().catch((error: unknown) => {
-        if (!this.#isOver) this.#logger.warn("cannot renew the lease", { error: describeError(error) });
+      await this.#attempt().catch((error: unknown) => {
+        if (!this.#isStopped) this.#logger.warn("cannot renew the lease", { error: describeError(error) });
       });
-      if (this.#isOver) break;
+      if (this.#isStopped) break;
       if (this.#renewedAt === undefined) {
         if (this.isStandby) this.#informer.start();
         await delay(this.#standbyPauseMs(), this.#wake.signal).catch(() => {});
       } else {
         await this.#informer.stop();
-        const periodMs = this.#renewedAt >= begun ? renewMs : retryMs;
-        await delay(Math.max(0, begun + periodMs - clock.now()), signal).catch(() => {});
+        const periodMs = this.#renewedAt >= startedAt ? renewMs : retryMs;
+        await delay(Math.max(0, startedAt + periodMs - clock.now()), signal).catch(() => {});
       }
     }
     await this.#informer.stop();
@@ -166,7 +169,7 @@ export class LeaderElector {
   #standbyPauseMs(): number {
     const { clock, rng } = this.#options;
     const { leaseMs, retryMs } = this.#times;
-    // Up to a fifth more, so that candidates do not keep colliding.
+    // Up to 20% jitter, so that candidates do not keep colliding.
     const pollMs = Math.max(this.#untilOverdueMs(), retryMs * (1 + rng.fraction() / 5));
     const expiryMs = this.#seen ? this.#seen.seenAt + leaseMs - clock.now() : 0;
     return expiryMs > 0 ? Math.min(pollMs, Math.ceil(expiryMs)) : pollMs;
@@ -184,60 +187,69 @@ export class LeaderElector {
     // Each event counts once. After a restore, the watch's last version can stay above the API's.
     const isEvent = watched !== undefined && watched !== this.#watched;
     this.#watched = watched;
-    if (isEvent && !isSeen(watched.metadata.resourceVersion, known)) this.#see(watched);
+    if (isEvent && !isSeen(watched.metadata.resourceVersion, known)) this.#observe(watched);
     else if (this.#untilOverdueMs() <= 0)
-      this.#see(await client.find(RESOURCES.lease, { namespace, name }, call));
+      this.#observe(await client.find(RESOURCES.lease, { namespace, name }, call));
   }
 
-  async #try(): Promise<void> {
+  async #attempt(): Promise<void> {
     const { client, namespace, name, identity, isMisplaced, clock } = this.#options;
     const { leaseMs } = this.#times;
     const call = { signal: this.#stop.signal, timeoutMs: callTimeoutMs(this.#times) };
-    const begun = clock.now();
-    // A leader knows the lease: what it last wrote. When it is wrong the write is a conflict.
+    const startedAt = clock.now();
+    // The leader uses the Lease that it last wrote. If that is out of date, the write fails with a conflict.
     if (this.#renewedAt === undefined) await this.#refresh(call);
-    const me = { identity, isMisplaced: isMisplaced?.() === true };
-    const act = planElection(this.#seen, me, { at: clock.now(), wallTime: clock.wallTime() }, leaseMs);
-    if (act.kind === "wait") return;
+    const candidate = { identity, isMisplaced: isMisplaced?.() === true };
+    const action = planElection(
+      this.#seen,
+      candidate,
+      { at: clock.now(), wallTime: clock.wallTime() },
+      leaseMs,
+    );
+    if (action.kind === "wait") return;
     try {
-      const none = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { namespace, name } };
-      const lease = withContent(this.#seen?.lease ?? none, act);
-      const verb = act.kind === "create" ? "create" : "replace";
+      const emptyLease = {
+        apiVersion: "coordination.k8s.io/v1",
+        kind: "Lease",
+        metadata: { namespace, name },
+      };
+      const lease = withContent(this.#seen?.lease ?? emptyLease, action);
+      const verb = action.kind === "create" ? "create" : "replace";
       const written = await client[verb](RESOURCES.lease, lease, call);
-      // An offer renews nothing: the leader's time goes on.
-      this.#see(written, act.kind === "offer" ? this.#seen?.seenAt : undefined);
+      // An offer is not a renewal, so it must not restart the expiry timer.
+      this.#observe(written, action.kind === "offer" ? this.#seen?.seenAt : undefined);
     } catch (error) {
       if (!(error instanceof KubeError && (error.isConflict || error.isNotFound))) throw error;
-      return await this.#outrun(error, call);
+      return await this.#handleConflict(error, call);
     }
-    if (act.kind === "offer") return this.#logger.info("joined the leader election", { identity });
-    this.#renewed(begun);
-    if (act.successor) this.#relieved.resolve();
+    if (action.kind === "offer") return this.#logger.info("joined the leader election", { identity });
+    this.#renewed(startedAt);
+    if (action.successor) this.#relieved.resolve();
   }
 
-  /** Somebody else wrote the lease. A leader to whom that happens looks whether it still is one. */
-  async #outrun(error: KubeError, call: { signal: AbortSignal; timeoutMs: number }): Promise<void> {
+  /** Rereads the Lease after another client has changed it. A leader gives up if it is no longer the holder. */
+  async #handleConflict(error: KubeError, call: { signal: AbortSignal; timeoutMs: number }): Promise<void> {
     const { client, namespace, name, identity } = this.#options;
-    this.#see(await client.find(RESOURCES.lease, { namespace, name }, call));
+    this.#observe(await client.find(RESOURCES.lease, { namespace, name }, call));
     const holder = this.#seen?.lease.spec?.holderIdentity;
     if (this.#renewedAt !== undefined && holder !== identity)
       this.#lose(new Error(`the lease ${name} is now held by ${holder || "no candidate"}`, { cause: error }));
   }
 
-  #see(lease: Lease | undefined, seenAt = this.#options.clock.now()): void {
+  #observe(lease: Lease | undefined, seenAt = this.#options.clock.now()): void {
     this.#options.onAnswer?.();
     const isNew = lease?.metadata.resourceVersion !== this.#seen?.lease.metadata.resourceVersion;
     if (lease === undefined) this.#seen = undefined;
     else if (isNew || this.#seen === undefined) this.#seen = { lease, seenAt };
   }
 
-  #renewed(begun: Instant): void {
-    if (this.#isOver) return;
+  #renewed(startedAt: Instant): void {
+    if (this.#isStopped) return;
     const { renewDeadlineMs } = this.#times;
     const isFirst = this.#renewedAt === undefined;
-    // An answer that took longer than the deadline came too late.
+    // A response that arrives after the renewal deadline does not count.
     if (!isFirst && this.#ageMs() >= renewDeadlineMs) return this.#expire();
-    this.#renewedAt = begun;
+    this.#renewedAt = startedAt;
     clearTimeout(this.#watchdog);
     this.#watchdog = setTimeout(() => this.#expire(), Math.max(0, renewDeadlineMs - this.#ageMs()));
     if (!isFirst) return;
@@ -251,8 +263,8 @@ export class LeaderElector {
   }
 
   #lose(error: Error): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     clearTimeout(this.#watchdog);
     this.#stop.abort(error);
     this.#logger.error("lost leadership", { error: describeError(error) });
@@ -264,14 +276,14 @@ export class LeaderElector {
     const call = { timeoutMs: 3000 * client.patience };
     const release = async (lease: Lease | undefined): Promise<void> => {
       if (lease?.spec?.holderIdentity !== identity) return;
-      const left = planRelease(lease, clock.wallTime(), this.#times.leaseMs);
-      await client.replace(RESOURCES.lease, withContent(lease, left), call);
+      const released = planRelease(lease, clock.wallTime(), this.#times.leaseMs);
+      await client.replace(RESOURCES.lease, withContent(lease, released), call);
       this.#logger.info("released the lease", { to: successorOf(lease) ?? "" });
     };
     await release(this.#seen?.lease)
       .catch(async (error: unknown) => {
         if (!(error instanceof KubeError && error.isConflict)) throw error;
-        // A renewal that the stop cut short may have been stored.
+        // A renewal that was aborted by the stop may still have been stored.
         await release(await client.find(RESOURCES.lease, { namespace, name }, call));
       })
       .catch((error: unknown) =>

@@ -2,17 +2,17 @@ import type { Instant } from "@cluster-os/std";
 import { type Lease, microTime } from "../well-known.ts";
 
 export interface ElectionTimes {
-  /** So long after its last renewal, as others saw it, a leader is none any more. Default 15 s. */
+  /** The lease expires this long after other candidates observed its last renewal. Default 15 s. */
   readonly leaseMs: number;
-  /** A leader that could not renew for so long gives up. Less than `leaseMs`. Default 10 s. */
+  /** The leader gives up if it cannot renew for this long. Must be less than `leaseMs`. Default 10 s. */
   readonly renewDeadlineMs: number;
-  /** Between two tries. Default 2 s. */
+  /** The interval between attempts. Default 2 s. */
   readonly retryMs: number;
-  /** Between two successful renewals. Default: `retryMs`. */
+  /** The interval between successful renewals. Default: `retryMs`. */
   readonly renewMs?: number;
 }
 
-/** Those of Kubernetes' own components. */
+/** The defaults of Kubernetes' own components. */
 export const ELECTION_TIMES: ElectionTimes = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2000 };
 
 /** Half as many writes as {@link ELECTION_TIMES}, with the same failover time and a similar tolerance of API outages. */
@@ -23,7 +23,7 @@ export const OPERATOR_ELECTION_TIMES: ElectionTimes = {
   renewMs: 4000,
 };
 
-/** `times` for machines that are `patience` times slower than usual. */
+/** Multiplies `times` by the timeout scale. */
 export function patientElection(patience: number, times = ELECTION_TIMES): ElectionTimes {
   const { leaseMs, renewDeadlineMs, retryMs, renewMs } = times;
   return {
@@ -34,36 +34,36 @@ export function patientElection(patience: number, times = ELECTION_TIMES): Elect
   };
 }
 
-/** A Lease, and when this version of it was first seen here: the holder's clock may be hours off. */
+/** A Lease and the local time at which this version was first observed. The holder's clock may be off by hours. */
 export interface SeenLease {
   readonly lease: Lease;
   readonly seenAt: Instant;
 }
 
-/** On a Lease: who is to lead next. Empty while the leader looks for somebody who is better placed. */
+/** The Lease annotation that names the next leader. It is empty while the leader requests a better-placed successor. */
 const SUCCESSOR = "cluster-os.dev/successor";
 
 export interface Candidate {
   readonly identity: string;
-  /** It would be lost together with what it is to mend: another one should lead, if there is one. */
+  /** The candidate would fail together with the component that it must recover, so another one should lead if possible. */
   readonly isMisplaced: boolean;
 }
 
-/** What a Lease is to say. */
+/** The desired content of a Lease. */
 export interface LeaseContent {
   readonly spec: NonNullable<Lease["spec"]>;
-  /** Who offered to lead next; empty while one is looked for; left out where none is. */
+  /** The candidate that offered to lead next. Empty while a successor is requested, and absent otherwise. */
   readonly successor?: string;
 }
 
 export type ElectionAct =
-  /** Leads from then on, or still. */
+  /** Acquires or renews the Lease. */
   | ({ readonly kind: "create" | "replace" } & LeaseContent)
-  /** Tells a leader who looks for one that here is a candidate. */
+  /** Volunteers as the successor that the leader has requested. */
   | ({ readonly kind: "offer" } & LeaseContent)
   | { readonly kind: "wait" };
 
-/** What a candidate does about the Lease it sees. A write that is a conflict was somebody else's turn. */
+/** Chooses a candidate's action for the observed Lease. If the write conflicts, another candidate was first. */
 export function planElection(
   seen: SeenLease | undefined,
   { identity, isMisplaced }: Candidate,
@@ -71,15 +71,15 @@ export function planElection(
   leaseMs: number,
 ): ElectionAct {
   const renewTime = microTime(now.wallTime);
-  const mine = { holderIdentity: identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime };
+  const claim = { holderIdentity: identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime };
   if (seen === undefined)
-    return { kind: "create", spec: { ...mine, acquireTime: renewTime, leaseTransitions: 0 } };
+    return { kind: "create", spec: { ...claim, acquireTime: renewTime, leaseTransitions: 0 } };
   const { holderIdentity = "", leaseDurationSeconds, ...spec } = seen.lease.spec ?? {};
   const successor = successorOf(seen.lease);
   if (holderIdentity === identity)
     return {
       kind: "replace",
-      spec: { ...spec, ...mine },
+      spec: { ...spec, ...claim },
       ...(isMisplaced && { successor: successor ?? "" }),
     };
   const validMs = (leaseDurationSeconds ?? leaseMs / 1000) * 1000;
@@ -88,10 +88,10 @@ export function planElection(
     return { kind: "offer", spec: { ...seen.lease.spec }, successor: identity };
   }
   const leaseTransitions = (spec.leaseTransitions ?? 0) + 1;
-  return { kind: "replace", spec: { ...mine, acquireTime: renewTime, leaseTransitions } };
+  return { kind: "replace", spec: { ...claim, acquireTime: renewTime, leaseTransitions } };
 }
 
-/** What a leader leaves behind that has ended everything: its successor's lease, or nobody's. */
+/** Returns the content that a stopping leader writes: the Lease passes to the successor, or has no holder. */
 export function planRelease(lease: Lease, wallTime: number, leaseMs: number): LeaseContent {
   const renewTime = microTime(wallTime);
   const successor = successorOf(lease);
@@ -107,7 +107,7 @@ export function successorOf({ metadata }: Pick<Lease, "metadata">): string | und
   return metadata.annotations?.[SUCCESSOR];
 }
 
-/** `lease` with another content; what else stands on it stays. */
+/** Returns `lease` with a new spec and successor annotation. Other metadata is preserved. */
 export function withContent(lease: Lease, { spec, successor }: LeaseContent): Lease {
   const { [SUCCESSOR]: _, ...others } = lease.metadata.annotations ?? {};
   const annotations = successor === undefined ? others : { ...others, [SUCCESSOR]: successor };

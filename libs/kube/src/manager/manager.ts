@@ -5,7 +5,7 @@ import type { Informer } from "../informer/informer.ts";
 import type { LeaderElector } from "../leader/elector.ts";
 import type { KubeMetrics } from "./metrics.ts";
 
-/** What the manager needs of a controller; `Controller` of @cluster-os/reconcile is one. */
+/** The interface that the manager needs from a controller. `Controller` of @cluster-os/reconcile implements it. */
 export interface ManagedController {
   readonly name: string;
   readonly isHealthy: boolean;
@@ -19,7 +19,7 @@ type AnyInformer = Pick<Informer<KubeObject>, "hasSynced" | "synced" | "start" |
 
 export interface ManagerOptions {
   readonly logger: Logger;
-  /** Left out: every process runs its controllers. */
+  /** Without an elector, every process runs its controllers. */
   readonly elector?: LeaderElector;
   /**
    * Starts the informers only after the election. A standby then costs little memory and one watch, and a failover takes one
@@ -27,15 +27,15 @@ export interface ManagerOptions {
    */
   readonly hasColdStandby?: boolean;
   readonly metrics?: KubeMetrics;
-  /** Where /healthz, /readyz and /metrics are served; left out: nowhere. Port 0: a free one. */
+  /** The address for /healthz, /readyz and /metrics. Default: no HTTP server. Port 0 picks a free port. */
   readonly listen?: { readonly port: number; readonly host?: string };
-  /** How long reconciles may take to end when the process stops, in milliseconds. Default 30 s. */
+  /** The time that running reconciles get to finish at shutdown, in milliseconds. Default 30 s. */
   readonly graceMs?: number;
 }
 
 /**
- * Controllers in one process, from start to end: caches fill, the candidate is elected, controllers run; at the end the
- * same backwards, the lease last, so that the next leader meets nobody at work.
+ * Runs the controllers of one process. It syncs the caches, waits for leadership and starts the controllers. At shutdown it
+ * releases the Lease last, so that the next leader never overlaps with a running reconcile.
  */
 export class Manager {
   readonly #options: ManagerOptions;
@@ -48,7 +48,7 @@ export class Manager {
     this.#options = options;
   }
 
-  /** The port that was listened on, once {@link run} has begun. */
+  /** The listening port, once {@link run} has started the HTTP server. */
   get port(): number | undefined {
     const address = this.#server?.address();
     return typeof address === "object" ? address?.port : undefined;
@@ -64,21 +64,18 @@ export class Manager {
     return this;
   }
 
-  /**
-   * Runs until `signal` is aborted, or until another candidate is to lead instead, and stops gracefully then. Rejects when
-   * something could not begin.
-   */
+  /** Runs until `signal` is aborted or a successor is ready to lead, then shuts down gracefully. Rejects if startup fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { logger, elector, graceMs = 30_000 } = this.#options;
-    const ended = new Promise<void>((resolve) => {
+    const stopRequested = new Promise<void>((resolve) => {
       if (signal.aborted) resolve();
       signal.addEventListener("abort", () => resolve(), { once: true });
       void elector?.relieved().then(resolve);
     });
     try {
       await this.#listen();
-      await Promise.race([this.#begin(signal), ended]);
-      await ended;
+      await Promise.race([this.#start(signal), stopRequested]);
+      await stopRequested;
     } finally {
       logger.info("stopping");
       await Promise.all(this.#informers.map((informer) => informer.stop()));
@@ -89,7 +86,7 @@ export class Manager {
     }
   }
 
-  /** What is wrong, for /healthz: a restart may help. */
+  /** Returns the problems for /healthz, which a restart may fix. */
   sick(): readonly string[] {
     const stuck = this.#running
       .filter(({ isHealthy }) => !isHealthy)
@@ -100,7 +97,7 @@ export class Manager {
       : [...stuck, "the lease was not renewed in time"];
   }
 
-  /** What is not there yet, for /readyz. */
+  /** Returns the problems for /readyz: the caches that have not synced. */
   missing(): readonly string[] {
     const { elector, hasColdStandby } = this.#options;
     if (hasColdStandby === true && elector?.isStandby === true) return [];
@@ -109,7 +106,7 @@ export class Manager {
       .map(({ resource }) => `the cache of ${resource.plural} is not synced`);
   }
 
-  async #begin(signal: AbortSignal): Promise<void> {
+  async #start(signal: AbortSignal): Promise<void> {
     const { logger, hasColdStandby = false } = this.#options;
     if (hasColdStandby) await this.#elect();
     if (signal.aborted) return;
@@ -117,7 +114,7 @@ export class Manager {
     await Promise.all(this.#informers.map((informer) => informer.synced()));
     logger.info("caches are synced", { count: this.#informers.length });
     if (!hasColdStandby) await this.#elect();
-    // Stopped in the meantime: nothing begins any more.
+    // Do not start controllers after a stop during startup.
     if (signal.aborted) return;
     for (const controller of this.#controllers) {
       this.#running.push(controller);
@@ -134,7 +131,7 @@ export class Manager {
     metrics?.leads(elector.name, true);
   }
 
-  /** Resolves once the port is free for who comes next. */
+  /** Resolves once the port is free for the next manager. */
   async #close(): Promise<void> {
     const server = this.#server;
     if (server === undefined) return;
@@ -148,24 +145,24 @@ export class Manager {
     const { listen, metrics, logger } = this.#options;
     if (listen === undefined) return;
     const server = createServer((request, response) => {
-      const answer = (status: number, text: string, type = "text/plain; charset=utf-8"): void =>
+      const respond = (status: number, text: string, type = "text/plain; charset=utf-8"): void =>
         void response.writeHead(status, { "content-type": type }).end(text);
-      const verdict = (problems: readonly string[]): void =>
-        answer(problems.length === 0 ? 200 : 503, `${problems.length === 0 ? "ok" : problems.join("\n")}\n`);
-      if (request.method !== "GET") return answer(405, "only GET\n");
+      const respondToProbe = (problems: readonly string[]): void =>
+        respond(problems.length === 0 ? 200 : 503, `${problems.length === 0 ? "ok" : problems.join("\n")}\n`);
+      if (request.method !== "GET") return respond(405, "only GET\n");
       switch (request.url) {
         case "/healthz":
-          return verdict(this.sick());
+          return respondToProbe(this.sick());
         case "/readyz":
-          return verdict(this.missing());
+          return respondToProbe(this.missing());
         case "/metrics":
-          if (metrics === undefined) return answer(404, "no metrics are kept\n");
+          if (metrics === undefined) return respond(404, "no metrics are kept\n");
           return void metrics.registry.metrics().then(
-            (text) => answer(200, text, metrics.registry.contentType),
-            (error: unknown) => answer(500, `${describeError(error)}\n`),
+            (text) => respond(200, text, metrics.registry.contentType),
+            (error: unknown) => respond(500, `${describeError(error)}\n`),
           );
         default:
-          return answer(404, "only /healthz, /readyz and /metrics are here\n");
+          return respond(404, "only /healthz, /readyz and /metrics are here\n");
       }
     });
     this.#server = server;

@@ -3,12 +3,12 @@ import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { RequestReport } from "../client/client.ts";
 import type { InformerMetrics } from "../informer/informer.ts";
 
-/** Something that is true now, read anew whenever somebody asks. */
+/** A gauge that is read on each scrape. */
 export interface Observable {
   readonly name: string;
   readonly help: string;
   readonly labelNames?: readonly string[];
-  /** None while there is nothing to tell. */
+  /** Returns no samples if there is nothing to report. */
   readonly read: () => readonly Sample[];
 }
 
@@ -20,9 +20,9 @@ export interface Sample {
 const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
 /**
- * What a process of controllers counts, under the names that controller-runtime and client-go gave it, so that dashboards
- * and alerts made for those work. What they have no name for begins with `cluster_os_`. A module of its own, because the
- * library below costs ten megabytes that a mere client of the API need not pay.
+ * Prometheus metrics for a controller process. They use the names of controller-runtime and client-go, so that existing
+ * dashboards and alerts work. Other metrics have the prefix `cluster_os_`. This is a separate entry point because prom-client
+ * uses 10 MB, which plain API clients do not need.
  */
 export class KubeMetrics {
   readonly registry = new Registry();
@@ -86,7 +86,7 @@ export class KubeMetrics {
     ["resource"],
   );
 
-  /** For a controller of this name. */
+  /** Returns the metrics callbacks for the named controller. */
   ofController(controller: string): ReconcileMetrics {
     const name = controller;
     return {
@@ -108,7 +108,7 @@ export class KubeMetrics {
     };
   }
 
-  /** For a client's `onRequest`. */
+  /** Pass this as a client's `onRequest` option. */
   readonly onRequest = ({ method, host, status, durationMs }: RequestReport): void => {
     this.#requests.inc({ method, host, code: status === undefined ? "<error>" : String(status) });
     this.#requestTime.observe({ verb: method }, durationMs / 1000);
@@ -120,7 +120,7 @@ export class KubeMetrics {
     missed: (resource, count) => this.#missed.inc({ resource }, count),
   };
 
-  /** Tells of what a process sees, beside what it does. */
+  /** Registers a gauge of observed state. */
   show({ name, help, labelNames = [], read }: Observable): void {
     const gauge = new Gauge({
       name,
@@ -128,7 +128,7 @@ export class KubeMetrics {
       labelNames: [...labelNames],
       registers: [this.registry],
       collect: () => {
-        // What is not there any more is not told any more; without labels, a reset makes it zero instead.
+        // Drop series that no longer exist. For a gauge without labels, reset() would report zero instead.
         if (labelNames.length === 0) gauge.remove();
         else gauge.reset();
         for (const { labels = {}, value } of read()) gauge.set(labels, value);

@@ -1,17 +1,17 @@
 import { parseArgs } from "node:util";
 
-/** What an operator is told when it is started. */
+/** An operator's settings, from its arguments and environment. */
 export interface OperatorSettings {
-  /** File of a kubeconfig; absent in a pod, which has a service account. */
+  /** The path of a kubeconfig. Absent in a pod, which uses its service account. */
   readonly kubeconfig?: string;
-  /** Where /healthz, /readyz and /metrics are. */
+  /** The port for /healthz, /readyz and /metrics. */
   readonly port: number;
   readonly logLevel: string;
-  /** How many times slower than usual the machines are. */
+  /** The timeout scale. */
   readonly patience: number;
-  /** The pod's name; the operator's where there is none. */
+  /** The pod's name, or the operator's name if POD_NAME is not set. */
   readonly candidate: string;
-  /** The machine's name in Kubernetes; absent where none is told. */
+  /** The name of the Kubernetes Node, if NODE_NAME is set. */
   readonly node?: string;
 }
 
@@ -27,7 +27,7 @@ export function operatorUsage(name: string): string {
   );
 }
 
-/** Settings of the operator of this name, from its arguments and its environment; "help" if it is only asked how to use it. */
+/** Parses the arguments and environment of the operator `name`. Returns "help" for --help. */
 export function operatorSettings(
   name: string,
   args: readonly string[],

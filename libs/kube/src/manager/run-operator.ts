@@ -6,19 +6,19 @@ import type { Manager } from "./manager.ts";
 import { KubeMetrics } from "./metrics.ts";
 import { operatorSettings, operatorUsage, type OperatorSettings } from "./operator-settings.ts";
 
-/** What an operator is made with: how it reaches the API, and who it is. */
+/** The dependencies of an operator: its API client, identity and runtime services. */
 export interface OperatorContext {
   readonly client: KubeClient;
   readonly metrics: KubeMetrics;
-  /** This candidate, unlike any other and any earlier one in the same pod: the pod's name and a number of its own. */
+  /** The identity for leader election: the pod's name and a random suffix, so that it is unique across restarts. */
   readonly identity: string;
-  /** The machine that this process is on, by its name in Kubernetes; absent where that is not known. */
+  /** The name of the Kubernetes Node that this process runs on, if known. */
   readonly node?: string;
-  /** Where /healthz, /readyz and /metrics are. */
+  /** The address for /healthz, /readyz and /metrics. */
   readonly listen: { readonly port: number; readonly host?: string };
-  /** How many times slower than usual the machines are. Default 1. */
+  /** The timeout scale. Default 1. */
   readonly patience?: number;
-  /** The lease is lost: end the process. */
+  /** Called when leadership is lost. It must exit the process. */
   readonly onLost: (error: Error) => void;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -27,7 +27,7 @@ export interface OperatorContext {
 
 export interface OperatorProgram {
   readonly name: string;
-  /** Everything of it, ready to run. */
+  /** Creates the operator's manager with all of its controllers. */
   readonly create: (context: OperatorContext) => Manager | Promise<Manager>;
   /** Replaces the default way to connect. It gets the value of --kubeconfig. */
   readonly connect?: (kubeconfig: string | undefined) => Promise<Connection>;
@@ -39,7 +39,7 @@ function connectTo(kubeconfig: string | undefined): Promise<Connection> {
   return kubeconfig === undefined ? connectionInCluster() : connectionFromKubeconfig(kubeconfig);
 }
 
-/** The whole life of an operator's process, from its arguments to a graceful stop at SIGTERM. */
+/** Runs an operator process, from argument parsing to a graceful shutdown on SIGTERM. */
 export async function runOperator({ name, create, connect = connectTo }: OperatorProgram): Promise<void> {
   let settings: OperatorSettings | "help";
   try {
@@ -56,7 +56,7 @@ export async function runOperator({ name, create, connect = connectTo }: Operato
   onShutdown(() => stopping.abort());
   try {
     const connection = await connect(kubeconfig);
-    // Who gave its lease to another replica begins anew, as a candidate.
+    // A replica that has handed its Lease to a successor starts again as a candidate.
     while (!stopping.signal.aborted) {
       const metrics = new KubeMetrics();
       using client = new KubeClient(connection, {

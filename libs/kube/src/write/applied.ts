@@ -7,14 +7,14 @@ type Json = unknown;
 type Fields = Readonly<Record<string, Json>>;
 
 /**
- * Whether a server-side apply of `wish` would change nothing of `live`: this manager applied the very same fields
- * before, and they still have these values. Read from `live.metadata.managedFields`; without them the answer is no.
+ * Returns whether a server-side apply of `desired` would leave `live` unchanged: this manager has applied exactly these fields
+ * before, and they still have these values. Returns false if `live` has no `metadata.managedFields`.
  *
- * A no may be wrong - the API may have written a value in another way - and costs one write. A yes is never wrong.
+ * A false negative is possible, because the API may normalize a value, and costs one write. A false positive is not.
  */
 export function isApplied<T extends KubeObject>(
   live: KubeObject | undefined,
-  wish: T,
+  desired: T,
   manager: { readonly fieldManager: string; readonly subresource?: string },
 ): boolean {
   const owned = live?.metadata.managedFields?.find(
@@ -24,59 +24,63 @@ export function isApplied<T extends KubeObject>(
       entry.subresource === manager.subresource,
   );
   if (live === undefined || owned === undefined) return false;
-  // What names the object is nobody's.
-  const { apiVersion: _version, kind: _kind, metadata, ...rest } = wish;
-  const { name: _name, namespace: _namespace, ...named } = metadata;
-  const fields = Object.keys(named).length > 0 ? { ...rest, metadata: named } : rest;
+  // The fields that identify an object have no manager.
+  const { apiVersion: _version, kind: _kind, metadata, ...rest } = desired;
+  const { name: _name, namespace: _namespace, ...otherMetadata } = metadata;
+  const fields = Object.keys(otherMetadata).length > 0 ? { ...rest, metadata: otherMetadata } : rest;
   return isOwnedAndSame(owned.fieldsV1, fields, live);
 }
 
-/** Applies unless {@link isApplied}. Returns the object as it is then. */
+/** Applies `desired` unless {@link isApplied} is true. Returns the resulting object. */
 export async function applyIfNeeded<T extends KubeObject>(
   client: KubeClient,
   resource: Resource<T>,
   live: T | undefined,
-  wish: NoInfer<T>,
+  desired: NoInfer<T>,
   options: ApplyOptions & CallOptions,
 ): Promise<T> {
-  return live !== undefined && isApplied(live, wish, options) ? live : client.apply(resource, wish, options);
+  return live !== undefined && isApplied(live, desired, options)
+    ? live
+    : client.apply(resource, desired, options);
 }
 
 /**
- * Walks the tree of owned fields (structured-merge-diff's FieldsV1): `f:name` is a field of an object, `k:{...}` the
- * entry with these keys of a list, `v:...` a value of a set; `.` the object or entry itself. A field with nothing below
- * it is owned whole.
+ * Walks the tree of owned fields (FieldsV1 of structured-merge-diff). `f:name` is a field of an object, `k:{...}` is the list
+ * entry with these keys, `v:...` is a value in a set, and `.` is the object or entry itself. A field without children is owned
+ * as a whole.
  */
-function isOwnedAndSame(owned: Json, wish: Json, live: Json): boolean {
-  const below = isFields(owned) ? Object.entries(owned).filter(([step]) => step !== ".") : [];
-  if (below.length === 0) return isDeepStrictEqual(plain(wish), live);
-  if (Array.isArray(wish)) return Array.isArray(live) && isSameList(below, wish, live);
-  if (!isFields(wish) || !isFields(live)) return false;
-  const wished = Object.keys(wish).filter((name) => wish[name] !== undefined);
-  if (wished.length !== below.length) return false;
-  return below.every(([step, sub]) => {
+function isOwnedAndSame(owned: Json, desired: Json, live: Json): boolean {
+  const children = isFields(owned) ? Object.entries(owned).filter(([step]) => step !== ".") : [];
+  if (children.length === 0) return isDeepStrictEqual(viaJson(desired), live);
+  if (Array.isArray(desired)) return Array.isArray(live) && isSameList(children, desired, live);
+  if (!isFields(desired) || !isFields(live)) return false;
+  const desiredNames = Object.keys(desired).filter((name) => desired[name] !== undefined);
+  if (desiredNames.length !== children.length) return false;
+  return children.every(([step, sub]) => {
     const name = step.slice(2);
-    return step.startsWith("f:") && Object.hasOwn(wish, name) && isOwnedAndSame(sub, wish[name], live[name]);
+    return (
+      step.startsWith("f:") && Object.hasOwn(desired, name) && isOwnedAndSame(sub, desired[name], live[name])
+    );
   });
 }
 
 function isSameList(
-  below: readonly (readonly [string, Json])[],
-  wish: readonly Json[],
+  children: readonly (readonly [string, Json])[],
+  desired: readonly Json[],
   live: readonly Json[],
 ): boolean {
-  if (wish.length !== below.length) return false;
-  return below.every(([step, sub]) => {
+  if (desired.length !== children.length) return false;
+  return children.every(([step, sub]) => {
     if (step.startsWith("v:")) {
       const value: Json = JSON.parse(step.slice(2));
-      return wish.includes(value) && live.includes(value);
+      return desired.includes(value) && live.includes(value);
     }
     if (!step.startsWith("k:")) return false;
     const keys = JSON.parse(step.slice(2)) as Fields;
     const isThis = (entry: Json): boolean =>
       isFields(entry) && Object.entries(keys).every(([name, value]) => isDeepStrictEqual(entry[name], value));
-    const wished = wish.find(isThis);
-    return wished !== undefined && isOwnedAndSame(sub, wished, live.find(isThis));
+    const desiredEntry = desired.find(isThis);
+    return desiredEntry !== undefined && isOwnedAndSame(sub, desiredEntry, live.find(isThis));
   });
 }
 
@@ -84,7 +88,7 @@ function isFields(value: Json): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** As it is after a way through JSON, which drops what is undefined. */
-function plain(value: Json): Json {
+/** Round-trips a value through JSON, which drops undefined fields. */
+function viaJson(value: Json): Json {
   return value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as Json);
 }

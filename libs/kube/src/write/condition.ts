@@ -10,15 +10,15 @@ export interface ConditionedObject extends KubeObject {
 }
 
 export interface ConditionWriteOptions extends CallOptions {
-  /** The program that writes. Each condition is a field manager's own: this name and the condition's type. */
+  /** The component that writes. Each condition has its own field manager, `<writer>.<type>`. */
   readonly writer: string;
-  /** The present time, as RFC 3339 has it. */
+  /** The current time in RFC 3339 format. */
   readonly nowIso: string;
 }
 
 /**
- * Writes one condition of `live`, unless it is so already. Server-side apply under a field manager for this condition
- * alone, so that its writer need not know of others, in the same program or elsewhere. True when something was written.
+ * Writes one condition of `live` if it has changed, and returns whether it did. It uses server-side apply with a field manager
+ * per condition, so the writer needs no knowledge of other conditions, whichever process writes them.
  */
 export async function writeCondition<T extends ConditionedObject>(
   client: Pick<KubeClient, "apply">,

@@ -8,22 +8,22 @@ import { EventBook, type EventWrite, type Occurrence } from "./event-book.ts";
 
 export interface EventRecorderOptions {
   readonly client: KubeClient;
-  /** "cluster-os.dev/clusternode-operator". */
+  /** The reporting controller, such as "cluster-os.dev/clusternode-operator". */
   readonly controller: string;
-  /** Which of its processes: the pod's or the node's name. */
+  /** The reporting instance: the pod's or the node's name. */
   readonly instance: string;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
 }
 
-/** More than this wait to be written only when the API is away, and then the newest matter least. */
+/** The limit of queued writes. It is reached only during an API outage, and newer events are then dropped. */
 const BACKLOG = 1000;
 
-/** Tells people what was done, as Kubernetes events. Never waits and never fails: an event that cannot be written is logged. */
+/** Records Kubernetes Events. It never blocks or throws: an event that cannot be written is logged. */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
-  readonly #book = new EventBook();
+  readonly #correlator = new EventBook();
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
 
@@ -37,10 +37,10 @@ export class EventRecorder {
     const optional = { ...(namespace !== undefined && { namespace }), ...(uid !== undefined && { uid }) };
     const occurrence = { ...what, regarding: { apiVersion, kind, name, ...optional } };
     const { clock, rng, logger } = this.#options;
-    // Not in the book either: what was never written cannot be repeated.
+    // Drop it before the correlator sees it, because an event that was never written cannot be repeated.
     if (this.#waiting >= BACKLOG) return logger.debug("dropped a Kubernetes event", { name, ...what });
     const newName = (): string => `${name.slice(0, 230)}.${toHex(rng.bytes(8))}`;
-    const write = this.#book.record(occurrence, clock.now(), newName);
+    const write = this.#correlator.record(occurrence, clock.now(), newName);
     if (write.kind === "drop") return logger.debug("dropped a Kubernetes event", { name, ...what });
     const at = microTime(clock.wallTime());
     this.#waiting += 1;
@@ -52,7 +52,7 @@ export class EventRecorder {
       .finally(() => void (this.#waiting -= 1));
   }
 
-  /** Resolves when everything recorded so far is written, or is not going to be. */
+  /** Resolves when all events recorded so far have been written or have failed. */
   flush(): Promise<void> {
     return this.#last;
   }
@@ -63,17 +63,17 @@ export class EventRecorder {
     at: string,
   ): Promise<void> {
     const { client, controller, instance } = this.#options;
-    // Events of objects that have no namespace are kept in this one.
+    // Events of cluster-scoped objects go into the default namespace.
     const namespace = occurrence.regarding.namespace ?? "default";
     const { name } = write;
     const series = write.kind === "repeat" ? { count: write.count, lastObservedTime: at } : undefined;
     if (series !== undefined) {
-      // The API forgets events after an hour, and its first write may have failed: then it is made now.
-      const isThere = await client
+      // The API deletes events after an hour, and the first write may have failed. In both cases, create the event below.
+      const exists = await client
         .patch(RESOURCES.event, { name, namespace }, { series }, { timeoutMs: 5000 })
         .then(() => true)
         .catch(when<boolean>((error) => error.isNotFound, false));
-      if (isThere) return;
+      if (exists) return;
     }
     const event = {
       apiVersion: "events.k8s.io/v1",

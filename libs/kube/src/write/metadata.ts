@@ -3,7 +3,7 @@ import { when } from "../client/error.ts";
 import { keyOf, type KubeObject, type OwnerReference } from "../object.ts";
 import type { Resource } from "../resource.ts";
 
-/** Adds a finalizer at the version that was read: an object that changed since is a conflict, and read again. */
+/** Adds a finalizer. Fails with a conflict if the object has changed since it was read, so the caller must reread it. */
 export async function addFinalizer<T extends KubeObject>(
   client: KubeClient,
   resource: Resource<T>,
@@ -17,7 +17,7 @@ export async function addFinalizer<T extends KubeObject>(
   return client.patch(resource, object.metadata, { metadata }, options);
 }
 
-/** Takes a finalizer off, so that a deletion that waits for it goes on. An object that is gone has none. */
+/** Removes a finalizer, so that a pending deletion can proceed. Succeeds if the object no longer exists. */
 export async function removeFinalizer<T extends KubeObject>(
   client: KubeClient,
   resource: Resource<T>,
@@ -34,8 +34,8 @@ export async function removeFinalizer<T extends KubeObject>(
 }
 
 /**
- * The reference by which `dependent` belongs to `owner` and goes when it goes. Kubernetes looks for an owner in the
- * dependent's own namespace only, finds none elsewhere, and deletes the dependent: so that is refused here.
+ * Returns the controller reference that makes `dependent` get garbage-collected with `owner`. Throws for an owner in another
+ * namespace: Kubernetes looks only in the dependent's namespace, would find no owner, and would delete the dependent.
  */
 export function ownerReference(
   owner: KubeObject,
@@ -52,7 +52,7 @@ export function ownerReference(
   return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };
 }
 
-/** Whether `owner`, this one and not an earlier one of its name, controls `object`. */
+/** Returns whether `owner` controls `object`. It compares UIDs, so an earlier object of the same name does not match. */
 export function isControlledBy(object: KubeObject, owner: KubeObject): boolean {
   const controller = object.metadata.ownerReferences?.find((reference) => reference.controller);
   return controller !== undefined && controller.uid === owner.metadata.uid;

@@ -1,7 +1,7 @@
 import { LeaderElector, Manager } from "@cluster-os/kube";
 import { runOperator } from "@cluster-os/kube/operator";
 
-/** An operator that would rather have another replica lead, as slurm-operator on the controller's machine. */
+/** An operator that always requests a successor, as slurm-operator does on the node that runs slurmctld. */
 await runOperator({
   name: "yielding",
   create: ({ logger, listen, ...context }) => {

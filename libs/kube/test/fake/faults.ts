@@ -1,35 +1,35 @@
 import { randomInteger, type Rng } from "@cluster-os/std";
 
-/** What can go wrong with a request before anything is answered. */
+/** A fault that is injected before the response starts. */
 export type RequestFault =
   | { readonly kind: "reset" }
   | { readonly kind: "status"; readonly code: number; readonly retryAfterSeconds?: number }
-  /** A list as it was so many versions ago. */
+  /** Returns a list that is this many versions old. */
   | { readonly kind: "stale"; readonly versions: number }
   | { readonly kind: "slow"; readonly ms: number };
 
-/** What can go wrong with a watch that is open. */
+/** A fault that is injected into an open watch. */
 export type WatchFault =
   | { readonly kind: "reset" }
-  /** The connection ends as it should, in the middle of a line. */
+  /** Closes the connection cleanly in the middle of a line. */
   | { readonly kind: "truncate" }
   | { readonly kind: "error"; readonly code: number }
-  /** The last events once more, after newer ones. */
+  /** Sends the last events again. */
   | { readonly kind: "replay"; readonly count: number }
-  /** Nothing more comes, and nothing says so. */
+  /** Stops sending, but leaves the connection open. */
   | { readonly kind: "silence" }
   | { readonly kind: "end" };
 
-/** Decides what goes wrong. Undefined: nothing. */
+/** Chooses the faults to inject. Undefined means no fault. */
 export interface Faults {
   request(verb: string): RequestFault | undefined;
-  /** Asked after every event that is sent. */
+  /** Called after each event that is sent. */
   watch(): WatchFault | undefined;
 }
 
 export const NO_FAULTS: Faults = { request: () => undefined, watch: () => undefined };
 
-/** Everything goes wrong now and then: one read in `readsPer`, and one watch event in `eventsPer`. A seed replays it. */
+/** Injects random faults into one in `readsPer` reads and one in `eventsPer` watch events. The seed makes them repeatable. */
 export function randomFaults(
   rng: Rng,
   { readsPer, eventsPer }: { readonly readsPer: number; readonly eventsPer: number },

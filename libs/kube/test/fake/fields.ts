@@ -1,13 +1,13 @@
 type Json = unknown;
 type Fields = Readonly<Record<string, Json>>;
 
-/** Lists that are merged by these keys, by the name of their field; all others are replaced whole. */
+/** The merge keys of lists, by field name. All other lists are replaced as a whole. */
 const LIST_KEYS: Readonly<Record<string, readonly string[]>> = { conditions: ["type"] };
 
 const isFields = (value: Json): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** `patch` merged into `target`: RFC 7386, or as server-side apply merges, which knows lists with keys. */
+/** Merges `patch` into `target` as RFC 7386 does, or as server-side apply does, which merges keyed lists. */
 export function merge(target: Json, patch: Json, how: "merge-patch" | "apply", field = ""): Json {
   if (Array.isArray(patch) && how === "apply" && field in LIST_KEYS) {
     const keys = LIST_KEYS[field] as readonly string[];
@@ -33,8 +33,8 @@ export function merge(target: Json, patch: Json, how: "merge-patch" | "apply", f
 }
 
 /**
- * `target` without what its applier had in it before and wishes for no longer: `before` and `now` are what it applied, as
- * {@link fieldsOf} tells it. Of lists with keys, items stay.
+ * Removes the fields from `target` that a manager applied before and now omits. `before` and `now` are results of
+ * {@link fieldsOf}. Items of keyed lists are not removed.
  */
 export function withoutDropped(target: Json, before: Fields, now: Fields): Json {
   if (!isFields(target)) return target;
@@ -52,9 +52,9 @@ export function withoutDropped(target: Json, before: Fields, now: Fields): Json 
 const NAMES = new Set(["apiVersion", "kind"]);
 const META_NAMES = new Set(["name", "namespace", "uid", "resourceVersion", "managedFields"]);
 
-/** The fields of an applied object in the API's notation (fieldsV1): maps by name, lists with keys by key, lists whole. */
-export function fieldsOf(wish: Fields): Fields {
-  const { metadata, ...rest } = wish;
+/** Returns the fields of an applied object in fieldsV1 notation: maps by name, keyed lists by key, other lists as a whole. */
+export function fieldsOf(applied: Fields): Fields {
+  const { metadata, ...rest } = applied;
   const named = Object.entries(isFields(metadata) ? metadata : {}).filter(([name]) => !META_NAMES.has(name));
   const fields = Object.entries(rest).filter(([name]) => !NAMES.has(name));
   const all = named.length === 0 ? fields : [...fields, ["metadata", Object.fromEntries(named)] as const];

@@ -1,4 +1,4 @@
-/** An API server in memory that goes wrong on purpose. */
+/** An in-memory API server with fault injection. */
 export * from "./faults.ts";
 export { FakeApiServer } from "./server.ts";
 export { Refusal, World, type Entry } from "./world.ts";

@@ -13,7 +13,7 @@ import {
 import { NO_FAULTS, type Faults, type WatchFault } from "./faults.ts";
 import { type Entry, Refusal, World } from "./world.ts";
 
-/** What a request is about, as its path says. */
+/** The target of a request, parsed from its path. */
 interface Target {
   readonly resource: Resource<KubeObject>;
   readonly namespace: string | undefined;
@@ -30,14 +30,14 @@ interface OpenWatch {
 }
 
 /**
- * An API server for tests, over plain HTTP on 127.0.0.1: a {@link World} in the shape of the Kubernetes API - lists in
- * pages, watches with bookmarks, the writes a controller makes - that goes wrong when its `faults` say so. It checks no
- * schemas and no rights, and label selectors only of the forms a and a=b; for those there is the real one.
+ * A fake API server for tests, over plain HTTP on 127.0.0.1. It serves a {@link World} with paginated lists, watches with
+ * bookmarks and the writes that controllers use, and injects `faults`. It has no schema validation or RBAC, and supports only
+ * label selectors of the forms `a` and `a=b`. Test those features against a real API server.
  */
 export class FakeApiServer implements AsyncDisposable {
   readonly world = new World();
   faults: Faults = NO_FAULTS;
-  /** What was asked, by verb: "list", "watch", "get", "create" and so on. */
+  /** Request counts by verb: "list", "watch", "get", "create" and so on. */
   readonly requests = new Map<string, number>();
   readonly #resources: readonly Resource<KubeObject>[];
   readonly #server: Server;
@@ -65,12 +65,12 @@ export class FakeApiServer implements AsyncDisposable {
     return this.#watches.size;
   }
 
-  /** Lets all open watches go wrong now. */
+  /** Injects a fault into all open watches. */
   breakWatches(fault: WatchFault): void {
     for (const watch of [...this.#watches]) this.#breakWatch(watch, fault);
   }
 
-  /** Tells all watches which version they have come to. */
+  /** Sends a bookmark with the current version to all watches. */
   sendBookmarks(): void {
     for (const watch of this.#watches) this.#sendBookmark(watch);
   }
@@ -84,7 +84,7 @@ export class FakeApiServer implements AsyncDisposable {
     const url = new URL(request.url ?? "", "http://fake");
     const isWatch = url.searchParams.get("watch") === "true";
     const discovered = this.#discover(url.pathname);
-    if (discovered) return answer(response, 200, discovered);
+    if (discovered) return respond(response, 200, discovered);
     try {
       const target = this.#targetOf(url.pathname);
       const verb = verbOf(request, target, isWatch);
@@ -112,15 +112,15 @@ export class FakeApiServer implements AsyncDisposable {
           fault satisfies never;
       }
       if (isWatch) return this.#openWatch(target, url.searchParams, response);
-      answer(response, 200, this.#carryOut(verb, target, url.searchParams, body, lag));
+      respond(response, 200, this.#execute(verb, target, url.searchParams, body, lag));
     } catch (error) {
       const { code, reason, message } =
         error instanceof Refusal ? error : new Refusal(500, "InternalError", String(error));
-      answer(response, code, { kind: "Status", apiVersion: "v1", status: "Failure", code, reason, message });
+      respond(response, code, { kind: "Status", apiVersion: "v1", status: "Failure", code, reason, message });
     }
   }
 
-  #carryOut(
+  #execute(
     verb: string,
     target: Target,
     query: URLSearchParams,
@@ -241,15 +241,15 @@ export class FakeApiServer implements AsyncDisposable {
     }
   }
 
-  /** What there is, as programs ask that know no kinds. */
+  /** Serves API discovery. Returns undefined for other paths. */
   #discover(path: string): object | undefined {
     const served = this.#resources.map((resource) => ({ ...resource, groupVersion: apiVersionOf(resource) }));
     if (path === "/apis") {
       const groups = new Set(served.filter(({ group }) => group !== "").map((one) => one.groupVersion));
       return { groups: [...groups].map((groupVersion) => ({ preferredVersion: { groupVersion } })) };
     }
-    const asked = /^\/(?:api|apis)\/([^/]+(?:\/[^/]+)?)$/.exec(path)?.[1];
-    const here = served.filter(({ groupVersion }) => groupVersion === asked);
+    const requested = /^\/(?:api|apis)\/([^/]+(?:\/[^/]+)?)$/.exec(path)?.[1];
+    const here = served.filter(({ groupVersion }) => groupVersion === requested);
     if (here.length === 0) return undefined;
     const verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
     return {
@@ -309,6 +309,6 @@ function lineOf({ type, object }: Entry): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 
-function answer(response: ServerResponse, status: number, body: unknown): void {
+function respond(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
 }

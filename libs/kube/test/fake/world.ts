@@ -28,9 +28,9 @@ export interface WriteAs {
 }
 
 /**
- * What an API server keeps, in memory: objects of any resource, one line of versions over all of them, and the history
- * that watches and old lists are served from. It knows generations, status as a part of its own, optimistic locks,
- * finalizers, and server-side apply as far as merging and who applied what go; not conflicts between appliers.
+ * The in-memory storage of the fake API server: objects of any resource, one version counter for all of them, and the change
+ * log that serves watches and lists at older versions. It implements generations, the status subresource, optimistic
+ * concurrency, finalizers, and the merging and field ownership of server-side apply, but not conflicts between managers.
  */
 export class World {
   readonly #objects = new Map<string, Map<string, AnyObject>>();
@@ -40,19 +40,19 @@ export class World {
   #uid = 0;
   version = 1000;
 
-  /** Calls at every change, at once. Returns how to stop that. */
+  /** Calls `listener` synchronously on each change. Returns a function that unsubscribes. */
   onEntry(listener: (entry: Entry) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** What happened to a resource after a version. */
+  /** Returns the changes of a resource after `version`. */
   since(resource: string, version: number): readonly Entry[] {
     if (version < this.#compacted) throw new Refusal(410, "Expired", `too old resource version: ${version}`);
     return this.#log.slice(this.#indexAfter(version)).filter((entry) => entry.resource === resource);
   }
 
-  /** Forgets the history before the last `keep` entries. */
+  /** Discards all but the last `keep` entries of the change log. */
   compact(keep = 0): void {
     const dropped = this.#log.length - keep;
     if (dropped <= 0) return;
@@ -60,7 +60,7 @@ export class World {
     this.#log = this.#log.slice(dropped);
   }
 
-  /** All objects of a resource by key, as they are or as they were at a version. */
+  /** Returns all objects of a resource by key, at `version`. */
   at(resource: string, version = this.version): ReadonlyMap<string, AnyObject> {
     if (version < this.#compacted)
       throw new Refusal(410, "Expired", `the version ${version} is no longer kept`);
@@ -103,24 +103,24 @@ export class World {
     return this.#update(resource, known, merge(known, patch, "merge-patch") as AnyObject, as);
   }
 
-  apply(resource: string, wish: AnyObject, as: WriteAs & { readonly fieldManager: string }): AnyObject {
-    const key = keyOf(wish.metadata);
+  apply(resource: string, applied: AnyObject, as: WriteAs & { readonly fieldManager: string }): AnyObject {
+    const key = keyOf(applied.metadata);
     const known = this.#objects.get(resource)?.get(key);
     if (known === undefined && as.subresource !== undefined) this.get(resource, key);
-    const { managedFields = [], ...metadata } = known?.metadata ?? wish.metadata;
-    const mine = (entry: (typeof managedFields)[number]): boolean =>
+    const { managedFields = [], ...metadata } = known?.metadata ?? applied.metadata;
+    const isOwnEntry = (entry: (typeof managedFields)[number]): boolean =>
       entry.manager === as.fieldManager && entry.subresource === as.subresource;
     const entry = {
       manager: as.fieldManager,
       operation: "Apply",
       ...(as.subresource !== undefined && { subresource: as.subresource }),
-      fieldsV1: fieldsOf(wish),
+      fieldsV1: fieldsOf(applied),
     };
-    const before = managedFields.find(mine)?.fieldsV1 ?? {};
+    const before = managedFields.find(isOwnEntry)?.fieldsV1 ?? {};
     const rest = withoutDropped(known ?? {}, before as Record<string, unknown>, entry.fieldsV1);
-    const object = merge(rest, wish, "apply") as AnyObject;
+    const object = merge(rest, applied, "apply") as AnyObject;
     const merged = { ...metadata, ...object.metadata };
-    const owners = [...managedFields.filter((other) => !mine(other)), entry];
+    const owners = [...managedFields.filter((other) => !isOwnEntry(other)), entry];
     const written = { ...object, metadata: { ...merged, managedFields: owners } };
     return known === undefined ? this.create(resource, written) : this.#update(resource, known, written, as);
   }
