@@ -1,9 +1,9 @@
 /**
  * Bundles the contract suite into a self-contained directory:
  *
- *     node --conditions=@cluster-os/source libs/node-wireguard/test/guest/bundle.ts FOLDER
+ *     node --conditions=@cluster-os/source libs/node-wireguard/test/guest/bundle.ts DIRECTORY
  *
- * Then run `node FOLDER/contract.js` as root on a host whose kernel has WireGuard.
+ * Then run `node DIRECTORY/contract.js` as root on a host whose kernel has WireGuard.
  */
 import { copyFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -31,7 +31,7 @@ export async function bundleContract(out: string): Promise<void> {
 if (import.meta.main) {
   const [directory] = process.argv.slice(2);
   if (directory === undefined) {
-    console.error("usage: node bundle.ts FOLDER");
+    console.error("usage: node bundle.ts DIRECTORY");
     process.exit(2);
   }
   await bundleContract(directory);
