@@ -1,6 +1,6 @@
 /**
- * The shapes that cross a border: the given file, the ClusterNode resource, the local API, the command line's JSON, and
- * the Kubernetes objects that stand for nodes. Each is one zod schema; types, CRD and reference pages follow from it.
+ * The data formats that components exchange: the config file, the custom resources, the local API, the CLI's JSON output, and
+ * the Kubernetes objects of nodes. The types, the CRDs and the reference pages are generated from their zod schemas.
  */
 export * from "./cli-output.ts";
 export * from "./ring-keys.ts";

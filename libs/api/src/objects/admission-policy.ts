@@ -1,7 +1,7 @@
 import type { PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY } from "./names.ts";
 
-/** One thing that a policy demands, of requests for these resources. */
+/** Selects the requests that a policy applies to, by resource and operation. */
 export interface PolicyRule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -15,15 +15,15 @@ export interface PolicyValidation {
   readonly messageExpression?: string;
 }
 
-/** A ValidatingAdmissionPolicy for some users' requests, and the binding that makes it count. */
+/** Returns a ValidatingAdmissionPolicy and the binding that enforces it. */
 export function admissionPolicy(options: {
   readonly name: string;
-  /** CEL: whose requests are looked at. */
+  /** The CEL match condition, which usually selects requests by user. */
   readonly who: string;
   readonly rules: readonly PolicyRule[];
   /** Applies only in namespaces with this label. */
   readonly namespaceLabel?: string;
-  /** Objects that the validations know as `params`: all with this label. Each must be satisfied; none is fine. */
+  /** Selects the `params` objects by label. The validations must pass for each one. If there is none, the request is allowed. */
   readonly params?: { readonly kind: "ConfigMap"; readonly namespace: string; readonly label: string };
   readonly validations: readonly PolicyValidation[];
 }): readonly PlainObject[] {

@@ -22,7 +22,7 @@ export const RESOURCE_DEFINITIONS: readonly ResourceDefinition[] = [
   ...FEATURES.flatMap(({ definitions }) => definitions),
 ];
 
-/** What a cluster needs before its first node is admitted, in the order in which to apply it; then comes the chart. */
+/** Returns the objects that must exist before the first node is admitted, in apply order. The chart is installed after them. */
 export function baseObjects(): readonly PlainObject[] {
   return [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels: MANAGED_BY } },
@@ -32,7 +32,7 @@ export function baseObjects(): readonly PlainObject[] {
   ];
 }
 
-/** What the Helm chart carries of these: policies on who writes what. */
+/** Returns the admission policies, which are installed by the Helm chart. */
 export function admissionPolicyObjects(): readonly PlainObject[] {
   return [
     ...agentPolicyObjects(),

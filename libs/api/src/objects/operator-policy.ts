@@ -4,7 +4,7 @@ import type { PlainObject } from "./kubernetes-object.ts";
 import { agentLeaseName, agentUser, nodeIndexName, OPERATOR_USER } from "./names.ts";
 
 /** Conditions that the operator owns. */
-const OWN = ["Ready", "SpecApplied"];
+const OWN_CONDITIONS = ["Ready", "SpecApplied"];
 
 const RBAC = {
   apiGroups: ["rbac.authorization.k8s.io"],
@@ -12,11 +12,11 @@ const RBAC = {
 } as const;
 
 /**
- * What roles cannot say: they know names, but no beginnings of names, and fields not at all. The operator deletes what is
- * named after a node and nothing else, and of a ClusterNode it writes its own conditions and finalizer.
+ * Returns the policy that restricts clusternode-operator by name prefix and by field, which RBAC cannot do. The operator may
+ * delete only objects that are named after a node. In a ClusterNode, it may write only its own conditions and finalizer.
  */
 export function operatorPolicyObjects(): readonly PlainObject[] {
-  const others = `.?conditions.orValue([]).filter(c, !(c.type in ${JSON.stringify(OWN)}))`;
+  const others = `.?conditions.orValue([]).filter(c, !(c.type in ${JSON.stringify(OWN_CONDITIONS)}))`;
   return admissionPolicy({
     name: "cluster-os-clusternode-operator",
     who: `request.userInfo.username == "${OPERATOR_USER}"`,
@@ -55,7 +55,7 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
       },
       {
         expression: `request.?subResource.orValue("") != "status" || (object.?status${others} == oldObject.?status${others} && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)`,
-        message: `in a ClusterNode's status, clusternode-operator may write only the conditions ${OWN.join(" and ")}`,
+        message: `in a ClusterNode's status, clusternode-operator may write only the conditions ${OWN_CONDITIONS.join(" and ")}`,
       },
     ],
   });

@@ -5,13 +5,13 @@ import { grant, type AccessRule, type PlainObject } from "./kubernetes-object.ts
 import { MANAGED_BY, NAMESPACE, SERVERS_GROUP } from "./names.ts";
 
 const ALL = ["get", "list", "watch", "create", "update", "patch", "delete"];
-const MAKE = ["get", "list", "watch", "create", "patch", "delete"];
+const MANAGE = ["get", "list", "watch", "create", "patch", "delete"];
 const RBAC = ["rbac.authorization.k8s.io"];
 
 /**
- * The rights of the servers' bootstrap: admit nodes, keep their objects, have their agents' certificates
- * signed. It may make roles, but neither `escalate` nor `bind`: Kubernetes lets it grant only what it has,
- * and it has little more than what an agent gets.
+ * Returns the RBAC objects for bootstrap on the servers, which admits nodes, reconciles their objects and approves their agents'
+ * certificates. It may create roles, but has neither `escalate` nor `bind`, so Kubernetes lets it grant only permissions that it
+ * has itself.
  */
 export function serverAccessObjects(): readonly PlainObject[] {
   const subject = { kind: "Group", name: SERVERS_GROUP } as const;
@@ -24,7 +24,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
       subject,
       rules: [
         { apiGroups: [group], resources: [plural, `${plural}/status`], verbs: ALL },
-        // People write it: bootstrap makes it once, and says how things stand.
+        // Administrators edit the spec. bootstrap only creates the object and updates its status.
         {
           apiGroups: [group],
           resources: [ClusterConfiguration.plural],
@@ -35,7 +35,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
         { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["list"] },
         { apiGroups: [group], resources: ["jupyterhubs", "sharedfilesystems"], verbs: ["get"] },
         { apiGroups: [""], resources: ["nodes"], verbs: ["get", "list", "watch", "patch"] },
-        { apiGroups: ["certificates.k8s.io"], resources: ["certificatesigningrequests"], verbs: MAKE },
+        { apiGroups: ["certificates.k8s.io"], resources: ["certificatesigningrequests"], verbs: MANAGE },
         {
           apiGroups: ["certificates.k8s.io"],
           resources: ["certificatesigningrequests/approval"],
@@ -47,11 +47,11 @@ export function serverAccessObjects(): readonly PlainObject[] {
           resourceNames: ["kubernetes.io/kube-apiserver-client", "kubernetes.io/kubelet-serving"],
           verbs: ["approve"],
         },
-        { apiGroups: RBAC, resources: ["clusterroles", "clusterrolebindings"], verbs: MAKE },
+        { apiGroups: RBAC, resources: ["clusterroles", "clusterrolebindings"], verbs: MANAGE },
         ...forAnyName(features.cluster),
       ],
     }),
-    // Events of objects that have no namespace lie in this one.
+    // Events of cluster-scoped objects are stored in the namespace `default`.
     ...grant({
       name: SERVERS_GROUP,
       namespace: "default",
@@ -59,7 +59,7 @@ export function serverAccessObjects(): readonly PlainObject[] {
       subject,
       rules: [{ apiGroups: ["events.k8s.io"], resources: ["events"], verbs: ["create", "patch"] }],
     }),
-    // The leader keeps CoreDNS's configuration, and annotates its pods so that their kubelets deliver it at once.
+    // The leader reconciles CoreDNS's configuration, and annotates its pods so that their kubelets deliver it at once.
     ...grant({
       name: SERVERS_GROUP,
       namespace: "kube-system",
@@ -82,17 +82,17 @@ export function serverAccessObjects(): readonly PlainObject[] {
       subject,
       rules: [
         { apiGroups: [""], resources: ["configmaps"], verbs: ALL },
-        // The cluster's join keys: every server has the keys of all Secrets anyway.
+        // For the join keys. Every server can decrypt all Secrets anyway.
         { apiGroups: [""], resources: ["secrets"], verbs: ["get", "list", "watch", "create"] },
         { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ALL },
-        { apiGroups: RBAC, resources: ["roles", "rolebindings"], verbs: MAKE },
+        { apiGroups: RBAC, resources: ["roles", "rolebindings"], verbs: MANAGE },
         ...forAnyName(features.namespaced),
       ],
     }),
   ];
 }
 
-/** The servers must hold what they grant, and the names in an agent's rules depend on its node. */
+/** Drops `resourceNames`: the servers need every permission that they grant, and the names differ for each agent. */
 function forAnyName(rules: readonly AccessRule[]): readonly AccessRule[] {
   const general = rules.map(({ apiGroups, resources, verbs }) => ({ apiGroups, resources, verbs }));
   return [...new Map(general.map((rule) => [JSON.stringify(rule), rule])).values()];

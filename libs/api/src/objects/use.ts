@@ -5,7 +5,7 @@ import { ClusterNode, type ClusterNodeSpec, type ClusterNodeStatus } from "../re
 import { apiVersionOf } from "../resources/resource-definition.ts";
 import { BOOTSTRAP_MANAGER, MANAGED_BY, NAMESPACE, ZONE_LABEL } from "./names.ts";
 
-/** Namespaces that every cluster has, and in which nothing is a user's. */
+/** The namespaces of the system. Objects in them never count as users' objects. */
 export const SYSTEM_NAMESPACES: readonly string[] = [
   "kube-system",
   "kube-public",
@@ -13,8 +13,8 @@ export const SYSTEM_NAMESPACES: readonly string[] = [
   NAMESPACE,
 ];
 
-/** What Kubernetes makes by itself in the namespace `default`, and the namespace itself: "kind name". */
-const BORN: ReadonlySet<string> = new Set([
+/** The namespace `default` and the objects that Kubernetes creates in it, as "kind name". */
+const BUILT_IN_OBJECTS: ReadonlySet<string> = new Set([
   "Namespace default",
   "ConfigMap kube-root-ca.crt",
   "ServiceAccount default",
@@ -23,15 +23,15 @@ const BORN: ReadonlySet<string> = new Set([
   "EndpointSlice kubernetes",
 ]);
 
-/** Definitions that this system brings, and k3s. */
-const BROUGHT = /\.(cluster-os\.dev|cattle\.io)$/;
+/** Matches the names of the CRDs that Cluster-OS and k3s install. */
+const BUILT_IN_CRDS = /\.(cluster-os\.dev|cattle\.io)$/;
 
-/** Our own objects that people change: what counts is whether anybody did. */
-const EDITED: readonly string[] = [ClusterConfiguration.kind, ClusterNode.kind];
+/** The kinds that Cluster-OS creates and administrators edit. Such an object counts as use only once it was edited. */
+const EDITABLE_KINDS: readonly string[] = [ClusterConfiguration.kind, ClusterNode.kind];
 
 /**
- * Whether a cluster is in use, by the objects that it lists outside of the system's namespaces: the first thing that a user made, in
- * words. What every cluster has from the start does not count.
+ * Describes the first object that shows that the cluster is in use, or returns undefined. Objects that every new cluster has do
+ * not count.
  */
 export function findUse(objects: readonly ListedObject[]): string | undefined {
   for (const object of objects) {
@@ -48,26 +48,26 @@ function useOf(object: ListedObject): string | undefined {
     definitions.some((one) => one.kind === kind && apiVersionOf(one) === object.apiVersion),
   );
   if (feature) return feature.useOf(object);
-  // A volume that Cluster-OS provisioned carries our label, but holds a user's data.
+  // A volume that Cluster-OS provisioned has our label, but holds a user's data.
   if (kind === "PersistentVolume") return `${kind} ${name}`;
   if (kind === ClusterNode.kind && hasLocalFiles(object)) return `users' files on ${name}`;
-  if (EDITED.includes(kind) && isEdited(object)) return `the changed spec of ${kind} ${name}`;
+  if (EDITABLE_KINDS.includes(kind) && isEdited(object)) return `the changed spec of ${kind} ${name}`;
   const isOurs = Object.entries(MANAGED_BY).every(([label, value]) => labels?.[label] === value);
-  if (isOurs || isBorn(object)) return undefined;
+  if (isOurs || isBuiltIn(object)) return undefined;
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }
 
-/** A node's spec is empty until somebody writes it; its zone may be there by its machine's own file. */
+/** Whether the spec was edited. A ClusterNode's spec starts empty, except for a zone label from the node's config file. */
 function isEdited(object: ListedObject): boolean {
   const { kind, metadata } = object;
   if (kind !== ClusterNode.kind) return (metadata.generation ?? 1) > 1;
   const { spec = {} } = object as ListedObject & { readonly spec?: ClusterNodeSpec };
   const { labels = {}, ...others } = spec;
-  const written = Object.keys(labels).filter((label) => label !== ZONE_LABEL || !isOwnZone(metadata));
+  const written = Object.keys(labels).filter((label) => label !== ZONE_LABEL || !isZoneFromConfig(metadata));
   return written.length > 0 || Object.keys(others).length > 0;
 }
 
-function isOwnZone({ managedFields = [] }: ListedObject["metadata"]): boolean {
+function isZoneFromConfig({ managedFields = [] }: ListedObject["metadata"]): boolean {
   return managedFields.some(({ manager, fieldsV1 }) => {
     const fields = fieldsV1 as { "f:spec"?: { "f:labels"?: Readonly<Record<string, unknown>> } } | undefined;
     return (
@@ -76,10 +76,10 @@ function isOwnZone({ managedFields = [] }: ListedObject["metadata"]): boolean {
   });
 }
 
-function isBorn({ kind, metadata: { name, namespace } }: ListedObject): boolean {
+function isBuiltIn({ kind, metadata: { name, namespace } }: ListedObject): boolean {
   if (SYSTEM_NAMESPACES.includes(kind === "Namespace" ? name : (namespace ?? ""))) return true;
-  if (kind === "Event" || (kind === "CustomResourceDefinition" && BROUGHT.test(name))) return true;
-  return BORN.has(`${kind} ${name}`);
+  if (kind === "Event" || (kind === "CustomResourceDefinition" && BUILT_IN_CRDS.test(name))) return true;
+  return BUILT_IN_OBJECTS.has(`${kind} ${name}`);
 }
 
 function hasLocalFiles(node: ListedObject): boolean {

@@ -51,7 +51,7 @@ export const StorageNodeSpec = z.object({
 });
 export type StorageNodeSpec = z.infer<typeof StorageNodeSpec>;
 
-/** What a monitor gives back to an operator that has lost its state, or has an older one. */
+/** A monitor's recovery data, for an operator whose state is missing or outdated. */
 export const StorageRecovery = z.object({
   fsid: Uuid,
   monitorKey: CephKey,

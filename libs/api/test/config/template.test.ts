@@ -52,7 +52,7 @@ describe("withJoinKey", () => {
     });
   }
 
-  it("refuses to replace a key, to add an invalid key, and to edit an invalid file", () => {
+  it("does not replace a key, add an invalid key, or edit an invalid file", () => {
     for (const [text, key] of [
       [FILLED, Buffer.alloc(32).toString("base64")],
       ["", "a\nexpect: 1"],
