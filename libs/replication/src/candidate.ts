@@ -8,34 +8,34 @@ import type { ReplicaReport } from "./replica-report.ts";
 import { comparePositions, showPosition, type Position } from "./position.ts";
 import type { Nomination, ReplicationRole } from "./protocol.ts";
 
-interface Answer {
+interface PromiseResponse {
   readonly report: ReplicaReport;
   readonly manifest: Manifest | undefined;
 }
 
-/** What a candidate came to: the snapshot to go on from, or none where there never was one. */
+/** The snapshot and replica set that the new leader starts from. `manifest` is undefined if there is no snapshot. */
 export interface Outcome {
   readonly manifest: Manifest | undefined;
   readonly replicas: readonly ReplicaId[];
 }
 
 /**
- * From a nomination to the directory in place. A majority promises to follow nobody earlier; the newest snapshot among
- * what they keep is fetched and put into the directory. A majority of the set that this snapshot names has to promise, so one
- * more round may be needed.
+ * Takes a node from nomination to a restored directory. The candidate collects promises from a majority to reject earlier epochs,
+ * fetches the newest snapshot among them and restores it. The majority must come from the replica set that this snapshot names,
+ * so a second round of requests may be needed.
  */
 export class Candidate {
   readonly nomination: Nomination;
   readonly #context: Context;
   readonly #collector: Collector;
-  readonly #answers = new Map<ReplicaId, Answer>();
-  readonly #asked = new Set<ReplicaId>();
-  /** Who holds to another leader yet. */
-  readonly #loyal = new Set<ReplicaId>();
+  readonly #responses = new Map<ReplicaId, PromiseResponse>();
+  readonly #requested = new Set<ReplicaId>();
+  /** Replicas that still honor another leader's hold. */
+  readonly #heldByOther = new Set<ReplicaId>();
   #stage: "promising" | "asking" | "fetching" | "restoring" | "done" = "promising";
   #chosen: Outcome | undefined;
   #waitingFor = "its own promise to be written to disk";
-  #askAt: Instant = Infinity;
+  #requestAt: Instant = Infinity;
 
   constructor(context: Context, nomination: Nomination) {
     this.#context = context;
@@ -44,16 +44,16 @@ export class Candidate {
   }
 
   get wakeAt(): Instant {
-    return Math.min(this.#askAt, this.#collector.wakeAt);
+    return Math.min(this.#requestAt, this.#collector.wakeAt);
   }
 
   get role(): ReplicationRole {
-    const left = this.#left;
+    const left = this.#remaining;
     const { epoch } = this.nomination;
     return { kind: "candidate", epoch, waitingFor: this.#waitingFor, ...(left !== undefined && { left }) };
   }
 
-  get #left(): number | undefined {
+  get #remaining(): number | undefined {
     const files = this.#chosen?.manifest?.entries.length ?? 0;
     if (this.#stage === "fetching") return files + this.#collector.left;
     return this.#stage === "restoring" ? files : undefined;
@@ -64,47 +64,47 @@ export class Candidate {
   }
 
   /**
-   * This machine itself holds to another leader yet. The others are asked already, so that they do so no longer than they have said;
-   * what they promise is asked for again.
+   * Delays the candidacy while this node still honors another leader's hold. The other replicas get promise requests right away,
+   * so that they stop renewing that hold. Their responses are ignored for now, and the requests are repeated later.
    */
   postpone(ms: number, now: Instant): void {
     this.#waitingFor = `the previous leader's lease to expire in ${ms} ms`;
-    this.#askAt = now + Math.min(ms, this.#context.config.retryMs);
-    this.#asked.clear();
-    // Itself it asks when it is free to promise.
-    this.#asked.add(this.#context.self);
-    this.#askMore();
+    this.#requestAt = now + Math.min(ms, this.#context.config.retryMs);
+    this.#requested.clear();
+    // This node gives its own promise once the hold has expired.
+    this.#requested.add(this.#context.self);
+    this.#requestRemaining();
   }
 
-  /** Its own promise is on disk. */
+  /** Handles this node's own promise reaching the disk. */
   promised(now: Instant): Outcome | undefined {
     if (this.#stage !== "promising") return undefined;
     this.#stage = "asking";
-    return this.#ask(now);
+    return this.#requestPromises(now);
   }
 
   hear(from: ReplicaId, message: Message, now: Instant): Outcome | undefined {
     if (message.kind === "blocks" && this.#stage === "fetching") this.#collector.receive(message.blocks, now);
-    // A promise for an earlier nomination says nothing about this one.
+    // Ignore promises for an earlier nomination.
     if (message.epoch !== this.nomination.epoch || this.#stage !== "asking") return undefined;
     if (message.kind === "wait") this.#wait(from, message.ms, now);
     if (message.kind !== "promise") return undefined;
-    this.#loyal.delete(from);
+    this.#heldByOther.delete(from);
     const manifest = message.manifest && decodeManifest(message.manifest);
     if (manifest && manifest.name !== this.#context.name) return undefined;
-    this.#answers.set(from, { report: reportOf(from, message, manifest), manifest });
+    this.#responses.set(from, { report: reportOf(from, message, manifest), manifest });
     return this.#choose(now);
   }
 
   committed(now: Instant): Outcome | undefined {
-    const { shelf } = this.#context;
+    const { shelf: localStore } = this.#context;
     const goal = this.#chosen?.manifest;
     this.#collector.diskIsFree(now);
-    if (this.#stage !== "fetching" || !goal || !shelf.newest) return undefined;
-    const isAhead = comparePositions(shelf.newest, goal);
+    if (this.#stage !== "fetching" || !goal || !localStore.newest) return undefined;
+    const isAhead = comparePositions(localStore.newest, goal);
     if (isAhead === 0) this.#restore(goal);
-    // What this machine was writing when it was nominated is newer than what was chosen without it.
-    return isAhead > 0 ? this.#ask(now) : undefined;
+    // The snapshot that this node was committing when it was nominated is newer than the chosen one, so choose again.
+    return isAhead > 0 ? this.#requestPromises(now) : undefined;
   }
 
   commitFailed(now: Instant): void {
@@ -120,70 +120,70 @@ export class Candidate {
   }
 
   restoreFailed(now: Instant): void {
-    if (this.#stage === "restoring") this.#askAt = now + this.#context.config.diskRetryMs;
+    if (this.#stage === "restoring") this.#requestAt = now + this.#context.config.diskRetryMs;
   }
 
   wake(now: Instant): Outcome | undefined {
     this.#collector.wake(now);
-    if (now < this.#askAt) return undefined;
+    if (now < this.#requestAt) return undefined;
     if (this.#stage === "restoring" && this.#chosen?.manifest) {
-      // What was found damaged meanwhile has to come from another one.
-      if (this.#context.shelf.missing(this.#chosen.manifest).length > 0) return this.#ask(now);
+      // Blocks that were found damaged in the meantime must be fetched from another replica.
+      if (this.#context.shelf.missing(this.#chosen.manifest).length > 0) return this.#requestPromises(now);
       this.#restore(this.#chosen.manifest);
       return undefined;
     }
-    if (this.#stage === "asking") return this.#ask(now);
-    this.#askAt = Infinity;
+    if (this.#stage === "asking") return this.#requestPromises(now);
+    this.#requestAt = Infinity;
     return undefined;
   }
 
-  /** Asks those that have not answered, and again those that were asked long ago. */
-  #ask(now: Instant): Outcome | undefined {
+  /** Sends promise requests to all replicas that have not responded, including those that were already sent one. */
+  #requestPromises(now: Instant): Outcome | undefined {
     this.#stage = "asking";
     this.#chosen = undefined;
-    this.#askAt = now + this.#context.config.retryMs;
-    this.#asked.clear();
+    this.#requestAt = now + this.#context.config.retryMs;
+    this.#requested.clear();
     return this.#choose(now);
   }
 
   #wait(from: ReplicaId, ms: number, now: Instant): void {
-    this.#loyal.add(from);
-    this.#askAt = Math.min(this.#askAt, now + ms);
+    this.#heldByOther.add(from);
+    this.#requestAt = Math.min(this.#requestAt, now + ms);
   }
 
-  /** Everybody whose answer may count: those given, and those that any snapshot seen names. */
-  #askMore(): void {
-    const named = [...this.#answers.values()].flatMap(({ manifest }) => manifest?.replicas ?? []);
+  /** Sends a promise request to each replica that may count: those in the nomination and those in any snapshot seen so far. */
+  #requestRemaining(): void {
+    const named = [...this.#responses.values()].flatMap(({ manifest }) => manifest?.replicas ?? []);
     for (const replica of new Set([...this.nomination.replicas, ...named])) {
-      if (this.#answers.has(replica) || this.#asked.has(replica)) continue;
-      this.#asked.add(replica);
+      if (this.#responses.has(replica) || this.#requested.has(replica)) continue;
+      this.#requested.add(replica);
       send(this.#context, replica, { kind: "promise-request", epoch: this.nomination.epoch });
     }
   }
 
   #choose(now: Instant): Outcome | undefined {
     if (this.nomination.isRecovery) return this.#recover();
-    const { rules, self, shelf } = this.#context;
-    this.#answers.set(self, { report: shelf.report(self), manifest: shelf.newest });
-    const reports = [...this.#answers.values()].map(({ report }) => report);
+    const { rules, self, shelf: localStore } = this.#context;
+    this.#responses.set(self, { report: localStore.report(self), manifest: localStore.newest });
+    const reports = [...this.#responses.values()].map(({ report }) => report);
     const choice = newest(reports, this.nomination.replicas, rules);
     if (choice.kind === "waiting") {
-      const loyal = [...this.#loyal].join(", ");
+      const heldByOther = [...this.#heldByOther].join(", ");
       this.#waitingFor =
-        loyal === ""
+        heldByOther === ""
           ? choice.reason
-          : `${choice.reason}; the previous leader's lease is still honored by ${loyal}`;
-      this.#askMore();
+          : `${choice.reason}; the previous leader's lease is still honored by ${heldByOther}`;
+      this.#requestRemaining();
       return undefined;
     }
     if (!choice.replicas.includes(self)) {
       this.#waitingFor = `membership in the replica set, which is ${choice.replicas.join(", ")}`;
       return undefined;
     }
-    if (choice.kind === "empty") return this.#found(choice.replicas);
-    const isOwn = !rules.fetchesNewest && shelf.newest !== undefined;
+    if (choice.kind === "empty") return this.#bootstrap(choice.replicas);
+    const isOwn = !rules.fetchesNewest && localStore.newest !== undefined;
     const holder = isOwn ? self : choice.holders[0];
-    const manifest = holder === undefined ? undefined : this.#answers.get(holder)?.manifest;
+    const manifest = holder === undefined ? undefined : this.#responses.get(holder)?.manifest;
     if (!manifest) return undefined;
     this.#chosen = { manifest, replicas: manifest.replicas };
     this.#fetch(manifest, now);
@@ -191,14 +191,14 @@ export class Candidate {
   }
 
   #recover(): Outcome | undefined {
-    const { self, shelf } = this.#context;
-    this.#chosen = { manifest: shelf.newest, replicas: [self] };
-    if (shelf.newest) return void this.#restore(shelf.newest);
+    const { self, shelf: localStore } = this.#context;
+    this.#chosen = { manifest: localStore.newest, replicas: [self] };
+    if (localStore.newest) return void this.#restore(localStore.newest);
     this.#stage = "done";
     return this.#chosen;
   }
 
-  #found(replicas: readonly ReplicaId[]): Outcome | undefined {
+  #bootstrap(replicas: readonly ReplicaId[]): Outcome | undefined {
     if (!this.nomination.mayFound) {
       this.#waitingFor =
         "a replica with a snapshot: none in the quorum has one, and the directory is not new";
@@ -209,13 +209,14 @@ export class Candidate {
   }
 
   #fetch(manifest: Manifest, now: Instant): void {
-    const { shelf, self } = this.#context;
-    if (shelf.newest && comparePositions(shelf.newest, manifest) === 0) return this.#restore(manifest);
+    const { shelf: localStore, self } = this.#context;
+    if (localStore.newest && comparePositions(localStore.newest, manifest) === 0)
+      return this.#restore(manifest);
     this.#stage = "fetching";
-    this.#askAt = Infinity;
+    this.#requestAt = Infinity;
     this.#waitingFor = `the blocks of snapshot ${showPosition(positionOf(manifest))}`;
-    const holders = [...this.#answers.values()]
-      .filter((answer) => answer.manifest && comparePositions(answer.manifest, manifest) === 0)
+    const holders = [...this.#responses.values()]
+      .filter((response) => response.manifest && comparePositions(response.manifest, manifest) === 0)
       .map(({ report }) => report.replica)
       .filter((replica) => replica !== self);
     this.#collector.collect({ manifest, sources: holders, epoch: this.nomination.epoch }, now);
@@ -223,7 +224,7 @@ export class Candidate {
 
   #restore(manifest: Manifest): void {
     this.#stage = "restoring";
-    this.#askAt = Infinity;
+    this.#requestAt = Infinity;
     this.#waitingFor = `the directory to become snapshot ${showPosition(positionOf(manifest))}`;
     this.#context.emit({ kind: "restore", manifest });
   }

@@ -6,28 +6,28 @@ import { comparePositions, reaches, type Position } from "./position.ts";
 
 interface Target {
   readonly manifest: Manifest;
-  /** Whom to ask, in turns. */
+  /** The replicas to request blocks from, in rotation. */
   readonly sources: readonly ReplicaId[];
-  /** Under which epoch. */
+  /** The epoch that the requests carry. */
   readonly epoch: number;
 }
 
 /**
- * Brings one snapshot after the other to this machine's disk: asks for the blocks that are not here, checks each by its name,
- * and has the manifest written when none is missing. A snapshot that has begun is finished, unless nothing comes any more:
- * else a directory that never rests would never be whole here.
+ * Fetches snapshots into the local store, one at a time: requests the missing blocks, verifies each by its hash, and commits the
+ * manifest when none is missing. A newer snapshot does not interrupt a fetch unless blocks stop arriving. Otherwise a directory
+ * that changes constantly would never be replicated completely.
  */
 export class Collector {
   readonly #context: Context;
   #target: Target | undefined;
-  /** A newer one, for afterwards. */
+  /** A newer snapshot to fetch afterwards. */
   #next: Target | undefined;
-  /** Blocks of the target that have not come yet, and their bytes. When it is empty, the shelf is asked: some may be damaged by then. */
+  /** The target's missing blocks and their sizes. When empty, it is recomputed from the store, in case blocks were damaged. */
   #missing = new Map<Hash, number>();
-  /** Asked for and not here yet. */
-  readonly #asked = new Set<Hash>();
-  #turn = 0;
-  #askAt: Instant = Infinity;
+  /** Blocks that were requested and have not arrived. */
+  readonly #requested = new Set<Hash>();
+  #sourceIndex = 0;
+  #requestAt: Instant = Infinity;
   #commitAt: Instant = Infinity;
 
   constructor(context: Context) {
@@ -35,20 +35,20 @@ export class Collector {
   }
 
   get wakeAt(): Instant {
-    return Math.min(this.#askAt, this.#commitAt);
+    return Math.min(this.#requestAt, this.#commitAt);
   }
 
-  /** Blocks that have yet to come. */
+  /** The number of blocks still missing. */
   get left(): number {
     return this.#missing.size;
   }
 
-  /** Snapshots whose blocks must not be thrown away. */
+  /** Snapshots whose blocks must not be garbage-collected. */
   get targets(): readonly Manifest[] {
     return [this.#target, this.#next].flatMap((target) => (target ? [target.manifest] : []));
   }
 
-  /** Whether this very snapshot is on its way here. */
+  /** Returns whether this snapshot is being fetched or is queued. */
   collects(position: Position): boolean {
     return this.targets.some((manifest) => comparePositions(manifest, position) === 0);
   }
@@ -56,39 +56,39 @@ export class Collector {
   collect(target: Target, now: Instant): void {
     const current = this.#target;
     if (current && comparePositions(current.manifest, target.manifest) === 0) return;
-    if (!current) return this.#begin(target, now);
-    if (current.epoch < target.epoch && !this.#context.shelf.committing) return this.#begin(target, now);
+    if (!current) return this.#start(target, now);
+    if (current.epoch < target.epoch && !this.#context.shelf.committing) return this.#start(target, now);
     if (!this.#next || comparePositions(this.#next.manifest, target.manifest) < 0) this.#next = target;
   }
 
-  /** Forgets what it was about; what the disk is busy with comes to an end by itself. */
+  /** Drops the current and the queued snapshot. A disk operation in progress still completes. */
   stop(): void {
     this.#target = undefined;
     this.#next = undefined;
     this.#missing.clear();
-    this.#asked.clear();
-    this.#askAt = Infinity;
+    this.#requested.clear();
+    this.#requestAt = Infinity;
     this.#commitAt = Infinity;
   }
 
   receive(blocks: readonly Uint8Array[], now: Instant): void {
     if (!this.#target) return;
-    const { shelf, rules, config } = this.#context;
+    const { shelf: localStore, rules, config } = this.#context;
     if (this.#missing.size === 0) return;
     for (const bytes of blocks) {
-      const hash = this.#nameOf(bytes, this.#missing, rules.isSound);
+      const hash = this.#identify(bytes, this.#missing, rules.isSound);
       if (hash === undefined) continue;
       this.#missing.delete(hash);
-      this.#asked.delete(hash);
-      this.#askAt = now + config.retryMs;
-      this.#context.emit(shelf.put(hash, bytes));
+      this.#requested.delete(hash);
+      this.#requestAt = now + config.retryMs;
+      this.#context.emit(localStore.put(hash, bytes));
     }
-    if (this.#asked.size === 0) this.#goOn(now);
+    if (this.#requested.size === 0) this.#advance(now);
   }
 
-  /** The disk has done what it was asked for, by this or by somebody else. */
+  /** Resumes after a commit has completed, whichever component requested it. */
   diskIsFree(now: Instant): void {
-    if (this.#askAt === Infinity && this.#commitAt === Infinity) this.#goOn(now);
+    if (this.#requestAt === Infinity && this.#commitAt === Infinity) this.#advance(now);
   }
 
   commitFailed(now: Instant): void {
@@ -98,57 +98,58 @@ export class Collector {
   wake(now: Instant): void {
     if (now >= this.#commitAt) {
       this.#commitAt = Infinity;
-      this.#goOn(now);
+      this.#advance(now);
     }
-    if (now < this.#askAt) return;
-    // Nothing came for a while: whoever was asked may have thrown away what is old.
-    this.#turn += 1;
+    if (now < this.#requestAt) return;
+    // No blocks arrived in time. The source may have discarded the old snapshot.
+    this.#sourceIndex += 1;
     const next = this.#next;
-    if (next) this.#begin(next, now);
+    if (next) this.#start(next, now);
     else {
-      this.#asked.clear();
-      this.#goOn(now);
+      this.#requested.clear();
+      this.#advance(now);
     }
   }
 
-  #begin(target: Target, now: Instant): void {
+  #start(target: Target, now: Instant): void {
     this.#target = target;
     this.#next = undefined;
     this.#missing.clear();
-    this.#asked.clear();
-    this.#goOn(now);
+    this.#requested.clear();
+    this.#advance(now);
   }
 
-  #goOn(now: Instant): void {
+  #advance(now: Instant): void {
     const target = this.#target;
-    const { shelf } = this.#context;
+    const { shelf: localStore } = this.#context;
     if (!target) return;
-    this.#askAt = Infinity;
+    this.#requestAt = Infinity;
     if (this.#missing.size === 0) this.#missing = this.#missingOf(target.manifest);
-    if (this.#missing.size > 0) return this.#ask(target, now);
-    // The disk does one thing at a time, and tells when it is done.
-    if (shelf.committing) return;
-    if (reaches(shelf.newest && positionOf(shelf.newest), target.manifest)) return this.#finish(now);
-    this.#context.emit(shelf.commit(target.manifest));
+    if (this.#missing.size > 0) return this.#request(target, now);
+    // Only one commit runs at a time. `onDiskIdle` resumes after it.
+    if (localStore.committing) return;
+    if (reaches(localStore.newest && positionOf(localStore.newest), target.manifest))
+      return this.#finish(now);
+    this.#context.emit(localStore.commit(target.manifest));
   }
 
   #missingOf(manifest: Manifest): Map<Hash, number> {
-    const { shelf } = this.#context;
-    return new Map([...blocksOf(manifest)].filter(([hash]) => !shelf.has(hash)));
+    const { shelf: localStore } = this.#context;
+    return new Map([...blocksOf(manifest)].filter(([hash]) => !localStore.has(hash)));
   }
 
-  /** A part of what is missing: the rest when that is here. */
-  #ask({ sources, epoch }: Target, now: Instant): void {
+  /** Requests one batch of missing blocks. The next batch follows when this one has arrived. */
+  #request({ sources, epoch }: Target, now: Instant): void {
     const { retryMs, blocksAtOnce, bytesAtOnce } = this.#context.config;
-    this.#askAt = now + retryMs;
+    this.#requestAt = now + retryMs;
     let bytes = 0;
     for (const [hash, size] of this.#missing) {
-      if (this.#asked.size >= blocksAtOnce || bytes >= bytesAtOnce) break;
-      this.#asked.add(hash);
+      if (this.#requested.size >= blocksAtOnce || bytes >= bytesAtOnce) break;
+      this.#requested.add(hash);
       bytes += size;
     }
-    const to = sources[this.#turn % sources.length];
-    if (to !== undefined) send(this.#context, to, { kind: "want", epoch, hashes: [...this.#asked] });
+    const to = sources[this.#sourceIndex % sources.length];
+    if (to !== undefined) send(this.#context, to, { kind: "want", epoch, hashes: [...this.#requested] });
   }
 
   #finish(now: Instant): void {
@@ -157,14 +158,14 @@ export class Collector {
     if (next) this.collect(next, now);
   }
 
-  #nameOf(
+  #identify(
     bytes: Uint8Array,
     wanted: ReadonlyMap<Hash, number>,
     isSound: (hash: Hash, bytes: Uint8Array) => boolean,
   ): Hash | undefined {
     const hash = hashOf(bytes);
     if (wanted.has(hash)) return hash;
-    // A sound rule never gets here with a true answer; a broken one takes anything for what it waits for.
+    // The production rule never accepts a block here. The simulator's broken rule accepts any bytes as the first missing block.
     const [first] = wanted.keys();
     return first !== undefined && isSound(first, bytes) ? first : undefined;
   }

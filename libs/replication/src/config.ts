@@ -1,34 +1,34 @@
 import { MOST_HASHES } from "./message.ts";
 
-/** Times of the protocol, in milliseconds. */
+/** Protocol timings, in milliseconds, and batch limits. */
 export interface ReplicationConfig {
-  /** From a change in the directory to reading it: what is written in one go is read in one go. */
+  /** Delay from a change in the directory to the scan, so that a burst of writes is read at once. */
   readonly settleMs: number;
-  /** Two readings of the directory begin at least so far apart. */
+  /** Minimum interval between the starts of two scans. */
   readonly captureIntervalMs: number;
-  /** After a reading, none is begun for so many times as long as it took: a large directory is read less often. */
+  /** The pause after a scan, as a multiple of its duration, so that a large directory is scanned less often. */
   readonly restPerReading: number;
-  /** A new snapshot waits so long for a majority to have the one before it, and is taken then anyway. */
+  /** How long a new snapshot waits at most for a majority to store the previous one. */
   readonly paceMs: number;
-  /** What was not answered is said again after this. */
+  /** Interval at which a message without a response is resent. */
   readonly retryMs: number;
-  /** Who is told what changed, and does not keep it after this, is told everything. */
+  /** A follower that has not stored a difference after this time is sent the full manifest. */
   readonly wholeMs: number;
-  /** A leader tells its followers what is newest this often, also when nothing changes. */
+  /** Interval at which the leader announces its newest snapshot, even if nothing changes. */
   readonly announceMs: number;
-  /** The directory is read this often even if nobody noticed a change; notice may be lost. */
+  /** Interval at which the directory is scanned without a change notification, because notifications can be lost. */
   readonly rescanMs: number;
-  /** A disk that failed is tried again after this. */
+  /** Delay before a failed disk operation is retried. */
   readonly diskRetryMs: number;
-  /** At most so many blocks are asked for at once, and no more after so many bytes: those of jobs are small, and there are thousands. */
+  /** Limits of one block request, by count and by size. Both are needed, because jobs produce thousands of small blocks. */
   readonly blocksAtOnce: number;
   readonly bytesAtOnce: number;
   /**
-   * For so long a machine holds to its leader: it promises nobody else a later epoch. 0: nobody holds, and a new leader has to wait for
-   * nothing but a majority. Never less than with what ran on these machines a moment before.
+   * Duration of a hold, during which a replica promises a later epoch to no node but its leader. 0 disables holds, so a new
+   * leader waits only for a majority. Must not be less than the value that these nodes ran with just before.
    */
   readonly holdMs: number;
-  /** A leader has that renewed this often. */
+  /** Interval at which the leader renews its hold. */
   readonly holdEveryMs: number;
 }
 

@@ -7,7 +7,7 @@ import type { ReplicationEffect } from "./protocol.ts";
 import type { ReplicationRules } from "./rules.ts";
 import type { Shelf } from "./shelf.ts";
 
-/** What the parts of one replica share. */
+/** State shared by the components of one replica. */
 export interface Context {
   readonly self: ReplicaId;
   readonly name: string;
@@ -16,7 +16,7 @@ export interface Context {
   readonly shelf: Shelf;
   readonly hold: Hold;
   emit(...effects: readonly ReplicationEffect[]): void;
-  /** What went wrong; undefined when it is mended. */
+  /** Sets the error that the status reports. Undefined clears it. */
   complain(trouble: string | undefined): void;
 }
 
@@ -24,7 +24,7 @@ export function send(context: Context, to: ReplicaId, message: Message): void {
   context.emit({ kind: "send", to, message });
 }
 
-/** The earlier of some moments. */
-export function earliest(...moments: readonly (Instant | undefined)[]): Instant {
-  return Math.min(...moments.map((moment) => moment ?? Infinity));
+/** Returns the earliest of the defined instants, or Infinity if there is none. */
+export function earliest(...instants: readonly (Instant | undefined)[]): Instant {
+  return Math.min(...instants.map((instant) => instant ?? Infinity));
 }

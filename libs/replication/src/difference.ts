@@ -14,29 +14,29 @@ import type { ReplicationRules } from "./rules.ts";
 
 const VERSION = 1;
 
-/** Between two snapshots of one leader and epoch. */
+/** The difference between two snapshots of the same leader and epoch. */
 interface Difference {
   readonly replicas: readonly ReplicaId[];
-  /** Paths of what is there no longer. */
-  readonly gone: readonly string[];
-  /** What is new or another, sorted by path. */
+  /** Paths of removed entries. */
+  readonly removed: readonly string[];
+  /** New or changed entries, sorted by path. */
   readonly changed: readonly Entry[];
 }
 
 /**
- * What to make of `base` to have `next`: of the same leader and epoch. Then the SHA-256 that `next` ends with, so that nothing else
- * can be made of it unnoticed.
+ * Encodes the changes that turn `base` into `next`, which must have the same leader and epoch. Appends the SHA-256 of `next`, so
+ * that the receiver can verify the manifest that it rebuilds.
  */
 export function encodeDifference(base: Manifest, next: Manifest): Uint8Array {
-  const { gone, changed } = compare(base.entries, next.entries);
-  const fields = [VERSION, next.replicas, gone].map(encodeCbor);
+  const { removed, changed } = compare(base.entries, next.entries);
+  const fields = [VERSION, next.replicas, removed].map(encodeCbor);
   return concatBytes(
     encodeCborArray([...fields, encodeCborArray(changed.map(encodeEntry))]),
     checksumOf(next),
   );
 }
 
-/** Snapshot `sequence`, to which its leader made the difference. Throws ManifestError when that does not come of it. */
+/** Rebuilds snapshot `sequence` from `base` and a difference. Throws ManifestError if the result is not the leader's manifest. */
 export function applyDifference(
   base: Manifest,
   sequence: number,
@@ -44,8 +44,8 @@ export function applyDifference(
   { isRebuilt }: Pick<ReplicationRules, "isRebuilt">,
 ): Manifest {
   const body = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
-  const { replicas, gone, changed } = parse(body);
-  const entries = merge(base.entries, new Set(gone), changed);
+  const { replicas, removed, changed } = parse(body);
+  const entries = merge(base.entries, new Set(removed), changed);
   checkTree(entries);
   const manifest = { ...base, sequence, replicas, entries };
   if (!isRebuilt(checksumOf(manifest), bytes.subarray(body.length))) {
@@ -54,25 +54,25 @@ export function applyDifference(
   return manifest;
 }
 
-/** Both are sorted. */
-function compare(before: readonly Entry[], after: readonly Entry[]): Pick<Difference, "gone" | "changed"> {
-  const gone: string[] = [];
+/** Compares two sorted lists of entries. */
+function compare(before: readonly Entry[], after: readonly Entry[]): Pick<Difference, "removed" | "changed"> {
+  const removed: string[] = [];
   const changed: Entry[] = [];
   let at = 0;
   for (const entry of after) {
     let old = before[at];
-    for (; old && compareText(old.path, entry.path) < 0; old = before[(at += 1)]) gone.push(old.path);
-    const isThere = old?.path === entry.path;
-    if (isThere) at += 1;
-    if (!old || !isThere || !sameEntry(old, entry)) changed.push(entry);
+    for (; old && compareText(old.path, entry.path) < 0; old = before[(at += 1)]) removed.push(old.path);
+    const existed = old?.path === entry.path;
+    if (existed) at += 1;
+    if (!old || !existed || !sameEntry(old, entry)) changed.push(entry);
   }
-  return { gone: [...gone, ...before.slice(at).map(({ path }) => path)], changed };
+  return { removed: [...removed, ...before.slice(at).map(({ path }) => path)], changed };
 }
 
-/** Sorted if both are. What is the same stays the same object, and need not be encoded again. */
+/** Merges two sorted lists into a sorted one. Unchanged entries keep their identity, so their cached encoding is reused. */
 function merge(
   before: readonly Entry[],
-  gone: ReadonlySet<string>,
+  removed: ReadonlySet<string>,
   changed: readonly Entry[],
 ): readonly Entry[] {
   const entries: Entry[] = [];
@@ -80,7 +80,7 @@ function merge(
   for (const old of before) {
     let next = changed[at];
     for (; next && compareText(next.path, old.path) < 0; next = changed[(at += 1)]) entries.push(next);
-    if (next?.path !== old.path && !gone.has(old.path)) entries.push(old);
+    if (next?.path !== old.path && !removed.has(old.path)) entries.push(old);
   }
   return [...entries, ...changed.slice(at)];
 }
@@ -89,8 +89,8 @@ const Body = z.tuple([z.literal(VERSION), ReplicaIds, z.array(z.string()), z.arr
 
 function parse(body: Uint8Array): Difference {
   try {
-    const [, replicas, gone, packed] = Body.parse(decodeCbor(body));
-    return { replicas, gone, changed: packed.map(unpackEntry) };
+    const [, replicas, removed, packed] = Body.parse(decodeCbor(body));
+    return { replicas, removed, changed: packed.map(unpackEntry) };
   } catch (cause) {
     throw new ManifestError("a difference that is malformed", { cause });
   }

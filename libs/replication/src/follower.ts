@@ -9,7 +9,7 @@ import { reaches } from "./position.ts";
 type Change = Extract<Message, { kind: "change" }>;
 type HoldRequest = Extract<Message, { kind: "hold" }>;
 
-/** Keeps what its leader offers, and says so when it is on disk. */
+/** Stores the snapshots that the leader offers, and acknowledges each once it is on disk. */
 export class Follower {
   readonly #context: Context;
   readonly #collector: Collector;
@@ -29,11 +29,11 @@ export class Follower {
     return this.#collector.targets;
   }
 
-  /** A message of the leader that this machine follows. */
+  /** Handles a message from the leader that this node follows. */
   hear(from: ReplicaId, message: Message, now: Instant): void {
     switch (message.kind) {
       case "offer":
-        // To read it takes long where a directory has much, and it is told again until it is kept.
+        // Skip a repeated offer. The leader resends it until it is stored, and decoding a large manifest is slow.
         if (this.#collector.targets.some((target) => isEncoded(target, message.manifest))) return;
         return this.#offered(from, decodeManifest(message.manifest), now);
       case "change":
@@ -50,9 +50,9 @@ export class Follower {
   }
 
   committed(manifest: Manifest, now: Instant): void {
-    const { rules, shelf } = this.#context;
-    // Who promised a later epoch meanwhile has told somebody that it keeps less than this.
-    if (rules.mayAcknowledge(manifest.epoch, shelf.promised)) this.#keeps(manifest);
+    const { rules, shelf: localStore } = this.#context;
+    // After promising a later epoch, the node must not acknowledge: its promise reported an older snapshot.
+    if (rules.mayAcknowledge(manifest.epoch, localStore.promised)) this.#acknowledgeSnapshot(manifest);
     this.#collector.diskIsFree(now);
   }
 
@@ -64,48 +64,53 @@ export class Follower {
     this.#collector.wake(now);
   }
 
-  /** Another leader, or none: what was begun for the old one is of no use. */
+  /** Abandons the current fetch when the leader changes. */
   stop(): void {
     this.#collector.stop();
   }
 
-  /** Never for longer than this machine would remember after a restart, and not while another one waits to lead. */
+  /**
+   * Grants or releases a hold. Rejects a hold that is longer than this node would honor after a restart, and any renewal while
+   * another candidate is waiting.
+   */
   #hold(leader: ReplicaId, { epoch, at, ms }: HoldRequest, now: Instant): void {
     const { hold, config } = this.#context;
-    const isOvertaken = this.#granted?.epoch === epoch && at < this.#granted.at;
-    // A leader may let go and ask anew. It counts on the answer, also where the first word comes last, by a connection that broke.
-    if (ms === 0) return isOvertaken ? undefined : hold.end();
+    const isStale = this.#granted?.epoch === epoch && at < this.#granted.at;
+    // A leader may release its hold and request a new one. A release that arrives late, over a broken connection, must not cancel
+    // the newer hold, which the leader relies on.
+    if (ms === 0) return isStale ? undefined : hold.end();
     if (ms > config.holdMs || hold.isSought) return;
-    if (!isOvertaken) this.#granted = { epoch, at };
+    if (!isStale) this.#granted = { epoch, at };
     hold.renew(leader, now + ms);
     send(this.#context, leader, { kind: "held", epoch, at });
   }
 
-  /** Whose base is not here any more is told what is; the whole comes when that is asked for again. */
+  /** Applies a difference. If its base is missing, reports the current position, and the leader later sends the full manifest. */
   #changed(from: ReplicaId, { epoch, base, sequence, difference }: Change, now: Instant): void {
-    const { shelf, rules } = this.#context;
+    const { shelf: localStore, rules } = this.#context;
     if (this.#collector.collects({ epoch, sequence })) return;
-    const manifest = shelf.baseOf({ epoch, sequence: base });
-    if (!manifest || reaches(shelf.newest, { epoch, sequence })) return this.#acknowledge();
+    const manifest = localStore.baseOf({ epoch, sequence: base });
+    if (!manifest || reaches(localStore.newest, { epoch, sequence })) return this.#acknowledge();
     this.#offered(from, applyDifference(manifest, sequence, difference, rules), now);
   }
 
   #offered(from: ReplicaId, manifest: Manifest, now: Instant): void {
-    const { name, shelf, rules } = this.#context;
-    if (manifest.name !== name || manifest.leader !== from || manifest.epoch !== shelf.promised) return;
-    if (reaches(shelf.newest, manifest)) return this.#acknowledge();
+    const { name, shelf: localStore, rules } = this.#context;
+    if (manifest.name !== name || manifest.leader !== from || manifest.epoch !== localStore.promised) return;
+    if (reaches(localStore.newest, manifest)) return this.#acknowledge();
     this.#collector.collect({ manifest, sources: [from], epoch: manifest.epoch }, now);
-    if (rules.acknowledgesEarly && shelf.missing(manifest).length === 0) this.#keeps(manifest);
+    if (rules.acknowledgesEarly && localStore.missing(manifest).length === 0)
+      this.#acknowledgeSnapshot(manifest);
   }
 
-  #keeps({ leader, epoch, sequence }: Manifest): void {
+  #acknowledgeSnapshot({ leader, epoch, sequence }: Manifest): void {
     if (leader !== this.#context.self) send(this.#context, leader, { kind: "ack", epoch, sequence });
   }
 
-  /** How far this machine has come in the epoch that it follows. */
+  /** Reports this node's sequence in the promised epoch to the leader. */
   #acknowledge(): void {
-    const { shelf } = this.#context;
-    const { newest, leader, promised } = shelf;
+    const { shelf: localStore } = this.#context;
+    const { newest, leader, promised } = localStore;
     if (leader === undefined || leader === this.#context.self) return;
     const sequence = newest?.epoch === promised ? newest.sequence : 0;
     send(this.#context, leader, { kind: "ack", epoch: promised, sequence });

@@ -2,25 +2,25 @@ import type { Instant } from "@cluster-os/std";
 import type { ReplicaId } from "./manifest.ts";
 
 /**
- * Whom this machine holds to: for a while it promises no later epoch to anybody else, whoever is nominated. That is not written
- * down, so who begins anew holds to whom it followed for as long as it may have said.
+ * The lease that this replica has granted to a leader. Until it expires, the replica promises a later epoch to no other node,
+ * even a nominated one. Holds are not persisted, so after a restart the replica assumes a full-length hold for its last leader.
  */
 export class Hold {
   #leader: ReplicaId | undefined;
   #until: Instant;
-  #isSought = false;
+  #isContested = false;
 
   constructor(followed: ReplicaId | undefined, until: Instant) {
     this.#leader = followed;
     this.#until = until;
   }
 
-  /** Whether another machine wants to lead next. Whoever nominated it knows more: the present leader has what it was told, and no more. */
+  /** Whether another candidate is waiting. Its nomination takes precedence, so the current leader's hold is no longer renewed. */
   get isSought(): boolean {
-    return this.#isSought;
+    return this.#isContested;
   }
 
-  /** For how long nothing may be promised to `candidate`, in milliseconds. */
+  /** Returns how long `candidate` must wait for a promise, in milliseconds. */
   waitMs(candidate: ReplicaId, now: Instant): number {
     if (this.#leader === undefined || this.#leader === candidate) return 0;
     return Math.max(0, Math.ceil(this.#until - now));
@@ -31,17 +31,17 @@ export class Hold {
     this.#until = Math.max(this.#until, until);
   }
 
-  /** What works on the leader's directory has ended. */
+  /** Releases the hold, because the leader's service has stopped. */
   end(): void {
     this.#until = -Infinity;
   }
 
   seek(): void {
-    this.#isSought = true;
+    this.#isContested = true;
   }
 
-  /** Another epoch is promised. */
+  /** Clears `isContested` when a new epoch is promised. */
   begin(): void {
-    this.#isSought = false;
+    this.#isContested = false;
   }
 }

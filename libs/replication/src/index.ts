@@ -1,6 +1,7 @@
 /**
- * A directory kept on several machines: snapshots of it, counted by epoch and sequence, that a majority has on disk before they are
- * called acknowledged. A core without I/O; it decides which snapshot is the newest, never who shall lead.
+ * Replicates a directory across nodes as snapshots, numbered by epoch and sequence. A snapshot is acknowledged once a majority
+ * has it on disk. This core does no I/O. It determines which snapshot is the newest, and leaves the choice of a leader to the
+ * caller.
  */
 export { defaultReplicationConfig, type ReplicationConfig } from "./config.ts";
 export {

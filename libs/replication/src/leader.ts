@@ -18,35 +18,35 @@ export interface LeaderOptions {
 }
 
 /**
- * Reads the directory when it changed, writes a snapshot to its own disk first and then offers it to the others. A snapshot is
- * acknowledged when a majority of the replicas that it names has it on disk.
+ * Scans the directory when it changes, commits a snapshot locally and then offers it to the followers. A snapshot is acknowledged
+ * once a majority of the replica set that it names has it on disk.
  */
 export class Leader {
   readonly epoch: number;
   readonly #context: Context;
-  readonly #readings: Readings;
+  readonly #scans: Readings;
   #replicas: readonly ReplicaId[];
-  #wish: readonly ReplicaId[] | undefined;
-  /** The newest of this epoch on this machine's own disk. */
-  #sealed: Manifest | undefined;
-  #sealing: Manifest | undefined;
-  /** Waits until a disk that failed is tried again. */
-  #sealAt: Instant = Infinity;
-  /** Sealed and not acknowledged yet, oldest first. */
-  #open: readonly Manifest[] = [];
+  #desiredReplicas: readonly ReplicaId[] | undefined;
+  /** The newest snapshot of this epoch on the local disk. */
+  #committed: Manifest | undefined;
+  #committing: Manifest | undefined;
+  /** When to retry a failed commit. */
+  #commitAt: Instant = Infinity;
+  /** Snapshots that are committed locally but not yet acknowledged, oldest first. */
+  #unacknowledged: readonly Manifest[] = [];
   #acknowledged: Manifest | undefined;
-  #tenure: Tenure;
-  #mustSeal = true;
+  #term: Tenure;
+  #mustCommit = true;
   readonly #progress: Progress;
   #announceAt: Instant = Infinity;
 
-  constructor({ context, epoch, replicas, readings, now }: LeaderOptions) {
+  constructor({ context, epoch, replicas, readings: scans, now }: LeaderOptions) {
     this.#context = context;
     this.epoch = epoch;
     this.#replicas = replicas;
-    this.#readings = readings;
+    this.#scans = scans;
     this.#progress = new Progress(context);
-    this.#tenure = new Tenure(context, epoch, now);
+    this.#term = new Tenure(context, epoch, now);
   }
 
   get isLeading(): boolean {
@@ -60,7 +60,7 @@ export class Leader {
   }
 
   status(): Pick<ReplicationStatus, "acknowledged" | "heldUntil" | "isReleased" | "followers"> {
-    const { until, hasEnded } = this.#tenure;
+    const { until, hasEnded } = this.#term;
     return {
       ...(this.#acknowledged && { acknowledged: positionOf(this.#acknowledged) }),
       ...(until !== undefined && { heldUntil: until }),
@@ -71,77 +71,77 @@ export class Leader {
     };
   }
 
-  /** The snapshot that holds what the last reading found. */
+  /** The position of the snapshot that contains the result of the last scan. */
   get latest(): Position | undefined {
-    if (this.#sealing) return positionOf(this.#sealing);
-    return this.#sealed && !this.#mustSeal ? positionOf(this.#sealed) : undefined;
+    if (this.#committing) return positionOf(this.#committing);
+    return this.#committed && !this.#mustCommit ? positionOf(this.#committed) : undefined;
   }
 
   get wakeAt(): Instant {
-    const readAt = this.#readings.wakeAt(this.#isPaced, this.#paceAt);
-    return earliest(this.#announceAt, this.#sealAt, this.#tenure.wakeAt, readAt);
+    const scanAt = this.#scans.wakeAt(this.#isPaced, this.#paceAt);
+    return earliest(this.#announceAt, this.#commitAt, this.#term.wakeAt, scanAt);
   }
 
   get targets(): readonly Manifest[] {
-    return this.#sealing ? [this.#sealing] : [];
+    return this.#committing ? [this.#committing] : [];
   }
 
-  /** The directory is what this snapshot says: the first of this epoch is the same again, under the new leader's name. */
+  /** Starts from a restored snapshot. The first snapshot of this epoch has the same entries and names the new leader. */
   beginWith(manifest: Manifest, now: Instant): void {
-    this.#readings.start(now);
-    this.#seal(manifest.entries, this.#replicas, now);
+    this.#scans.start(now);
+    this.#commit(manifest.entries, this.#replicas, now);
   }
 
-  /** The directory is this leader's already, or the first there is: it is read as it lies there. */
+  /** Starts by scanning the local directory, when this node already led the epoch or no snapshot exists. */
   beginAsItLies(now: Instant): void {
-    this.#readings.start(now);
-    this.#readings.changed(now);
-    this.#read(now);
+    this.#scans.start(now);
+    this.#scans.changed(now);
+    this.#scan(now);
   }
 
   wish(replicas: readonly ReplicaId[], now: Instant): void {
-    this.#wish = replicas;
+    this.#desiredReplicas = replicas;
     this.#announceAt = Math.min(this.#announceAt, now);
     this.#changeSet(now);
   }
 
   captured(entries: readonly Entry[], now: Instant): void {
-    const isNews = !this.#sealed || !sameEntries(entries, this.#sealed.entries);
-    if (isNews || this.#mustSeal) this.#seal(entries, this.#replicas, now);
+    const hasChanged = !this.#committed || !sameEntries(entries, this.#committed.entries);
+    if (hasChanged || this.#mustCommit) this.#commit(entries, this.#replicas, now);
     else this.#changeSet(now);
   }
 
   committed(manifest: Manifest, now: Instant): void {
-    if (manifest !== this.#sealing) return this.#trySeal(now);
-    this.#sealing = undefined;
-    this.#sealed = manifest;
-    this.#mustSeal = false;
-    this.#open = [...this.#open, manifest];
+    if (manifest !== this.#committing) return this.#tryCommit(now);
+    this.#committing = undefined;
+    this.#committed = manifest;
+    this.#mustCommit = false;
+    this.#unacknowledged = [...this.#unacknowledged, manifest];
     this.#progress.sealed(manifest, this.#others(), now);
     this.#announceAt = now + this.#context.config.retryMs;
     this.#countAcknowledgements(now);
   }
 
   commitFailed(manifest: Manifest | undefined, now: Instant): void {
-    if (manifest === this.#sealing) this.#sealAt = now + this.#context.config.diskRetryMs;
-    else this.#trySeal(now);
+    if (manifest === this.#committing) this.#commitAt = now + this.#context.config.diskRetryMs;
+    else this.#tryCommit(now);
   }
 
-  /** Another one may lead at once; until it does, this one goes on keeping the directory. */
+  /** Releases the hold, so that another node may lead immediately. Replication continues until one does. */
   release(): void {
-    this.#tenure.end(this.#others());
+    this.#term.end(this.#others());
   }
 
-  /** It is to go on after all, in the same epoch: the others are asked anew to hold to it. */
+  /** Starts a new term in the same epoch after a release, and requests holds again. */
   reclaim(now: Instant): void {
-    // Later than anything that was asked before.
-    if (this.#tenure.hasEnded) this.#tenure = new Tenure(this.#context, this.epoch, now + 1);
+    // The new term must start later than any hold request of the previous one.
+    if (this.#term.hasEnded) this.#term = new Tenure(this.#context, this.epoch, now + 1);
   }
 
   hear(from: ReplicaId, message: Message, now: Instant): void {
     if (message.epoch !== this.epoch) return;
     if (message.kind === "held") {
-      this.#tenure.hear(from, message.at, this.#acknowledged?.replicas, now);
+      this.#term.hear(from, message.at, this.#acknowledged?.replicas, now);
       return this.#changeSet(now);
     }
     if (message.kind !== "ack") return;
@@ -150,94 +150,109 @@ export class Leader {
   }
 
   wake(now: Instant): void {
-    if (now >= this.#sealAt) {
-      this.#sealAt = Infinity;
-      this.#trySeal(now);
+    if (now >= this.#commitAt) {
+      this.#commitAt = Infinity;
+      this.#tryCommit(now);
     }
-    this.#tenure.wake(this.#others(), this.#acknowledged?.replicas, now);
+    this.#term.wake(this.#others(), this.#acknowledged?.replicas, now);
     if (now >= this.#announceAt) this.#announce(now);
-    this.#read(now);
+    this.#scan(now);
   }
 
   get #isPaced(): boolean {
-    return this.#sealing !== undefined;
+    return this.#committing !== undefined;
   }
 
-  /** While a majority does not have the last snapshot yet, another one waits: what changes meanwhile goes into one. */
+  /** The earliest next scan. It is delayed while a snapshot is unacknowledged, which batches the changes in between. */
   get #paceAt(): Instant {
-    return this.#open.length === 0 ? -Infinity : this.#readings.lastAt + this.#context.config.paceMs;
+    return this.#unacknowledged.length === 0 ? -Infinity : this.#scans.lastAt + this.#context.config.paceMs;
   }
 
-  #read(now: Instant): void {
-    if (!this.#sealing) this.#readings.readIfDue(now, this.#paceAt);
+  #scan(now: Instant): void {
+    if (!this.#committing) this.#scans.readIfDue(now, this.#paceAt);
   }
 
-  #seal(entries: readonly Entry[], replicas: readonly ReplicaId[], now: Instant): void {
-    const { self, name, shelf } = this.#context;
-    // Not the name of one of this epoch that was damaged here: another machine may keep it.
-    const lost = shelf.lost?.epoch === this.epoch ? shelf.lost.sequence : 0;
-    const sequence = Math.max(shelf.newest?.sequence ?? 0, lost) + 1;
+  #commit(entries: readonly Entry[], replicas: readonly ReplicaId[], now: Instant): void {
+    const { self, name, shelf: localStore } = this.#context;
+    // Do not reuse the sequence of a locally damaged snapshot of this epoch, because another replica may have it.
+    const lost = localStore.lost?.epoch === this.epoch ? localStore.lost.sequence : 0;
+    const sequence = Math.max(localStore.newest?.sequence ?? 0, lost) + 1;
     this.#replicas = replicas;
-    this.#sealing = { name, epoch: this.epoch, sequence, leader: self, replicas, entries };
-    this.#trySeal(now);
+    this.#committing = { name, epoch: this.epoch, sequence, leader: self, replicas, entries };
+    this.#tryCommit(now);
   }
 
-  #trySeal(now: Instant): void {
-    const { shelf } = this.#context;
-    if (!this.#sealing || shelf.committing || this.#sealAt !== Infinity) return;
-    if (shelf.missing(this.#sealing).length === 0) return this.#context.emit(shelf.commit(this.#sealing));
-    // Blocks were found damaged meanwhile: the directory has them, if it still looks so.
-    this.#sealing = undefined;
-    this.#mustSeal = true;
-    this.#readings.changed(now);
+  #tryCommit(now: Instant): void {
+    const { shelf: localStore } = this.#context;
+    if (!this.#committing || localStore.committing || this.#commitAt !== Infinity) return;
+    if (localStore.missing(this.#committing).length === 0)
+      return this.#context.emit(localStore.commit(this.#committing));
+    // Blocks were found damaged in the meantime. A new scan recreates them if the files are unchanged.
+    this.#committing = undefined;
+    this.#mustCommit = true;
+    this.#scans.changed(now);
   }
 
   #others(): readonly ReplicaId[] {
-    return [...new Set([...this.#replicas, ...(this.#wish ?? [])])].filter(
+    return [...new Set([...this.#replicas, ...(this.#desiredReplicas ?? [])])].filter(
       (replica) => replica !== this.#context.self,
     );
   }
 
-  /** To those that are behind often, to all of them now and then: one of them may have lost what it had. */
+  /** Announces the newest snapshot: often while a follower lags, and otherwise periodically, because a follower can lose data. */
   #announce(now: Instant): void {
     const { retryMs, announceMs } = this.#context.config;
-    const sealed = this.#sealed;
-    if (!sealed) return void (this.#announceAt = Infinity);
+    const committed = this.#committed;
+    if (!committed) return void (this.#announceAt = Infinity);
     for (const replica of this.#others()) {
-      send(this.#context, replica, { kind: "announce", epoch: this.epoch, sequence: sealed.sequence });
+      send(this.#context, replica, { kind: "announce", epoch: this.epoch, sequence: committed.sequence });
     }
-    const areAllCurrent = this.#others().every((replica) => this.#progress.of(replica) === sealed.sequence);
+    const areAllCurrent = this.#others().every(
+      (replica) => this.#progress.of(replica) === committed.sequence,
+    );
     this.#announceAt = now + (areAllCurrent ? announceMs : retryMs);
   }
 
   #countAcknowledgements(now: Instant): void {
     const { rules } = this.#context;
-    const at = this.#open.findLastIndex(({ replicas, sequence }) => {
+    const at = this.#unacknowledged.findLastIndex(({ replicas, sequence }) => {
       const have = replicas.filter((replica) => this.#progress.of(replica) >= sequence);
       return have.length >= rules.majority(replicas.length);
     });
-    const manifest = this.#open[at];
+    const manifest = this.#unacknowledged[at];
     if (manifest) {
       const isFirst = !this.isLeading;
       const position = positionOf(manifest);
       const { replicas } = manifest;
-      this.#open = this.#open.slice(at + 1);
+      this.#unacknowledged = this.#unacknowledged.slice(at + 1);
       this.#acknowledged = manifest;
       this.#context.emit({ kind: "acknowledged", position, replicas });
       if (isFirst) this.#context.emit({ kind: "leading", position, replicas });
     }
     this.#changeSet(now);
-    this.#read(now);
+    this.#scan(now);
   }
 
-  /** One change at a time, and the first only when a majority has a snapshot of this very leader. */
+  /** Changes the replica set by one node at a time, and only after a majority has a snapshot from this leader. */
   #changeSet(now: Instant): void {
-    const sealed = this.#sealed;
-    if (!this.#wish || !sealed || this.#sealing || this.#open.length > 0 || this.#readings.isReading) return;
-    if (!this.#tenure.isCoveredBy(sealed.replicas)) return;
-    const current = this.#progress.keepers(sealed.sequence);
-    const change = { now: sealed.replicas, wish: this.#wish, leader: this.#context.self, current };
+    const committed = this.#committed;
+    if (
+      !this.#desiredReplicas ||
+      !committed ||
+      this.#committing ||
+      this.#unacknowledged.length > 0 ||
+      this.#scans.isReading
+    )
+      return;
+    if (!this.#term.isCoveredBy(committed.replicas)) return;
+    const current = this.#progress.keepers(committed.sequence);
+    const change = {
+      now: committed.replicas,
+      wish: this.#desiredReplicas,
+      leader: this.#context.self,
+      current,
+    };
     const next = this.#context.rules.nextReplicas(change);
-    if (next) this.#seal(sealed.entries, next, now);
+    if (next) this.#commit(committed.entries, next, now);
   }
 }

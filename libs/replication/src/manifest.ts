@@ -13,15 +13,17 @@ import {
 } from "./entry.ts";
 import type { Position } from "./position.ts";
 
-/** A machine in a replica set, such as a node name. */
+/** Identifies a member of a replica set, for example by its node name. */
 export type ReplicaId = string;
 
-/** The whole directory at one moment, and whose word it is. What a snapshot consists of besides is blocks. */
+/**
+ * Describes the whole directory at one point in time, and names the leader that read it. A snapshot is a manifest and its blocks.
+ */
 export interface Manifest extends Position {
-  /** Which directory, for example "slurmctld". */
+  /** The name of the replicated directory, such as "slurmctld". */
   readonly name: string;
   readonly leader: ReplicaId;
-  /** Who keeps it, from this snapshot on. */
+  /** The replica set from this snapshot on. */
   readonly replicas: readonly ReplicaId[];
   readonly entries: readonly Entry[];
 }
@@ -32,8 +34,8 @@ export const CHECKSUM_BYTES = 32;
 const encoded = new WeakMap<Manifest, Uint8Array>();
 
 /**
- * Deterministic CBOR, then its SHA-256: a torn or changed manifest is noticed before anything in it is believed. Remembered for as
- * long as the manifest: a leader needs it for its disk and for every follower.
+ * Encodes a manifest as deterministic CBOR followed by its SHA-256, which detects a torn or altered manifest before it is parsed.
+ * The result is cached for the manifest's lifetime, because the leader needs it for its own disk and for every follower.
  */
 export function encodeManifest(manifest: Manifest): Uint8Array {
   const known = encoded.get(manifest);
@@ -46,12 +48,12 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
   return bytes;
 }
 
-/** The SHA-256 that a manifest ends with. */
+/** Returns the SHA-256 at the end of the encoded manifest. */
 export function checksumOf(manifest: Manifest): Uint8Array {
   return encodeManifest(manifest).subarray(-CHECKSUM_BYTES);
 }
 
-/** Throws ManifestError for anything that `encodeManifest` did not write, unsafe paths included. */
+/** Decodes a manifest. Throws ManifestError if it is corrupt or malformed, or contains an unsafe path. */
 export function decodeManifest(bytes: Uint8Array): Manifest {
   const body = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
   if (!equalBytes(fromHex(hashOf(body)), bytes.subarray(body.length))) {
@@ -65,15 +67,15 @@ export function decodeManifest(bytes: Uint8Array): Manifest {
   return manifest;
 }
 
-/** Whether these bytes are this very manifest, without a look at what is in them. */
+/** Returns whether `bytes` encodes `manifest`, by comparing only the checksums. */
 export function isEncoded(manifest: Manifest, bytes: Uint8Array): boolean {
   return equalBytes(checksumOf(manifest), bytes.subarray(-CHECKSUM_BYTES));
 }
 
-/** Of one snapshot only: a leader keeps several, and each has thousands. */
+/** Caches only one snapshot, because a leader retains several and each has thousands of blocks. */
 let last: { readonly of: readonly Entry[]; readonly blocks: ReadonlyMap<Hash, number> } | undefined;
 
-/** Every block that a snapshot consists of, and how many bytes it has. Asked for the same one many times in a row, it looks once. */
+/** Returns the hash and size of every block of a snapshot. Consecutive calls for the same snapshot use a cached result. */
 export function blocksOf({ entries }: Pick<Manifest, "entries">): ReadonlyMap<Hash, number> {
   if (last?.of === entries) return last.blocks;
   const blocks = new Map<Hash, number>();
@@ -108,9 +110,12 @@ function parse(body: Uint8Array): z.infer<typeof Body> {
   }
 }
 
-/** Sorted, each path once, and everything in a folder that is listed: nothing can be written through a link. Throws ManifestError. */
+/**
+ * Throws ManifestError unless the paths are sorted and unique and every parent directory is listed. The last rule prevents a
+ * restore from writing through a symbolic link.
+ */
 export function checkTree(entries: readonly Entry[]): void {
-  const folders = new Set<string>();
+  const directories = new Set<string>();
   let previous: string | undefined;
   for (const { path, kind } of entries) {
     if (previous !== undefined && compareText(previous, path) >= 0) {
@@ -118,9 +123,9 @@ export function checkTree(entries: readonly Entry[]): void {
     }
     previous = path;
     const slash = path.lastIndexOf("/");
-    if (slash >= 0 && !folders.has(path.slice(0, slash))) {
+    if (slash >= 0 && !directories.has(path.slice(0, slash))) {
       throw new ManifestError(`${path} is in no directory of the snapshot`);
     }
-    if (kind === "folder") folders.add(path);
+    if (kind === "folder") directories.add(path);
   }
 }

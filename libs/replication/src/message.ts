@@ -4,24 +4,24 @@ import { z } from "zod";
 import type { Hash } from "./entry.ts";
 import type { Position } from "./position.ts";
 
-/** What replicas of one directory say to each other. `epoch` is the speaker's, or the one it answers. */
+/** A message between the replicas of one directory. `epoch` is the sender's epoch, or that of the request in a response. */
 export type Message =
-  /** Who is nominated asks every replica to follow nobody of an earlier epoch from now on. */
+  /** A candidate requests that a replica reject all earlier epochs from now on. */
   | { readonly kind: "promise-request"; readonly epoch: number }
-  /** It is on disk that no earlier epoch is followed. With the newest snapshot kept, as encoded, and what was lost of a newer one. */
+  /** The promise is on disk. Includes the sender's newest encoded manifest, and the position of a newer snapshot that it lost. */
   | {
       readonly kind: "promise";
       readonly epoch: number;
       readonly manifest: Uint8Array | undefined;
       readonly lost: Position | undefined;
     }
-  /** This machine holds to another leader for so many milliseconds: ask again then. */
+  /** The sender honors another leader's hold for `ms` more milliseconds. The candidate should retry then. */
   | { readonly kind: "wait"; readonly epoch: number; readonly ms: number }
-  /** `promised` is what stands against it. */
+  /** Rejects the epoch, because the sender has already promised `promised`. */
   | { readonly kind: "refusal"; readonly epoch: number; readonly promised: number }
-  /** A snapshot to keep. */
+  /** A snapshot to store, as a full manifest. */
   | { readonly kind: "offer"; readonly epoch: number; readonly manifest: Uint8Array }
-  /** Snapshot `sequence` to keep, as it differs from this epoch's snapshot `base`, which the other one has said to keep. */
+  /** Snapshot `sequence`, as a difference from snapshot `base` of this epoch, which the follower has acknowledged. */
   | {
       readonly kind: "change";
       readonly epoch: number;
@@ -29,24 +29,24 @@ export type Message =
       readonly sequence: number;
       readonly difference: Uint8Array;
     }
-  /** What is newest, for those who may have missed it. */
+  /** The leader's newest sequence, for followers that may have missed it. */
   | { readonly kind: "announce"; readonly epoch: number; readonly sequence: number }
-  /** Hold to the speaker for so many milliseconds; 0: no longer. `at` is the time by its own clock, and comes back as it was. */
+  /** Requests a hold of `ms` milliseconds, or releases it with 0. `at` is by the sender's clock and is echoed in `held`. */
   | { readonly kind: "hold"; readonly epoch: number; readonly at: Instant; readonly ms: number }
-  /** It does, from when it heard it. */
+  /** Grants the hold, starting when the request was received. */
   | { readonly kind: "held"; readonly epoch: number; readonly at: Instant }
-  /** Snapshot `sequence` of this epoch, and everything in it, is on disk; 0 is none of this epoch. */
+  /** Snapshot `sequence` of this epoch is on disk with all its blocks. 0 means that no snapshot of this epoch is. */
   | { readonly kind: "ack"; readonly epoch: number; readonly sequence: number }
   | { readonly kind: "want"; readonly epoch: number; readonly hashes: readonly Hash[] }
   | { readonly kind: "blocks"; readonly epoch: number; readonly blocks: readonly Uint8Array[] };
 
-/** Bytes that are no message of this version. */
+/** A message is malformed or has another protocol version. */
 export class MessageError extends Error {
   override readonly name = "MessageError";
 }
 
 const VERSION = 1;
-/** One `want` asks for no more. */
+/** The maximum number of hashes in one `want` message. */
 export const MOST_HASHES = 1024;
 
 const Epoch = z.int().min(1);
@@ -71,12 +71,12 @@ const Body = z.union([
 ]);
 const Wire = z.tuple([z.literal(VERSION), z.string().min(1).max(64), Body]);
 
-/** `name` is which directory it is about, so that several can share one connection. */
+/** Encodes a message. `name` identifies the replicated directory, so that several directories can share one connection. */
 export function encodeMessage(name: string, message: Message): Uint8Array {
   return encodeCbor([VERSION, name, pack(message)]);
 }
 
-/** Throws MessageError for anything that `encodeMessage` did not write. */
+/** Decodes a message. Throws MessageError if it is not in the format that `encodeMessage` writes. */
 export function decodeMessage(bytes: Uint8Array): { readonly name: string; readonly message: Message } {
   try {
     const [, name, body] = Wire.parse(decodeCbor(bytes));

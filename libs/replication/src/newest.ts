@@ -4,7 +4,7 @@ import { SOUND_RULES, type ReplicationRules } from "./rules.ts";
 import type { ReplicaReport } from "./replica-report.ts";
 
 export type Choice =
-  /** These keep the newest snapshot that can be acknowledged: nominate one of them. */
+  /** `holders` have the newest snapshot that may have been acknowledged. Nominate one of them. */
   | {
       readonly kind: "newest";
       readonly position: Position;
@@ -12,17 +12,17 @@ export type Choice =
       /** The replica set of that snapshot. */
       readonly replicas: readonly ReplicaId[];
     }
-  /** A majority answered, and nobody keeps anything: there was no leader yet. */
+  /** A majority has reported and none has a snapshot, so there has been no leader yet. */
   | { readonly kind: "empty"; readonly replicas: readonly ReplicaId[] }
-  /** It is not known yet. `asked` is whose answer would help. */
+  /** There are too few reports to decide. `asked` lists the replicas that have not reported. */
   | { readonly kind: "waiting"; readonly reason: string; readonly asked: readonly ReplicaId[] };
 
 /**
- * Which replica has the newest state, from what some of them say. It decides only when a majority of the replica set has
- * answered: whatever a majority acknowledged is then among the answers. The set is the one that the newest snapshot names;
- * `replicas` is the set where there is no snapshot at all.
+ * Determines from the reports which replicas have the newest snapshot. It decides only once a majority of the replica set has
+ * reported, because the reports then include everything that was acknowledged. The set is the one that the newest snapshot names,
+ * or `replicas` if there is no snapshot.
  *
- * A damaged replica counts only if what is chosen is not older than anything it may ever have acknowledged.
+ * A damaged replica counts only if the chosen snapshot is at least as new as anything that it may have acknowledged.
  */
 export function newest(
   reports: readonly ReplicaReport[],
@@ -31,10 +31,10 @@ export function newest(
 ): Choice {
   const best = bestOf(reports, rules);
   const set = best?.replicas ?? replicas;
-  const answers = reports.filter(({ replica }) => set.includes(replica));
-  const counted = answers.filter((report) => rules.counts(report, best?.position));
+  const responses = reports.filter(({ replica }) => set.includes(replica));
+  const counted = responses.filter((report) => rules.counts(report, best?.position));
   if (counted.length < rules.majority(set.length)) {
-    return { kind: "waiting", ...missing(set, answers, counted, rules.majority(set.length)) };
+    return { kind: "waiting", ...missing(set, responses, counted, rules.majority(set.length)) };
   }
   if (best?.position === undefined) return { kind: "empty", replicas: set };
   const { position } = best;
@@ -58,16 +58,16 @@ function bestOf(reports: readonly ReplicaReport[], rules: ReplicationRules): Rep
 
 function missing(
   set: readonly ReplicaId[],
-  answers: readonly ReplicaReport[],
+  responses: readonly ReplicaReport[],
   counted: readonly ReplicaReport[],
   needed: number,
 ): { readonly reason: string; readonly asked: readonly ReplicaId[] } {
-  const silent = set.filter((replica) => answers.every((report) => report.replica !== replica));
-  const damaged = answers.filter((report) => !counted.includes(report));
+  const unresponsive = set.filter((replica) => responses.every((report) => report.replica !== replica));
+  const damaged = responses.filter((report) => !counted.includes(report));
   const parts = [
     `${counted.length} of ${set.length} replicas can answer, ${needed} are needed`,
-    ...(silent.length > 0 ? [`no answer from ${silent.join(", ")}`] : []),
+    ...(unresponsive.length > 0 ? [`no answer from ${unresponsive.join(", ")}`] : []),
     ...damaged.map(({ replica, lost }) => `${replica} has lost its snapshot ${showPosition(lost)}`),
   ];
-  return { reason: parts.join("; "), asked: silent };
+  return { reason: parts.join("; "), asked: unresponsive };
 }

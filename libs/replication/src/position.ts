@@ -1,24 +1,24 @@
 /**
- * How far the history of a directory has come. Epochs are given by whoever nominates leaders, and each has one leader at most; the
- * leader counts its snapshots in `sequence`, which goes on from the snapshot it began with.
+ * A snapshot's position in the history of a directory. The nominating component assigns epochs, each to at most one leader. The
+ * leader numbers its snapshots with `sequence`, continuing from the snapshot that it started from.
  */
 export interface Position {
   readonly epoch: number;
   readonly sequence: number;
 }
 
-/** Negative when `left` is older: the epoch counts first. */
+/** Compares by epoch, then by sequence. Negative if `left` is older. */
 export function comparePositions(left: Position, right: Position): number {
   return left.epoch - right.epoch || left.sequence - right.sequence;
 }
 
-/** Whether `position` reaches `goal`; nothing reaches what is absent, and everything reaches no goal. */
+/** Returns whether `position` is at or after `goal`. True if there is no goal, and otherwise false if there is no position. */
 export function reaches(position: Position | undefined, goal: Position | undefined): boolean {
   if (!goal) return true;
   return position !== undefined && comparePositions(position, goal) >= 0;
 }
 
-/** "3/41": epoch 3, sequence 41. For logs and messages. */
+/** Formats a position for logs and messages: "3/41" is epoch 3, sequence 41. */
 export function showPosition(position: Position | undefined): string {
   return position ? `${position.epoch}/${position.sequence}` : "nothing";
 }

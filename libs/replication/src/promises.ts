@@ -3,15 +3,15 @@ import { send, type Context } from "./context.ts";
 import { encodeManifest, type ReplicaId } from "./manifest.ts";
 import type { Message } from "./message.ts";
 
-/** What waits for a promise to be on disk. */
+/** A request that waits for its promise to reach the disk. */
 interface Pending {
   readonly epoch: number;
   readonly from: ReplicaId;
-  /** Undefined for this machine's own nomination. */
+  /** Undefined for this node's own nomination. */
   readonly message: Message | undefined;
 }
 
-/** To whom this machine promises an epoch, and whom it refuses. An epoch belongs to whoever came with it first. */
+/** Grants and rejects promises. Each epoch is promised to the first node that claims it. */
 export class Promises {
   readonly #context: Context;
   #pending: Pending | undefined;
@@ -24,12 +24,15 @@ export class Promises {
     return this.#pending !== undefined;
   }
 
-  /** Somebody leads, or wants to. Says no by itself; `new` is for whom the promise is yet to be given. */
+  /**
+   * Evaluates the epoch of a leader or candidate, and sends the `refusal` or `wait` if it is rejected. "new" means that the
+   * caller must still grant the promise.
+   */
   judge(from: ReplicaId, epoch: number, now: Instant): "followed" | "new" | "refused" | "pending" {
-    const { shelf, rules, hold } = this.#context;
-    const { promised, leader } = shelf;
-    const isOthers = epoch === promised && leader !== from;
-    if (isOthers || rules.isRefused(epoch, promised)) {
+    const { shelf: localStore, rules, hold } = this.#context;
+    const { promised, leader } = localStore;
+    const isPromisedToOther = epoch === promised && leader !== from;
+    if (isPromisedToOther || rules.isRefused(epoch, promised)) {
       send(this.#context, from, { kind: "refusal", epoch, promised });
       return "refused";
     }
@@ -41,15 +44,15 @@ export class Promises {
     return "refused";
   }
 
-  /** From now on it stands; it is told when it is on disk. */
+  /** Grants a promise. It takes effect immediately, but is sent only once it is on disk. */
   give(pending: Pending): void {
-    const { shelf, hold } = this.#context;
+    const { shelf: localStore, hold } = this.#context;
     this.#pending = pending;
     hold.begin();
-    this.#context.emit(shelf.promise({ epoch: pending.epoch, leader: pending.from }));
+    this.#context.emit(localStore.promise({ epoch: pending.epoch, leader: pending.from }));
   }
 
-  /** A promise is on disk. Gives what waited for it, unless there was another one since. */
+  /** Handles a promise reaching the disk. Returns the request that waited for it, unless a later promise has replaced it. */
   given(epoch: number): Pending | undefined {
     const pending = this.#pending;
     if (pending?.epoch !== epoch) return undefined;
@@ -57,7 +60,7 @@ export class Promises {
     return pending;
   }
 
-  /** With what a candidate has to know: how far this machine's copy is. */
+  /** Sends the promise, with this replica's newest snapshot, which the candidate needs for its choice. */
   answer(to: ReplicaId, epoch: number): void {
     const { lost, newest } = this.#context.shelf;
     const manifest = newest && encodeManifest(newest);

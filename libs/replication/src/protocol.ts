@@ -11,98 +11,98 @@ import type { KeptPromise } from "./store/kept-promise.ts";
 
 export interface ReplicationOptions {
   readonly self: ReplicaId;
-  /** Which directory, for example "slurmctld": part of every manifest. */
+  /** The name of the replicated directory, such as "slurmctld". Every manifest contains it. */
   readonly name: string;
-  /** What was found on disk at the start. */
+  /** The store's contents at startup. */
   readonly inventory: Inventory;
   readonly config?: Partial<ReplicationConfig>;
-  /** Only tests replace these: to show that breaking one is noticed. */
+  /** For tests only, which break a rule to show that the violation is detected. */
   readonly rules?: Partial<ReplicationRules>;
   readonly now: Instant;
 }
 
 export interface Nomination {
-  /** Higher than that of any leader before; given to nobody else. */
+  /** Must be higher than the epoch of any earlier leader, and assigned to no other node. */
   readonly epoch: number;
-  /** Who keeps the directory, as last known. It counts only while nobody has a snapshot, which names its set itself. */
+  /** The last known replica set. Used only while no snapshot exists, because a snapshot names its own set. */
   readonly replicas: readonly ReplicaId[];
   /**
-   * Whether, if a majority of `replicas` says that there is no snapshot yet, the directory is taken as it is and is the first. True
-   * once in the life of a directory: whoever nominates has to remember that there was a leader.
+   * Allows bootstrapping: if a majority of `replicas` reports no snapshot, the local directory becomes the first one. Set it only
+   * once in a directory's lifetime. The nominating component must remember that there has been a leader.
    */
   readonly mayFound: boolean;
   /**
-   * A person has said that the majority is lost for good. Nobody is asked: this machine goes on from its own snapshot, or from the
-   * directory as it is where it has none, as a set of one. What only the others had acknowledged is given up.
+   * Set when an administrator has declared the majority permanently lost. This node contacts no other replica and continues as a
+   * set of one, from its own snapshot or, without one, from the local directory. Data that only other replicas had is lost.
    */
   readonly isRecovery?: true;
 }
 
 export type ReplicationInput =
-  /** The time is `wakeAt` or later. */
+  /** The time has reached `wakeAt`. */
   | { readonly kind: "wake" }
-  /** Lead under this epoch. `leading` says when it does, `deposed` that somebody has promised a higher one. */
+  /** Requests leadership of an epoch. The result is `leading`, or `deposed` if a replica has promised a higher epoch. */
   | { readonly kind: "lead"; readonly nomination: Nomination }
   /**
-   * What works on the directory has ended, and all is kept: another one may lead at once. Before it begins again in this epoch, `lead` asks
-   * the others anew to hold to this machine.
+   * The service has stopped and its state is replicated, so another node may lead immediately. Before the service restarts in
+   * this epoch, `lead` must request new holds.
    */
   | { readonly kind: "release" }
-  /** Lead no longer. What lies in the directory and is not yet read is not kept. */
+  /** Steps down. Changes that have not been scanned are not replicated. */
   | { readonly kind: "follow" }
-  /** The leader brings the set to this, one machine at a time. */
+  /** Sets the desired replica set. The leader converges on it one node at a time. */
   | { readonly kind: "wish-replicas"; readonly replicas: readonly ReplicaId[] }
   | { readonly kind: "message"; readonly from: ReplicaId; readonly message: Message }
   /** Something in the directory may have changed. */
   | { readonly kind: "changed" }
-  /** Answers `capture`: the directory as it was read; its blocks are in the store. */
+  /** Result of `capture`: the scanned entries, whose blocks are in the store. */
   | { readonly kind: "captured"; readonly ticket: number; readonly entries: readonly Entry[] }
   | { readonly kind: "capture-failed"; readonly ticket: number; readonly reason: string }
-  /** Answers `promise`: it is on disk. */
+  /** Result of `promise`: the promise is on disk. */
   | { readonly kind: "promised"; readonly epoch: number }
-  /** Answers `commit`: the manifest and all its blocks are on disk. */
+  /** Result of `commit`: the manifest and all its blocks are on disk. */
   | { readonly kind: "committed"; readonly position: Position }
   | { readonly kind: "commit-failed"; readonly position: Position; readonly reason: string }
-  /** Answers `restore`. */
+  /** Result of `restore`. */
   | { readonly kind: "restored"; readonly position: Position }
   | { readonly kind: "restore-failed"; readonly position: Position; readonly reason: string }
-  /** These blocks were found not to match their names, or gone. */
+  /** These blocks are missing or do not match their hashes. */
   | { readonly kind: "damaged"; readonly hashes: readonly Hash[] };
 
-/** In the order in which they are to be carried out. What happens to the disk happens in this order, one after the other. */
+/** An action for the driver. Effects must be executed in the order returned, and disk effects one at a time. */
 export type ReplicationEffect =
   | { readonly kind: "send"; readonly to: ReplicaId; readonly message: Message }
-  /** Write down that no epoch below this one is followed, nor another leader of this one. Answer `promised`. */
+  /** Persist the promise to reject lower epochs and other leaders of this epoch. Respond with `promised`. */
   | { readonly kind: "promise"; readonly promise: KeptPromise }
-  /** Write a block; it need not be on disk before `commit`. */
+  /** Write a block. It need not be durable before `commit`. */
   | { readonly kind: "put"; readonly hash: Hash; readonly bytes: Uint8Array }
-  /** Put all blocks written so far and then the manifest on disk for good. Answer `committed` or `commit-failed`. */
+  /** Make all written blocks durable, and then the manifest. Respond with `committed` or `commit-failed`. */
   | { readonly kind: "commit"; readonly manifest: Manifest }
-  /** Manifests and blocks that are of no use any more. May fail or never happen. */
+  /** Remove manifests and blocks that are no longer needed. Best effort. */
   | { readonly kind: "discard"; readonly positions: readonly Position[]; readonly hashes: readonly Hash[] }
-  /** Read these blocks and send them, in `blocks` messages. Those that are damaged are reported by `damaged` instead. */
+  /** Read these blocks and send them in `blocks` messages. Report unreadable ones with `damaged`. */
   | {
       readonly kind: "supply";
       readonly to: ReplicaId;
       readonly epoch: number;
       readonly hashes: readonly Hash[];
     }
-  /** Read the directory by its reading order; put its blocks into the store. Answer `captured` or `capture-failed`. */
+  /** Scan the directory in its reading order and store its blocks. Respond with `captured` or `capture-failed`. */
   | { readonly kind: "capture"; readonly ticket: number }
-  /** Make the directory what the snapshot says, all of it or nothing. Answer `restored` or `restore-failed`. */
+  /** Replace the directory with the snapshot, atomically. Respond with `restored` or `restore-failed`. */
   | { readonly kind: "restore"; readonly manifest: Manifest }
-  /** This machine leads, and a majority knows it: what works on the directory may start. */
+  /** A majority has accepted this node as the leader. The service may start. */
   | { readonly kind: "leading"; readonly position: Position; readonly replicas: readonly ReplicaId[] }
-  /** A majority of the replicas has this snapshot on disk. Everything in it survives whatever a majority survives. */
+  /** A majority has this snapshot on disk, so it survives any failure that a majority survives. */
   | { readonly kind: "acknowledged"; readonly position: Position; readonly replicas: readonly ReplicaId[] }
-  /** This machine leads no longer, or never will under that nomination: what works on the directory must stop. */
+  /** This node has lost leadership, or cannot gain it under this nomination. The service must stop. */
   | { readonly kind: "deposed"; readonly epoch: number; readonly reason: string };
 
 export type ReplicationRole =
   | { readonly kind: "follower" }
   /**
-   * Nominated, not leading yet: what it waits for, in words. While it fetches a snapshot and puts it in place, `left` is how many blocks and
-   * files that still is: as long as it shrinks, it gets on.
+   * Nominated but not yet leading. `waitingFor` is a human-readable reason. During a fetch or restore, `left` is the number of
+   * remaining blocks and files, so a decreasing value shows progress.
    */
   | {
       readonly kind: "candidate";
@@ -112,23 +112,23 @@ export type ReplicationRole =
     }
   | { readonly kind: "leader"; readonly epoch: number };
 
-/** What a machine says of itself, for people and for status. */
+/** A replica's status, for logs and status reporting. */
 export interface ReplicationStatus {
   readonly role: ReplicationRole;
   readonly report: ReplicaReport;
-  /** The leader's: the newest snapshot that a majority keeps. */
+  /** Leader only: the newest snapshot that a majority has stored. */
   readonly acknowledged?: Position;
   /**
-   * The leader's: no other machine leads before this time, less what clocks may differ by. Absent where no majority holds to it, or
-   * nobody is asked to ({@link ReplicationConfig.holdMs}).
+   * Leader only: no other node can lead before this time, minus clock drift. Absent if no majority has granted a hold, or if
+   * holds are disabled ({@link ReplicationConfig.holdMs}).
    */
   readonly heldUntil?: Instant;
-  /** The leader's, and only where it is so: it was told to release, and nobody is asked to hold to it any more. */
+  /** Leader only: set after a release, while no holds are requested. */
   readonly isReleased?: true;
   /** Set on a leader that keeps failing to take snapshots, so that the replicas miss its changes. `trouble` has the cause. */
   readonly isStalled?: true;
-  /** The leader's: how far each other one has come in this epoch, 0 for nothing. */
+  /** Leader only: each follower's sequence in this epoch, or 0 if it has none. */
   readonly followers?: Readonly<Record<ReplicaId, number>>;
-  /** What went wrong last and was not mended since: a full disk, a directory that cannot be read. */
+  /** The last unresolved error, such as a full disk or an unreadable directory. */
   readonly trouble?: string;
 }

@@ -1,34 +1,36 @@
 import { compareText } from "@cluster-os/std";
 
 /**
- * How a program writes its directory, so that it can be read while it writes: which files have to be read before which others,
- * what stands in for a file that is just being replaced, and what is not to be kept. It is a description; nothing in it acts.
+ * Describes how a service writes its directory, so that the directory can be scanned while the service runs: the order in which
+ * to read files, the fallbacks for a file that is being replaced, and the files to exclude.
  */
 export interface ReadingOrder {
   /**
-   * Files that match an earlier stage are read before those of a later one; those that match none are read last. What a file of an
-   * earlier stage refers to is then there at least as new.
+   * Files that match an earlier stage are read first, and files that match none are read last. Anything that an earlier file
+   * refers to is therefore at least as new as that file.
    */
   readonly stages: readonly RegExp[];
-  /** Not kept: drafts, locks, what means nothing on another machine. */
+  /** Paths that are not replicated, such as temporary files, locks and node-specific files. */
   readonly excluded: RegExp;
-  /** `job_state.old` stands in for `job_state` where that is missing, given ".old" here; it is not kept under its own name. */
+  /**
+   * Fallback suffixes. With ".old", `job_state.old` is read if `job_state` is missing. It is not replicated under its own name.
+   */
   readonly standIns: readonly string[];
-  /** Files that, once they were there, are there for ever: a reading that finds neither them nor a stand-in failed. */
+  /** Required files, which are never removed once they exist. A scan fails if it finds neither such a file nor its fallback. */
   readonly lasting: RegExp;
   /**
-   * Folders whose changes are noticed at once ("" is the top). A change elsewhere is noticed with the next one here, or when all is
-   * read again after a while.
+   * Directories to watch for changes ("" is the root). A change elsewhere is detected with the next watched change or by the
+   * periodic rescan.
    */
   readonly watched: RegExp;
   /**
-   * Files and folders to which nothing happens once they are whole but that they are removed, which the folder that they are in tells;
-   * none comes again under its name. Those that have been as they are for a while are looked at now and then only.
+   * Files and directories that never change once complete. They can only be removed, which shows in their parent directory, and
+   * their names are not reused. After they have been stable for a while, only full scans check them.
    */
   readonly writtenOnce: RegExp;
 }
 
-/** One file to read: from the first of these names that is there, to be kept as `path`. */
+/** One file to read from the first of `sources` that exists, and to store as `path`. */
 export interface ReadStep {
   readonly path: string;
   readonly sources: readonly string[];
@@ -36,7 +38,7 @@ export interface ReadStep {
 
 const NOTHING = /(?!)/;
 
-/** For programs that replace each file by a rename and do not mind in which order they are read. */
+/** For services that replace each file by rename and need no particular reading order. */
 export const plainReadingOrder: ReadingOrder = {
   stages: [],
   excluded: NOTHING,
@@ -47,12 +49,16 @@ export const plainReadingOrder: ReadingOrder = {
 };
 
 /**
- * slurmctld's StateSaveLocation, as SLURM 24.11 was seen to write it. It writes `X.new`, unlinks `X.old`, links `X` to `X.old`, unlinks
- * `X`, links `X.new` to `X` and unlinks `X.new`: for some milliseconds there is no `X`, always one of `X` and `X.old`, and no
- * file changes once it has its name. The script and environment of a job are in `hash.N/job.ID` before `job_state` speaks of the job:
- * so job_state is read first, and every job in it has its script in what is read later. slurmctld throws away directories of jobs
- * that job_state does not know: a new one is worth nothing before job_state is written again, every five seconds, and not looked
- * for. `heartbeat` is of two controllers on one file system.
+ * The reading order of slurmctld's StateSaveLocation, as observed with SLURM 24.11.
+ *
+ * slurmctld writes `X.new`, unlinks `X.old`, links `X` to `X.old`, unlinks `X`, links `X.new` to `X` and unlinks `X.new`. `X` is
+ * missing for some milliseconds, but either `X` or `X.old` always exists, and no file changes once it has its final name.
+ *
+ * A job's script and environment are in `hash.N/job.ID` before `job_state` refers to the job. Reading `job_state` first therefore
+ * guarantees that every job in it has its script. slurmctld deletes the directories of jobs that are not in `job_state`, so job
+ * directories are not watched: a new one matters only after the next save, which happens every five seconds.
+ *
+ * `heartbeat` is used only by two controllers that share a file system.
  */
 export const slurmReadingOrder: ReadingOrder = {
   stages: [/^job_state$/, /^node_state$/, /^[^/]+$/],
@@ -64,20 +70,20 @@ export const slurmReadingOrder: ReadingOrder = {
 };
 
 /**
- * What to read, in order. `files` are the paths that a listing of the directory showed, `before` those of the snapshot before: a
- * file that is being replaced may have no name at all at the moment of the listing.
+ * Returns the files to read, in order. `files` are the listed paths and `before` those of the previous snapshot, which are needed
+ * because a file that is being replaced may be missing from the listing.
  */
 export function planReading(
   order: ReadingOrder,
   files: readonly string[],
   before: readonly string[] = [],
 ): readonly ReadStep[] {
-  const lasting = before.filter((path) => order.lasting.test(path));
-  const paths = new Set([...files, ...lasting].map((path) => originalOf(order, path)));
+  const required = before.filter((path) => order.lasting.test(path));
+  const paths = new Set([...files, ...required].map((path) => originalOf(order, path)));
   const stages = Array.from({ length: order.stages.length + 1 }, (): string[] => []);
   for (const path of paths) if (isKept(order, path)) stages[stageOf(order, path)]?.push(path);
   return stages.flatMap((stage) =>
-    // Its own name again at the end: it may be back by then.
+    // Try the original name again after each fallback, because the file may be back by then.
     stage.sort(compareText).map((path) => ({
       path,
       sources: [path, ...order.standIns.flatMap((suffix) => [path + suffix, path])],
@@ -89,7 +95,7 @@ export function isKept(order: ReadingOrder, path: string): boolean {
   return !order.excluded.test(path);
 }
 
-/** Whether a file that was listed and cannot be found may be left out: it was removed meanwhile. */
+/** Returns whether a listed file may be omitted if it has been removed since the listing. */
 export function mayVanish(order: ReadingOrder, path: string): boolean {
   return !order.lasting.test(path);
 }

@@ -8,17 +8,17 @@ interface Captured {
   readonly entries: readonly Entry[];
 }
 
-/** When the directory is read: soon after a change, not all the time, and now and then though nobody noticed any. */
+/** Schedules scans of the directory: soon after a change, with a rate limit, and periodically even without a notification. */
 export class Readings {
   readonly #context: Context;
   #ticket = 0;
-  /** Of the reading that is under way for the present leader. */
+  /** The ticket of the scan in progress for the current leader. */
   #awaited: number | undefined;
-  #underWay = 0;
+  #inProgress = 0;
   #dueAt: Instant = Infinity;
   lastAt: Instant = -Infinity;
-  /** A reading that took long is not followed by the next at once. */
-  #restUntil: Instant = -Infinity;
+  /** The end of the pause after a scan, which grows with the scan's duration. */
+  #pauseUntil: Instant = -Infinity;
 
   constructor(context: Context) {
     this.#context = context;
@@ -28,10 +28,10 @@ export class Readings {
     return this.#awaited !== undefined;
   }
 
-  /** A new leader: what was read for another one is not its. */
+  /** Resets the schedule for a new leader, which ignores scans that were started before. */
   start(now: Instant): void {
     this.#awaited = undefined;
-    this.#restUntil = -Infinity;
+    this.#pauseUntil = -Infinity;
     this.#dueAt = now + this.#context.config.rescanMs;
   }
 
@@ -44,11 +44,11 @@ export class Readings {
     this.#dueAt = Math.min(this.#dueAt, now + this.#context.config.settleMs);
   }
 
-  /** When to look again, if nothing holds it up. */
-  wakeAt(isHeldUp: boolean, notBefore: Instant): Instant {
-    if (isHeldUp || this.isReading) return Infinity;
+  /** Returns when the next scan is due, or Infinity while scanning is blocked. */
+  wakeAt(isBlocked: boolean, notBefore: Instant): Instant {
+    if (isBlocked || this.isReading) return Infinity;
     const soonest = this.lastAt + this.#context.config.captureIntervalMs;
-    return Math.max(this.#dueAt, notBefore, soonest, this.#restUntil);
+    return Math.max(this.#dueAt, notBefore, soonest, this.#pauseUntil);
   }
 
   readIfDue(now: Instant, notBefore: Instant): void {
@@ -57,25 +57,25 @@ export class Readings {
     this.#dueAt = now + this.#context.config.rescanMs;
     this.#ticket += 1;
     this.#awaited = this.#ticket;
-    this.#underWay += 1;
+    this.#inProgress += 1;
     this.#context.shelf.beginReading();
     this.#context.emit({ kind: "capture", ticket: this.#ticket });
   }
 
-  /** A reading is over. Says whether it is the one that the present leader waits for. */
+  /** Records a completed scan. Returns whether the current leader is waiting for it. */
   captured({ ticket, entries }: Captured, now: Instant): boolean {
-    const isAwaited = this.#end(ticket, entries);
-    if (isAwaited) this.#restUntil = now + (now - this.lastAt) * this.#context.config.restPerReading;
+    const isAwaited = this.#finish(ticket, entries);
+    if (isAwaited) this.#pauseUntil = now + (now - this.lastAt) * this.#context.config.restPerReading;
     return isAwaited;
   }
 
   failed(ticket: number, now: Instant): void {
-    if (this.#end(ticket, [])) this.#dueAt = Math.min(this.#dueAt, now + this.#context.config.retryMs);
+    if (this.#finish(ticket, [])) this.#dueAt = Math.min(this.#dueAt, now + this.#context.config.retryMs);
   }
 
-  #end(ticket: number, entries: readonly Entry[]): boolean {
-    if (this.#underWay === 0) return false;
-    this.#underWay -= 1;
+  #finish(ticket: number, entries: readonly Entry[]): boolean {
+    if (this.#inProgress === 0) return false;
+    this.#inProgress -= 1;
     this.#context.shelf.endReading(blocksOf({ entries }).keys());
     const isAwaited = ticket === this.#awaited;
     if (isAwaited) this.#awaited = undefined;

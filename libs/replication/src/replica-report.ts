@@ -1,20 +1,20 @@
 import type { ReplicaId } from "./manifest.ts";
 import { reaches, type Position } from "./position.ts";
 
-/** What a replica says of itself, after it has checked everything it keeps. */
+/** A replica's state, after it has verified its store. */
 export interface ReplicaReport {
   readonly replica: ReplicaId;
-  /** The highest epoch it promised or followed; it refuses lower ones. 0 before the first. */
+  /** The highest epoch that it has promised or followed, or 0 if none. It rejects lower epochs. */
   readonly promised: number;
-  /** The newest snapshot it keeps that is whole: manifest and every block match their checksums. */
+  /** Its newest intact snapshot: the manifest and every block match their checksums. */
   readonly position?: Position;
-  /** Who keeps the directory according to that snapshot. */
+  /** The replica set of that snapshot. */
   readonly replicas?: readonly ReplicaId[];
-  /** A newer snapshot that it once kept and may have acknowledged, and that is damaged now. */
+  /** A newer snapshot that it had stored and may have acknowledged, but that is now damaged. */
   readonly lost?: Position;
 }
 
-/** Whether nothing that this replica may have acknowledged is newer than what is chosen. */
+/** Returns whether `chosen` is at least as new as any damaged snapshot that the replica may have acknowledged. */
 export function countsFor(report: ReplicaReport, chosen: Position | undefined): boolean {
   return report.lost === undefined || reaches(chosen, report.lost);
 }

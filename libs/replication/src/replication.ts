@@ -24,51 +24,51 @@ import { SOUND_RULES } from "./rules.ts";
 import { Shelf } from "./shelf.ts";
 
 /**
- * One machine's part in keeping a directory. Sans-I/O: `step(input, now)` returns the effects in the order in which they are to
- * be carried out; call it with `wake` when the time is `wakeAt`. Nothing that another replica says makes it throw, apart from
- * bytes in a message that no replica writes (ManifestError): the driver drops such a message.
+ * The replication state machine of one node. It does no I/O: `step(input, now)` returns the effects to execute, in order. Call it
+ * with `wake` at `wakeAt`. A message from another replica makes it throw only if it contains a malformed manifest or difference
+ * (ManifestError), and the driver then drops the message.
  */
 export class Replication {
   readonly #context: Context;
-  readonly #shelf: Shelf;
-  readonly #readings: Readings;
+  readonly #localStore: Shelf;
+  readonly #scans: Readings;
   readonly #promises: Promises;
   readonly #follower: Follower;
   #candidate: Candidate | undefined;
-  /** Nominated while this machine holds to another leader, which it follows until then. */
+  /** A nomination that waits for another leader's hold to expire. This node follows that leader until then. */
   #successor: Candidate | undefined;
   #leader: Leader | undefined;
-  #wish: readonly ReplicaId[] | undefined;
+  #desiredReplicas: readonly ReplicaId[] | undefined;
   #trouble: string | undefined;
   #effects: ReplicationEffect[] = [];
 
   constructor(options: ReplicationOptions) {
     const rules = { ...SOUND_RULES, ...options.rules };
     const config = { ...defaultReplicationConfig, ...options.config };
-    this.#shelf = new Shelf(options.inventory, rules);
+    this.#localStore = new Shelf(options.inventory, rules);
     this.#context = {
       self: options.self,
       name: options.name,
       config,
       rules,
-      shelf: this.#shelf,
-      hold: new Hold(this.#shelf.leader, options.now + rules.quietMs(config.holdMs)),
+      shelf: this.#localStore,
+      hold: new Hold(this.#localStore.leader, options.now + rules.quietMs(config.holdMs)),
       emit: (...effects) => void this.#effects.push(...effects),
       complain: (trouble) => void (this.#trouble = trouble),
     };
-    this.#readings = new Readings(this.#context);
+    this.#scans = new Readings(this.#context);
     this.#promises = new Promises(this.#context);
     this.#follower = new Follower(this.#context);
   }
 
   step(input: ReplicationInput, now: Instant): readonly ReplicationEffect[] {
-    this.#take(input, now);
+    this.#handle(input, now);
     const effects = this.#effects;
     this.#effects = [];
     return effects;
   }
 
-  /** When to call `step` again at the latest. */
+  /** The latest time at which to call `step` again. */
   get wakeAt(): Instant {
     const { wakeAt } = this.#leader ?? this.#candidate ?? this.#follower;
     return earliest(wakeAt, this.#successor?.wakeAt);
@@ -78,14 +78,14 @@ export class Replication {
     return (this.#leader ?? this.#candidate ?? this.#successor)?.role ?? { kind: "follower" };
   }
 
-  /** The leader's snapshot that holds what the last reading of the directory found, on disk or on its way there. */
+  /** The leader's snapshot that contains the result of the last scan. Its commit may still be in progress. */
   get latest(): Position | undefined {
     return this.#leader?.latest;
   }
 
-  /** What `newest` chooses by. */
+  /** Returns this replica's input to `newest`. */
   report(): ReplicaReport {
-    return this.#shelf.report(this.#context.self);
+    return this.#localStore.report(this.#context.self);
   }
 
   status(): ReplicationStatus {
@@ -97,13 +97,13 @@ export class Replication {
     };
   }
 
-  /** In which this machine leads, or is to. */
+  /** The epoch in which this node is the leader or a candidate. */
   get #epoch(): number | undefined {
     const { role } = this;
     return role.kind === "follower" ? undefined : role.epoch;
   }
 
-  #take(input: ReplicationInput, now: Instant): void {
+  #handle(input: ReplicationInput, now: Instant): void {
     switch (input.kind) {
       case "wake":
         return this.#wake(now);
@@ -114,19 +114,19 @@ export class Replication {
       case "follow":
         return this.#stepDown();
       case "wish-replicas":
-        this.#wish = input.replicas;
+        this.#desiredReplicas = input.replicas;
         return this.#leader?.wish(input.replicas, now);
       case "message":
-        return this.#hear(input.from, input.message, now);
+        return this.#receive(input.from, input.message, now);
       case "changed":
-        return this.#leader && this.#readings.changed(now);
+        return this.#leader && this.#scans.changed(now);
       case "captured":
         this.#trouble = undefined;
-        if (this.#readings.captured(input, now)) this.#leader?.captured(input.entries, now);
+        if (this.#scans.captured(input, now)) this.#leader?.captured(input.entries, now);
         return;
       case "capture-failed":
         this.#trouble = input.reason;
-        return this.#readings.failed(input.ticket, now);
+        return this.#scans.failed(input.ticket, now);
       case "promised":
         return this.#promised(input.epoch, now);
       case "committed":
@@ -146,7 +146,7 @@ export class Replication {
   }
 
   #wake(now: Instant): void {
-    if (this.#successor && now >= this.#successor.wakeAt) this.#stand(this.#successor, now);
+    if (this.#successor && now >= this.#successor.wakeAt) this.#startCandidacy(this.#successor, now);
     if (this.#leader) return this.#leader.wake(now);
     if (this.#candidate) return this.#takeOver(this.#candidate.wake(now), now);
     this.#follower.wake(now);
@@ -154,7 +154,7 @@ export class Replication {
 
   #nominate(nomination: Nomination, now: Instant): void {
     const { epoch } = nomination;
-    const { promised, leader } = this.#shelf;
+    const { promised, leader } = this.#localStore;
     const { self } = this.#context;
     if (epoch === this.#epoch) return this.#leader?.reclaim(now);
     if (epoch < promised || (epoch === promised && leader !== self)) {
@@ -165,16 +165,16 @@ export class Replication {
       });
     }
     this.#depose(`nominated again, for epoch ${epoch}`);
-    if (epoch === promised && this.#shelf.newest?.epoch === epoch)
-      return this.#resume(this.#shelf.newest, now);
+    if (epoch === promised && this.#localStore.newest?.epoch === epoch)
+      return this.#resume(this.#localStore.newest, now);
     const candidate = new Candidate(this.#context, nomination);
-    if (epoch !== promised) return this.#stand(candidate, now);
+    if (epoch !== promised) return this.#startCandidacy(candidate, now);
     this.#candidate = candidate;
     if (!this.#promises.isPending) this.#takeOver(candidate.promised(now), now);
   }
 
-  /** Begins with this machine's own promise, as soon as it holds to nobody else. */
-  #stand(candidate: Candidate, now: Instant): void {
+  /** Starts a candidacy with this node's own promise, or postpones it until another leader's hold has expired. */
+  #startCandidacy(candidate: Candidate, now: Instant): void {
     const { hold, self } = this.#context;
     const waitMs = hold.waitMs(self, now);
     if (waitMs > 0) {
@@ -187,10 +187,10 @@ export class Replication {
     this.#promises.give({ epoch: candidate.nomination.epoch, from: self, message: undefined });
   }
 
-  /** This machine led this very epoch when it stopped: nobody else may have, so the directory is still its own. */
+  /** Resumes an epoch that this node led before it stopped. The epoch has no other leader, so the local directory is current. */
   #resume({ epoch, replicas }: Manifest, now: Instant): void {
     this.#lead(epoch, replicas, now).beginAsItLies(now);
-    this.#applyWish(now);
+    this.#applyDesiredReplicas(now);
   }
 
   #takeOver(outcome: Outcome | undefined, now: Instant): void {
@@ -200,27 +200,27 @@ export class Replication {
     const leader = this.#lead(candidate.nomination.epoch, outcome.replicas, now);
     if (outcome.manifest) leader.beginWith(outcome.manifest, now);
     else leader.beginAsItLies(now);
-    this.#applyWish(now);
+    this.#applyDesiredReplicas(now);
   }
 
   #lead(epoch: number, replicas: readonly ReplicaId[], now: Instant): Leader {
     this.#follower.stop();
-    this.#leader = new Leader({ context: this.#context, epoch, replicas, readings: this.#readings, now });
+    this.#leader = new Leader({ context: this.#context, epoch, replicas, readings: this.#scans, now });
     return this.#leader;
   }
 
-  #applyWish(now: Instant): void {
-    if (this.#wish) this.#leader?.wish(this.#wish, now);
+  #applyDesiredReplicas(now: Instant): void {
+    if (this.#desiredReplicas) this.#leader?.wish(this.#desiredReplicas, now);
   }
 
-  #hear(from: ReplicaId, message: Message, now: Instant): void {
+  #receive(from: ReplicaId, message: Message, now: Instant): void {
     switch (message.kind) {
       case "promise-request":
       case "offer":
       case "change":
       case "announce":
       case "hold":
-        return this.#judge(from, message, now);
+        return this.#checkEpoch(from, message, now);
       case "refusal":
         return this.#refused(from, message.epoch, message.promised);
       case "wait":
@@ -239,17 +239,17 @@ export class Replication {
     }
   }
 
-  #judge(from: ReplicaId, message: Message, now: Instant): void {
+  #checkEpoch(from: ReplicaId, message: Message, now: Instant): void {
     const { epoch } = message;
-    const verdict = this.#promises.judge(from, epoch, now);
-    if (verdict === "followed") return this.#obey(from, message, now);
-    if (verdict !== "new") return;
+    const decision = this.#promises.judge(from, epoch, now);
+    if (decision === "followed") return this.#handleAccepted(from, message, now);
+    if (decision !== "new") return;
     this.#depose(`${from} leads epoch ${epoch}`);
     this.#follower.stop();
     this.#promises.give({ epoch, from, message });
   }
 
-  #obey(from: ReplicaId, message: Message, now: Instant): void {
+  #handleAccepted(from: ReplicaId, message: Message, now: Instant): void {
     if (message.kind === "promise-request") this.#promises.answer(from, message.epoch);
     else this.#follower.hear(from, message, now);
   }
@@ -257,7 +257,7 @@ export class Replication {
   #promised(epoch: number, now: Instant): void {
     const pending = this.#promises.given(epoch);
     if (!pending) return;
-    if (pending.message) this.#obey(pending.from, pending.message, now);
+    if (pending.message) this.#handleAccepted(pending.from, pending.message, now);
     else this.#takeOver(this.#candidate?.promised(now), now);
   }
 
@@ -276,36 +276,36 @@ export class Replication {
     this.#leader = undefined;
     this.#candidate = undefined;
     this.#successor = undefined;
-    this.#readings.stop();
+    this.#scans.stop();
   }
 
   #committed(position: Position, now: Instant): void {
-    const manifest = this.#shelf.committed(position);
+    const manifest = this.#localStore.committed(position);
     if (!manifest) return;
     this.#trouble = undefined;
     if (this.#leader) this.#leader.committed(manifest, now);
     else if (this.#candidate) this.#takeOver(this.#candidate.committed(now), now);
     else this.#follower.committed(manifest, now);
     const targets = (this.#leader ?? this.#candidate ?? this.#follower).targets;
-    this.#context.emit(...this.#shelf.tidy(targets));
+    this.#context.emit(...this.#localStore.tidy(targets));
   }
 
   #commitFailed(reason: string, now: Instant): void {
-    const { committing } = this.#shelf;
+    const { committing } = this.#localStore;
     this.#trouble = committing ? `snapshot ${showPosition(positionOf(committing))}: ${reason}` : reason;
-    this.#shelf.commitFailed();
+    this.#localStore.commitFailed();
     if (this.#leader) this.#leader.commitFailed(committing, now);
     else if (this.#candidate) this.#candidate.commitFailed(now);
     else this.#follower.commitFailed(now);
   }
 
   #damaged(hashes: readonly Hash[]): void {
-    this.#shelf.damage(hashes);
+    this.#localStore.damage(hashes);
     this.#trouble = `${hashes.length} blocks are damaged`;
   }
 
   #supply(to: ReplicaId, epoch: number, wanted: readonly Hash[]): void {
-    const hashes = wanted.filter((hash) => this.#shelf.has(hash));
+    const hashes = wanted.filter((hash) => this.#localStore.has(hash));
     if (hashes.length > 0) this.#context.emit({ kind: "supply", to, epoch, hashes });
   }
 }

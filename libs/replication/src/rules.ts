@@ -6,37 +6,37 @@ import { comparePositions, type Position } from "./position.ts";
 import { nextReplicas, type SetChange } from "./replica-set.ts";
 
 /**
- * The few decisions on which it rests that nothing acknowledged is lost and nobody leads beside another one, in one place. Production uses {@link SOUND_RULES};
- * the simulator replaces one at a time to show that breaking it is noticed.
+ * The decisions that the safety properties depend on: no acknowledged data is lost, and no two nodes lead at once. Production
+ * uses {@link SOUND_RULES}. The simulator breaks one rule at a time to show that the violation is detected.
  */
 export interface ReplicationRules {
-  /** The fewest of so many that are a majority. */
+  /** Returns the smallest majority of a set of this size. */
   readonly majority: (size: number) => number;
-  /** Which of two positions is newer. */
+  /** Orders positions from older to newer. */
   readonly compare: (left: Position, right: Position) => number;
-  /** Whether a report counts towards a majority when this is chosen. */
+  /** Returns whether a report counts towards a majority for the chosen position. */
   readonly counts: (report: ReplicaReport, chosen: Position | undefined) => boolean;
-  /** Whether somebody who leads under `epoch` is refused by who promised `promised`. */
+  /** Returns whether a replica that has promised `promised` rejects a leader of `epoch`. */
   readonly isRefused: (epoch: number, promised: number) => boolean;
-  /** Whether a snapshot of `epoch` that is on disk now may be acknowledged by who has promised `promised`. */
+  /** Returns whether a replica that has promised `promised` may acknowledge a committed snapshot of `epoch`. */
   readonly mayAcknowledge: (epoch: number, promised: number) => boolean;
-  /** Whether a snapshot is acknowledged as soon as its blocks are here, before its manifest is on disk. */
+  /** Whether a snapshot is acknowledged as soon as its blocks have arrived, before its manifest is on disk. */
   readonly acknowledgesEarly: boolean;
-  /** Whether a block is what it is called. */
+  /** Returns whether a block matches its hash. */
   readonly isSound: (hash: Hash, bytes: Uint8Array) => boolean;
-  /** Which of the snapshots kept a difference is to. */
+  /** Selects the stored snapshot to which a difference applies. */
   readonly baseOf: (snapshots: readonly Manifest[], base: Position) => Manifest | undefined;
-  /** Whether what a difference made of a snapshot, by its checksum, is what the leader has. */
-  readonly isRebuilt: (made: Uint8Array, told: Uint8Array) => boolean;
-  /** The next replica set on the way to the one that is wished for; undefined to leave it. */
+  /** Returns whether the checksum of a manifest rebuilt from a difference matches the leader's checksum. */
+  readonly isRebuilt: (rebuilt: Uint8Array, expected: Uint8Array) => boolean;
+  /** Returns the next replica set on the way to the desired one, or undefined for no change. */
   readonly nextReplicas: (change: SetChange) => readonly ReplicaId[] | undefined;
-  /** How many snapshots a machine keeps besides the newest. */
+  /** How many snapshots a node retains besides the newest. */
   readonly keptBefore: number;
-  /** Whether a leader fetches what a majority showed it, or goes on from what it has. */
+  /** Whether a new leader fetches the newest snapshot of the majority, instead of starting from its own. */
   readonly fetchesNewest: boolean;
-  /** From when on a machine holds that was asked to at one time and answered by another, both by the asker's clock. */
-  readonly heldFrom: (askedAt: Instant, answeredAt: Instant) => Instant;
-  /** For how long a machine that begins anew holds to whom it followed, where `holdMs` is what it said before. */
+  /** Returns the start of a hold, from the times of the request and the response by the leader's clock. */
+  readonly heldFrom: (requestedAt: Instant, respondedAt: Instant) => Instant;
+  /** Returns how long a restarted node honors a hold for its last leader, given the `holdMs` that it may have granted. */
   readonly quietMs: (holdMs: number) => number;
 }
 
@@ -53,6 +53,6 @@ export const SOUND_RULES: ReplicationRules = {
   nextReplicas,
   keptBefore: 1,
   fetchesNewest: true,
-  heldFrom: (askedAt) => askedAt,
+  heldFrom: (requestedAt) => requestedAt,
   quietMs: (holdMs) => holdMs,
 };

@@ -7,7 +7,7 @@ import type { KeptPromise } from "./store/kept-promise.ts";
 import type { ReplicationRules } from "./rules.ts";
 import type { Inventory } from "./store/inventory.ts";
 
-/** What this machine keeps on disk, as far as the core knows: its promise, whole snapshots, blocks. */
+/** The core's view of this node's on-disk store: its promise, intact snapshots and blocks. */
 export class Shelf {
   readonly #rules: ReplicationRules;
   #promise: KeptPromise | undefined;
@@ -16,8 +16,8 @@ export class Shelf {
   #lost: Position | undefined;
   readonly #blocks: Set<Hash>;
   #committing: Manifest | undefined;
-  /** Readings of the directory under way: what they find in the store must stay there. */
-  #readings = 0;
+  /** The number of scans in progress. Garbage collection waits for them, because they reuse blocks in the store. */
+  #activeScans = 0;
 
   constructor(inventory: Inventory, rules: ReplicationRules) {
     const { promise, snapshots, lost, blocks } = inventory;
@@ -26,12 +26,12 @@ export class Shelf {
     this.#lost = lost;
     this.#blocks = new Set(blocks);
     this.#promise = promise;
-    // A snapshot is kept of an epoch that is followed: so it counts as a promise, too.
+    // A stored snapshot implies that its epoch was followed, so it counts as a promise too.
     const last = snapshots.at(-1);
     if (last && last.epoch > this.promised) this.#promise = { epoch: last.epoch, leader: last.leader };
   }
 
-  /** 0 before the first. */
+  /** The highest promised epoch, or 0 if there is none. */
   get promised(): number {
     return this.#promise?.epoch ?? 0;
   }
@@ -62,12 +62,12 @@ export class Shelf {
     };
   }
 
-  /** The snapshot to which somebody tells a difference, if it is kept. */
+  /** Returns the base snapshot of a difference, if it is stored. */
   baseOf(base: Position): Manifest | undefined {
     return this.#rules.baseOf(this.#snapshots, base);
   }
 
-  /** From now on this is what stands against others; it is told when it is on disk. */
+  /** Records a promise, which applies immediately, and returns the effect that persists it. */
   promise(promise: KeptPromise): ReplicationEffect {
     this.#promise = promise;
     return { kind: "promise", promise };
@@ -87,12 +87,12 @@ export class Shelf {
   }
 
   beginReading(): void {
-    this.#readings += 1;
+    this.#activeScans += 1;
   }
 
-  /** A reading of the directory is over, and has put these into the store. */
+  /** Records that a scan has completed and has added these blocks to the store. */
   endReading(hashes: Iterable<Hash>): void {
-    this.#readings -= 1;
+    this.#activeScans -= 1;
     for (const hash of hashes) this.#blocks.add(hash);
   }
 
@@ -101,7 +101,7 @@ export class Shelf {
     return { kind: "commit", manifest };
   }
 
-  /** What `commit` asked for is on disk. Gives the manifest, or undefined if nobody asked. */
+  /** Records a completed commit. Returns its manifest, or undefined if that commit was not in progress. */
   committed(position: Position): Manifest | undefined {
     const manifest = this.#committing;
     if (!manifest || comparePositions(manifest, position) !== 0) return undefined;
@@ -115,27 +115,27 @@ export class Shelf {
     this.#committing = undefined;
   }
 
-  /** Blocks that are not what they should be: snapshots with them are whole no longer. */
+  /** Records damaged blocks, and drops the snapshots that contain them. */
   damage(hashes: readonly Hash[]): void {
     for (const hash of hashes) this.#blocks.delete(hash);
-    const isWhole = (manifest: Manifest): boolean => this.missing(manifest).length === 0;
-    const broken = this.#snapshots.filter((manifest) => !isWhole(manifest)).at(-1);
-    this.#snapshots = this.#snapshots.filter(isWhole);
+    const isIntact = (manifest: Manifest): boolean => this.missing(manifest).length === 0;
+    const broken = this.#snapshots.filter((manifest) => !isIntact(manifest)).at(-1);
+    this.#snapshots = this.#snapshots.filter(isIntact);
     const before = this.newest;
     if (broken && !reaches(before && positionOf(before), broken) && !reaches(this.#lost, broken)) {
       this.#lost = positionOf(broken);
     }
   }
 
-  /** Lets go of older snapshots and of blocks that neither those kept nor `needed` use. */
+  /** Discards old snapshots, and the blocks that neither the retained snapshots nor `needed` use. */
   tidy(needed: readonly Manifest[]): readonly ReplicationEffect[] {
-    const kept = this.#snapshots.slice(-1 - this.#rules.keptBefore);
+    const retained = this.#snapshots.slice(-1 - this.#rules.keptBefore);
     const positions = this.#snapshots.slice(0, -1 - this.#rules.keptBefore).map(positionOf);
-    if (positions.length === 0 || this.#readings > 0) return [];
-    const used = new Set([...kept, ...needed].flatMap((manifest) => [...blocksOf(manifest).keys()]));
+    if (positions.length === 0 || this.#activeScans > 0) return [];
+    const used = new Set([...retained, ...needed].flatMap((manifest) => [...blocksOf(manifest).keys()]));
     const hashes = [...this.#blocks].filter((hash) => !used.has(hash));
     for (const hash of hashes) this.#blocks.delete(hash);
-    this.#snapshots = kept;
+    this.#snapshots = retained;
     return [{ kind: "discard", positions, hashes }];
   }
 }

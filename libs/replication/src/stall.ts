@@ -1,6 +1,6 @@
 import type { ReplicationInput } from "./protocol.ts";
 
-/** A single reading fails whenever it meets a file that is being replaced, so only a series of failures is a stall. */
+/** A single scan fails whenever it meets a file that is being replaced, so only a series of failures is a stall. */
 export const FAILURES_UNTIL_STALL = 8;
 
 interface Failures {
@@ -13,18 +13,18 @@ const NONE: Failures = { count: 0 };
 
 /** Detects that a leader takes no snapshots, because it cannot read the directory or cannot write to its store. */
 export class StallDetector {
-  #readings = NONE;
+  #scans = NONE;
   #writes = NONE;
 
   /** Why no snapshots are taken, or undefined if they are. */
   get reason(): string | undefined {
-    return this.#readings.reason ?? this.#writes.reason;
+    return this.#scans.reason ?? this.#writes.reason;
   }
 
   observe(input: ReplicationInput): void {
-    if (input.kind === "captured") this.#readings = NONE;
+    if (input.kind === "captured") this.#scans = NONE;
     else if (input.kind === "committed") this.#writes = NONE;
-    else if (input.kind === "capture-failed") this.#readings = withFailure(this.#readings, input.reason);
+    else if (input.kind === "capture-failed") this.#scans = withFailure(this.#scans, input.reason);
     else if (input.kind === "commit-failed") this.#writes = withFailure(this.#writes, input.reason);
   }
 }

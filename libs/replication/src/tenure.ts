@@ -3,8 +3,8 @@ import { send, type Context } from "./context.ts";
 import type { ReplicaId } from "./manifest.ts";
 
 /**
- * Until when a leader may count on it that no other machine leads: for so long a majority holds to it (see {@link Hold}). Any later
- * leader needs the promise of a majority, too, and the two have a machine in common.
+ * Tracks until when a leader can be sure that no other node leads, which is as long as a majority honors its hold (see
+ * {@link Hold}). A later leader also needs promises from a majority, and the two majorities overlap.
  */
 export class Tenure {
   readonly #context: Context;
@@ -12,10 +12,10 @@ export class Tenure {
   readonly #holds = new Map<ReplicaId, Instant>();
   readonly #since: Instant;
   #hasEnded = false;
-  #askedAt: Instant = 0;
-  #askAt: Instant;
-  /** What was counted on, by this process or the one before it. */
-  #counted: Instant;
+  #requestedAt: Instant = 0;
+  #renewAt: Instant;
+  /** The latest expiry that this process, or its predecessor before a restart, may have relied on. */
+  #reliedUntil: Instant;
   #until: Instant | undefined;
 
   constructor(context: Context, epoch: number, now: Instant) {
@@ -23,80 +23,85 @@ export class Tenure {
     this.#context = context;
     this.#epoch = epoch;
     this.#since = Math.floor(now);
-    this.#askAt = holdMs > 0 ? now : Infinity;
-    this.#counted = holdMs > 0 ? now + holdMs : -Infinity;
+    this.#renewAt = holdMs > 0 ? now : Infinity;
+    this.#reliedUntil = holdMs > 0 ? now + holdMs : -Infinity;
   }
 
   get wakeAt(): Instant {
-    return this.#askAt;
+    return this.#renewAt;
   }
 
-  /** Whether nothing is counted on any more, and never will be by this tenure. */
+  /** Whether the hold was released. A term that has ended never resumes. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }
 
-  /** By this machine's clock; undefined while there is no majority, and soon after there was one. */
+  /** The expiry of the majority's hold, by this node's clock. Undefined without a majority, and from soon after the expiry. */
   get until(): Instant | undefined {
     return this.#until;
   }
 
-  /** Has everybody hold on. `replicas` is the set that counts: of the newest snapshot that a majority has; undefined before that. */
+  /** Renews the holds if due. `replicas` is the set of the newest acknowledged snapshot, or undefined if there is none yet. */
   wake(others: readonly ReplicaId[], replicas: readonly ReplicaId[] | undefined, now: Instant): void {
-    if (now < this.#askAt) return;
+    if (now < this.#renewAt) return;
     const { config, hold, self } = this.#context;
-    this.#askAt = now + config.holdEveryMs;
-    // Where another one wants to lead it would be refused, and this machine is asked as well.
+    this.#renewAt = now + config.holdEveryMs;
+    // Stop renewing while another candidate is waiting. This includes the hold that this node grants to itself.
     if (!hold.isSought) {
-      this.#askedAt = Math.floor(now);
+      this.#requestedAt = Math.floor(now);
       hold.renew(self, now + config.holdMs);
-      this.#ask(others, config.holdMs);
-      this.#held(self, this.#askedAt, replicas);
+      this.#request(others, config.holdMs);
+      this.#recordHold(self, this.#requestedAt, replicas);
     }
     if (this.#until !== undefined && this.#until <= now) this.#until = undefined;
   }
 
-  /** A machine holds to this one. What counts is when it was asked, and not when its answer came: it may have begun to hold right then. */
-  hear(from: ReplicaId, askedAt: Instant, replicas: readonly ReplicaId[] | undefined, now: Instant): void {
-    if (askedAt > this.#askedAt || this.#askAt === Infinity) return;
-    // An answer to the tenure before this one: whoever gave it was told since then that it need not hold any more.
-    if (askedAt < this.#since) return;
-    this.#held(from, this.#context.rules.heldFrom(askedAt, now), replicas);
+  /** Records a granted hold. It counts from the request, not the response, because the replica may have started it that early. */
+  hear(
+    from: ReplicaId,
+    requestedAt: Instant,
+    replicas: readonly ReplicaId[] | undefined,
+    now: Instant,
+  ): void {
+    if (requestedAt > this.#requestedAt || this.#renewAt === Infinity) return;
+    // Ignore a response to the previous term, whose holds have been released since.
+    if (requestedAt < this.#since) return;
+    this.#recordHold(from, this.#context.rules.heldFrom(requestedAt, now), replicas);
   }
 
   /**
-   * Whether the set may change: only once a majority of the present one has held for as long as was ever counted on. A change keeps
-   * majorities in common with the set before it, and not with the one before that.
+   * Returns whether the replica set may change: a majority of the current set must have granted holds that last until the latest
+   * expiry ever relied on. Majorities overlap only between consecutive sets, not across two changes.
    */
   isCoveredBy(replicas: readonly ReplicaId[]): boolean {
-    return this.#majorityOf(replicas) >= this.#counted;
+    return this.#majorityOf(replicas) >= this.#reliedUntil;
   }
 
-  /** Nothing is counted on any more: whoever is nominated need not wait. */
+  /** Ends the term and releases all holds, so that the next candidate need not wait. */
   end(others: readonly ReplicaId[]): void {
     this.#hasEnded = true;
-    if (this.#askAt === Infinity) return;
-    this.#askAt = Infinity;
+    if (this.#renewAt === Infinity) return;
+    this.#renewAt = Infinity;
     this.#until = undefined;
     this.#context.hold.end();
-    this.#ask(others, 0);
+    this.#request(others, 0);
   }
 
-  #ask(others: readonly ReplicaId[], ms: number): void {
+  #request(others: readonly ReplicaId[], ms: number): void {
     for (const replica of others)
-      send(this.#context, replica, { kind: "hold", epoch: this.#epoch, at: this.#askedAt, ms });
+      send(this.#context, replica, { kind: "hold", epoch: this.#epoch, at: this.#requestedAt, ms });
   }
 
-  #held(by: ReplicaId, from: Instant, replicas: readonly ReplicaId[] | undefined): void {
+  #recordHold(by: ReplicaId, from: Instant, replicas: readonly ReplicaId[] | undefined): void {
     this.#holds.set(by, Math.max(this.#holds.get(by) ?? -Infinity, from + this.#context.config.holdMs));
     if (!replicas) return;
     const until = this.#majorityOf(replicas);
     if (until === -Infinity) return;
     this.#until = Math.max(this.#until ?? -Infinity, until);
-    this.#counted = Math.max(this.#counted, until);
+    this.#reliedUntil = Math.max(this.#reliedUntil, until);
   }
 
-  /** Until when the fewest that are a majority hold, all of them. */
+  /** Returns the time until which a majority of `replicas` honors the hold. */
   #majorityOf(replicas: readonly ReplicaId[]): Instant {
     const holds = replicas.map((replica) => this.#holds.get(replica) ?? -Infinity).sort((a, b) => b - a);
     return holds[this.#context.rules.majority(replicas.length) - 1] ?? -Infinity;

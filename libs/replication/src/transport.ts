@@ -1,42 +1,42 @@
 import type { ReplicaId } from "./manifest.ts";
 
-/** Hears what another replica says. */
+/** Receives a message from another replica. */
 export type Hearer = (from: ReplicaId, bytes: Uint8Array) => void;
 
 /**
- * How replicas reach each other. Messages may be lost and be late; none is changed, and `from` is proven. Those of one machine to
- * another come in their order as long as none is lost.
+ * Connects replicas. Messages can be lost or delayed but not altered, and `from` is authenticated. Messages from one node to
+ * another arrive in order as long as none is lost.
  */
 export interface Transport {
-  /** Never waits and never throws: what cannot be sent is lost. */
+  /** Sends a message without blocking or throwing. A message that cannot be sent is dropped. */
   send(to: ReplicaId, bytes: Uint8Array): void;
-  /** Any number may listen, each to what it knows by name. */
-  listen(hear: Hearer): Disposable;
+  /** Adds a listener. Every listener receives all messages and filters them by directory name. */
+  listen(listener: Hearer): Disposable;
 }
 
-/** Replicas in one process. */
+/** Connects replicas within one process. */
 export class MemoryNetwork {
-  readonly #hearers = new Map<ReplicaId, Set<Hearer>>();
-  /** Who hears nobody and is heard by nobody. */
+  readonly #listeners = new Map<ReplicaId, Set<Hearer>>();
+  /** Replicas that are partitioned from all others. */
   readonly away = new Set<ReplicaId>();
 
   join(self: ReplicaId): Transport {
     const own = new Set<Hearer>();
-    this.#hearers.set(self, own);
+    this.#listeners.set(self, own);
     return {
       send: (to, bytes) => {
         if (this.away.has(self)) return;
         queueMicrotask(() => this.#deliver(self, to, Uint8Array.from(bytes)));
       },
-      listen: (hear) => {
-        own.add(hear);
-        return { [Symbol.dispose]: () => void own.delete(hear) };
+      listen: (listener) => {
+        own.add(listener);
+        return { [Symbol.dispose]: () => void own.delete(listener) };
       },
     };
   }
 
   #deliver(from: ReplicaId, to: ReplicaId, bytes: Uint8Array): void {
     if (this.away.has(to)) return;
-    for (const hear of this.#hearers.get(to) ?? []) hear(from, bytes);
+    for (const listener of this.#listeners.get(to) ?? []) listener(from, bytes);
   }
 }

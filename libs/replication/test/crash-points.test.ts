@@ -18,14 +18,14 @@ interface File {
   readonly isSafe: boolean;
 }
 
-/** Which of two states of the disk, for each thing that is not flushed: as if nothing of it were there, all, or half of a file. */
+/** What a power cut does to unsynced data: it is lost, it survives, or half of each file survives. */
 type Fate = "lost" | "there" | "torn";
 
-/** The files after the first `count` steps and a power cut. Names that are not flushed share the fate of content that is not. */
+/** Returns the files after the first `count` steps and a power cut. Unsynced names have the same fate as unsynced contents. */
 function disk(steps: readonly DiskStep[], count: number, fate: Fate): ReadonlyMap<string, Uint8Array> {
   let now = new Map<string, File>();
   let safe = new Map<string, File>();
-  const folderOf = (path: string): string =>
+  const directoryOf = (path: string): string =>
     path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : ".";
   for (const step of steps.slice(0, count)) {
     now = new Map(now);
@@ -40,8 +40,8 @@ function disk(steps: readonly DiskStep[], count: number, fate: Fate): ReadonlyMa
     }
     if (step.kind === "remove") now.delete(step.path);
     if (step.kind === "sync-folder") {
-      const others = [...safe].filter(([path]) => folderOf(path) !== step.path);
-      safe = new Map([...others, ...[...now].filter(([path]) => folderOf(path) === step.path)]);
+      const others = [...safe].filter(([path]) => directoryOf(path) !== step.path);
+      safe = new Map([...others, ...[...now].filter(([path]) => directoryOf(path) === step.path)]);
     }
   }
   const left = fate === "lost" ? safe : new Map([...safe, ...now]);
@@ -54,9 +54,9 @@ function disk(steps: readonly DiskStep[], count: number, fate: Fate): ReadonlyMa
 }
 
 function inventoryOf(files: ReadonlyMap<string, Uint8Array>): Inventory {
-  const below = (folder: string): [string, Uint8Array][] =>
+  const below = (directory: string): [string, Uint8Array][] =>
     [...files].flatMap(([path, bytes]) =>
-      path.startsWith(`${folder}/`) ? [[path.split("/").at(-1) ?? "", bytes]] : [],
+      path.startsWith(`${directory}/`) ? [[path.split("/").at(-1) ?? "", bytes]] : [],
     );
   const manifests = new Map(below("manifests").filter(([file]) => !file.endsWith(".new")));
   const blocks = new Set<Hash>(
@@ -90,7 +90,7 @@ describe("a power cut", () => {
         const what = `after ${JSON.stringify(all[count - 1]?.kind)} (${count})`;
         expect(lost, what).to.equal(undefined);
         expect(snapshots[0], what).to.deep.equal(OLD);
-        if (count === all.length) expect(snapshots.at(-1), "once it is done").to.deep.equal(NEW);
+        if (count === all.length) expect(snapshots.at(-1), "after the last step").to.deep.equal(NEW);
       }
     });
 
@@ -103,7 +103,7 @@ describe("a power cut", () => {
       }
     });
 
-    it(`at any step of tidying leaves the new snapshot, and nothing that looks lost (unflushed: ${fate})`, () => {
+    it(`at any step of garbage collection leaves the new snapshot and reports none as lost (unflushed: ${fate})`, () => {
       const all = [...before, ...writing, ...promising, ...discarding];
       for (let count = all.length - discarding.length; count <= all.length; count += 1) {
         const { snapshots, lost } = inventoryOf(disk(all, count, fate));
@@ -113,7 +113,7 @@ describe("a power cut", () => {
     });
   }
 
-  it("blocks that a process wrote before it ended are flushed by the next one, before a snapshot needs them", () => {
+  it("cannot lose blocks left by a crashed process, because the next commit syncs them", () => {
     const found = { ...EMPTY_INVENTORY, blocks: [hashOf(bytesOf("a")), hashOf(bytesOf("c"))] };
     const steps = new StorePlanner(found).commit(NEW);
     expect(steps[0]).to.have.property("kind", "sync");

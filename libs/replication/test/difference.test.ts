@@ -36,7 +36,7 @@ const apply = (base: Manifest, sequence: number, bytes: Uint8Array): Manifest =>
   applyDifference(base, sequence, bytes, SOUND_RULES);
 
 describe("a difference between snapshots", () => {
-  it("makes the one of the other, whatever they are", () => {
+  it("rebuilds any snapshot from any base", () => {
     fc.assert(
       fc.property(entries, entries, (before, after) => {
         const [base, next] = [manifest(4, before), manifest(6, after, ["a", "b", "c"])];
@@ -45,7 +45,7 @@ describe("a difference between snapshots", () => {
     );
   });
 
-  it("is short where little changed, and leaves what did not as it is", () => {
+  it("is small for a small change, and reuses unchanged entries", () => {
     const many = Array.from({ length: 1000 }, (_, at): Entry => {
       return { kind: "link", path: String(at).padStart(4, "0"), target: "x" };
     });
@@ -56,18 +56,18 @@ describe("a difference between snapshots", () => {
     expect(apply(base, 5, difference).entries[0]).to.equal(many[1]);
   });
 
-  it("makes nothing of another base, or under another name", () => {
+  it("is rejected with the wrong base or sequence", () => {
     const base = manifest(4, [{ kind: "folder", path: "a", mode: 0o700 }]);
     const next = manifest(5, []);
     const bytes = encodeDifference(base, next);
-    const refused = "does not make what its leader has";
+    const rejection = "does not make what its leader has";
     expect(() => apply(manifest(4, [{ kind: "folder", path: "b", mode: 0o700 }]), 5, bytes)).to.throw(
-      refused,
+      rejection,
     );
-    expect(() => apply(base, 6, bytes)).to.throw(refused);
+    expect(() => apply(base, 6, bytes)).to.throw(rejection);
   });
 
-  it("that is torn, or no difference, is refused", () => {
+  it("is rejected if it is corrupt or truncated", () => {
     const base = manifest(4, []);
     const bytes = encodeDifference(base, manifest(5, [{ kind: "folder", path: "a", mode: 0o700 }]));
     for (let at = 0; at < bytes.length; at += 1) {

@@ -30,19 +30,19 @@ import { save, scriptOf, submit } from "./support/slurm-writer.ts";
 
 const SETTLED_MS = 120;
 
-let folder: string;
+let root: string;
 let directory: string;
 let store: MemoryStore;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "cluster-os-directory-"));
-  directory = join(folder, "state");
+  root = await mkdtemp(join(tmpdir(), "cluster-os-directory-"));
+  directory = join(root, "state");
   await mkdir(directory, { mode: 0o750 });
   store = new MemoryStore("test");
 });
 afterEach(async function () {
   this.timeout(60_000);
-  await rm(folder, { recursive: true });
+  await rm(root, { recursive: true });
 });
 
 function manifestOf(entries: readonly Entry[]): Manifest {
@@ -60,24 +60,24 @@ async function textOf(
   return Buffer.concat(blocks.map((block) => block ?? new Uint8Array())).toString();
 }
 
-function jobFolder(job: number): string {
+function jobDirectory(job: number): string {
   return join(directory, `hash.${job % 10}/job.${job}`);
 }
 
-/** Changes one place, where that can be done. */
+/** Applies one change to the file system, and ignores it if it is not possible. */
 async function alter(kind: string, at: string, to: string): Promise<void> {
-  const acts: Record<string, () => Promise<unknown>> = {
+  const actions: Record<string, () => Promise<unknown>> = {
     folder: () => mkdir(at),
     file: () => writeFile(at, to),
     link: () => symlink(to, at),
     remove: () => rm(at, { recursive: true }),
     move: () => rename(at, to),
   };
-  await acts[kind]?.().catch(() => undefined);
+  await actions[kind]?.().catch(() => undefined);
 }
 
 describe("a directory", () => {
-  it("is put back as it was read: contents, modes, links, folders; nothing else stays", async () => {
+  it("is restored with its contents, modes, links and subdirectories, and nothing else", async () => {
     await mkdir(join(directory, "hash.1/job.1"), { recursive: true, mode: 0o700 });
     await writeFile(join(directory, "hash.1/job.1/script"), "text", { mode: 0o640 });
     await writeFile(join(directory, "large"), Buffer.alloc(2_500_000, "ab"));
@@ -102,7 +102,7 @@ describe("a directory", () => {
     );
   });
 
-  it("is left alone when a block is damaged, and the block is named", async () => {
+  it("is left unchanged if a block is damaged, and the error names the block", async () => {
     await writeFile(join(directory, "file"), "text");
     const entries = await new DirectoryReader(directory, plainReadingOrder, store).read();
     const [hash = ""] = entries[0]?.kind === "file" ? entries[0].blocks : [];
@@ -115,7 +115,7 @@ describe("a directory", () => {
     expect(await readFile(join(directory, "file"), "utf8")).to.equal("text");
   });
 
-  it("is put in place again where a crash left it in between", async () => {
+  it("is restored after a crash interrupted the previous restore", async () => {
     await writeFile(join(directory, "file"), "text");
     const entries = await new DirectoryReader(directory, plainReadingOrder, store).read();
     await rename(directory, `${directory}.replaced`);
@@ -125,12 +125,12 @@ describe("a directory", () => {
     expect(await readdir(directory)).to.deep.equal(["file"]);
   });
 
-  it("is put in place also where it came with the image, in a root of layers", async function () {
+  it("is restored if it comes from the lower layer of an overlayfs", async function () {
     if (process.getuid?.() !== 0) return this.skip();
     this.timeout(60_000);
     const program = join(import.meta.dirname, "support/restore-process.ts");
-    const layers = join(folder, "layers");
-    // A file system of its own below: the machine's own may be of layers itself. All of it ends with the process.
+    const layers = join(root, "layers");
+    // The layers are on a tmpfs, because the host's root may be an overlayfs itself. The mounts disappear with the process.
     const script = [
       'mount -t tmpfs tmpfs "$0"',
       'mkdir -p "$0/lower/state" "$0/upper" "$0/work" "$0/root"',
@@ -154,7 +154,7 @@ describe("a directory", () => {
     expect(JSON.parse(printed)).to.deep.equal({ state: ["new"], replaced: ["file"] });
   });
 
-  it("notices a file of the same size and times of moments ago", async () => {
+  it("is read again after a quick rewrite with the same file size", async () => {
     const reader = new DirectoryReader(directory, slurmReadingOrder, store);
     for (let round = 0; round < 20; round += 1) {
       save(directory, "job_state", `round ${String(round).padStart(2, "0")}`);
@@ -164,12 +164,12 @@ describe("a directory", () => {
     }
   });
 
-  it("is read by who read it before as by one who reads it for the first time", async () => {
-    const places = ["a", "b", "a/c", "a/d", "b/c", "a/c/e", "b/c/e"];
+  it("gives the same entries with a cached reader as with a new one", async () => {
+    const paths = ["a", "b", "a/c", "a/d", "b/c", "a/c/e", "b/c/e"];
     const change = fc.record({
       kind: fc.constantFrom("folder", "file", "link", "remove", "move"),
-      at: fc.constantFrom(...places),
-      to: fc.constantFrom(...places),
+      at: fc.constantFrom(...paths),
+      to: fc.constantFrom(...paths),
     });
     const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
@@ -181,7 +181,7 @@ describe("a directory", () => {
           for (const { kind, at, to } of batch) await alter(kind, join(directory, at), join(directory, to));
           const fresh = new DirectoryReader(directory, plainReadingOrder, store);
           expect(await reader.read()).to.deep.equal(await fresh.read());
-          // Now their times tell what has changed since: only then anything is believed without a look.
+          // The reader caches only entries whose timestamps have settled.
           await delay(SETTLED_MS);
           await reader.read();
         }
@@ -190,10 +190,10 @@ describe("a directory", () => {
     );
   }).timeout(120_000);
 
-  it("of slurmctld is read, without a look at all of it, as by one who reads it for the first time", async () => {
+  it("of slurmctld gives the same entries in an incremental scan as with a new reader", async () => {
     const job = fc.integer({ min: 1, max: 12 });
-    const act = fc.record({ kind: fc.constantFrom("submit", "forget", "save"), job });
-    const rounds = fc.array(fc.array(act, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
+    const action = fc.record({ kind: fc.constantFrom("submit", "forget", "save"), job });
+    const rounds = fc.array(fc.array(action, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(rounds, async (batches) => {
         await rm(directory, { recursive: true });
@@ -203,13 +203,13 @@ describe("a directory", () => {
         for (const batch of batches) {
           for (const { kind, job: number } of batch) {
             if (kind === "submit") submit(directory, number, 1);
-            else if (kind === "forget") await rm(jobFolder(number), { recursive: true, force: true });
+            else if (kind === "forget") await rm(jobDirectory(number), { recursive: true, force: true });
             else save(directory, "job_state", JSON.stringify([number]));
           }
           const fresh = new DirectoryReader(directory, slurmReadingOrder, store);
           expect(await reader.read(false)).to.deep.equal(await fresh.read());
           await delay(SETTLED_MS + 20);
-          // The first look says since when it is so; the second one that it still is.
+          // The first scan records the fingerprints, and the second marks the entries as aged.
           await reader.read(false);
           await reader.read(false);
         }
@@ -218,21 +218,23 @@ describe("a directory", () => {
     );
   }).timeout(120_000);
 
-  it("has all of it looked at when that is asked for: what should not change, too", async () => {
+  it("has changes to write-once files detected by a full scan", async () => {
     submit(directory, 1, 1);
     const reader = new DirectoryReader(directory, slurmReadingOrder, store, { agedMs: SETTLED_MS });
     await delay(SETTLED_MS + 20);
-    for (let look = 0; look < 3; look += 1) await reader.read(false);
-    await writeFile(join(jobFolder(1), "script"), "other");
-    await writeFile(join(jobFolder(1), "more"), "new");
+    for (let scan = 0; scan < 3; scan += 1) await reader.read(false);
+    await writeFile(join(jobDirectory(1), "script"), "other");
+    await writeFile(join(jobDirectory(1), "more"), "new");
     const script = "hash.1/job.1/script";
-    expect(await textOf(await reader.read(false), script), "is not looked at").to.equal(scriptOf(1));
+    expect(await textOf(await reader.read(false), script), "skipped by an incremental scan").to.equal(
+      scriptOf(1),
+    );
     const all = await reader.read(true);
     expect(await textOf(all, script)).to.equal("other");
     expect(await textOf(all, "hash.1/job.1/more")).to.equal("new");
   });
 
-  it("is not read without what lasts", async () => {
+  it("fails to scan while a required file is missing", async () => {
     save(directory, "job_state", "one");
     const reader = new DirectoryReader(directory, slurmReadingOrder, store);
     await reader.read();
@@ -243,15 +245,15 @@ describe("a directory", () => {
     expect(await textOf(await reader.read(), "job_state")).to.equal("two");
   });
 
-  it("of slurmctld is whole at any moment: every job in job_state has its script", async () => {
+  it("of slurmctld is consistent in every scan: each job in job_state has its script", async () => {
     const path = join(import.meta.dirname, "support/writer-process.ts");
     const writer = fork(path, [directory], {
       execArgv: ["--conditions=@cluster-os/source"],
       stdio: "ignore",
     });
-    let hasEnded = false;
-    const ended = new Promise<void>((resolve) => writer.once("exit", () => resolve()));
-    void ended.then(() => (hasEnded = true));
+    let hasExited = false;
+    const exited = new Promise<void>((resolve) => writer.once("exit", () => resolve()));
+    void exited.then(() => (hasExited = true));
     try {
       const reader = new DirectoryReader(directory, slurmReadingOrder, store);
       await waitFor(async () => (await readdir(directory)).includes("node_state"), {
@@ -260,7 +262,7 @@ describe("a directory", () => {
       });
       let last = 0;
       for (let isLast = false; !isLast;) {
-        isLast = hasEnded;
+        isLast = hasExited;
         const entries = await reader.read();
         const jobs = JSON.parse((await textOf(entries, "job_state")) ?? "") as readonly number[];
         for (const job of jobs.slice(last)) {
@@ -274,24 +276,24 @@ describe("a directory", () => {
       expect(last).to.equal(80);
     } finally {
       writer.kill("SIGKILL");
-      await ended;
+      await exited;
     }
   }).timeout(120_000);
 });
 
-describe("a watch", () => {
-  it("tells of files that are replaced by links, and of jobs in their folders", async () => {
+describe("DirectoryWatch", () => {
+  it("reports files replaced by links, and changes in job directories", async () => {
     submit(directory, 1, 1);
     let changes = 0;
     using watch = new DirectoryWatch(directory, plainReadingOrder, () => {
       changes += 1;
-      // As at each reading.
+      // DiskWork also refreshes before each scan.
       void watch.refresh();
     });
     await watch.refresh();
-    const noticed = async (act: () => void | Promise<void>): Promise<void> => {
+    const noticed = async (action: () => void | Promise<void>): Promise<void> => {
       const before = changes;
-      await act();
+      await action();
       await waitFor(() => changes > before, { what: "a change", timeoutMs: 20_000, everyMs: 5 });
     };
     await noticed(() => save(directory, "job_state", "two"));
@@ -299,13 +301,13 @@ describe("a watch", () => {
     await noticed(() => rm(join(directory, "hash.1"), { recursive: true }));
     await noticed(() => mkdir(join(directory, "hash.1")).then(() => {}));
     let job = 20;
-    // It may have to see that the folder is another one first.
+    // The watch may first have to detect that the directory was recreated.
     const noticedInside = async (): Promise<boolean> => {
       const before = changes;
       await mkdir(join(directory, `hash.1/job.${(job += 1)}`));
       await delay(20);
       return changes > before;
     };
-    await waitFor(noticedInside, { what: "a change in the new folder", timeoutMs: 20_000 });
+    await waitFor(noticedInside, { what: "a change in the new directory", timeoutMs: 20_000 });
   }).timeout(60_000);
 });

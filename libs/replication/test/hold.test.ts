@@ -5,8 +5,8 @@ const SET = ["a", "b", "c"];
 const HOLD = { holdMs: 7000, holdEveryMs: 500 };
 const MARGIN_MS = 50;
 
-/** a leads epoch 1, and what works on its directory may run. */
-function led(ids: readonly string[] = SET): Cluster {
+/** Returns a cluster in which a leads epoch 1, so that its service may run. */
+function clusterWithLeader(ids: readonly string[] = SET): Cluster {
   const cluster = new Cluster(ids, HOLD);
   cluster.lead("a", { epoch: 1, replicas: SET.filter((id) => ids.includes(id)) });
   cluster.pass(1000);
@@ -16,9 +16,9 @@ function led(ids: readonly string[] = SET): Cluster {
 const heldUntil = (cluster: Cluster): number | undefined => cluster.of("a").replication.status().heldUntil;
 const leads = (cluster: Cluster, id: string): boolean => cluster.effects(id, "leading").length > 0;
 
-describe("a majority that holds to its leader", () => {
-  it("does so for a whole hold from when it was last asked", () => {
-    const cluster = led();
+describe("a majority's hold for its leader", () => {
+  it("lasts for the full duration from the last request", () => {
+    const cluster = clusterWithLeader();
     expect(heldUntil(cluster)).to.be.within(cluster.now + 6400, cluster.now + 7000);
     cluster.away.add("b");
     cluster.pass(60_000);
@@ -28,28 +28,28 @@ describe("a majority that holds to its leader", () => {
     cluster.pass(5000);
     expect(heldUntil(cluster), "alone").to.equal(before);
     cluster.pass(3000);
-    expect(heldUntil(cluster), "and then no more").to.equal(undefined);
+    expect(heldUntil(cluster), "after the expiry").to.equal(undefined);
   });
 
-  it("is one machine where there is no other", () => {
-    expect(heldUntil(led(["a"]))).to.be.above(6000);
+  it("needs only the leader in a set of one", () => {
+    expect(heldUntil(clusterWithLeader(["a"]))).to.be.above(6000);
   });
 
-  it("counts from when it was asked, however late its answer comes", () => {
-    const cluster = led();
+  it("counts from the request, however late the response arrives", () => {
+    const cluster = clusterWithLeader();
     cluster.loses = (_from, _to, { kind }) => kind === "hold" || kind === "held";
     const [before = 0, at] = [heldUntil(cluster), cluster.now];
     cluster.pass(3000);
     cluster.give("a", { kind: "message", from: "b", message: { kind: "held", epoch: 1, at } });
     expect(heldUntil(cluster)).to.equal(Math.max(before, at + 7000));
-    // By nobody's clock: a had not asked yet.
+    // A response with a future timestamp matches no request.
     const early = { kind: "held", epoch: 1, at: cluster.now + 1 } as const;
     cluster.give("a", { kind: "message", from: "c", message: early });
     expect(heldUntil(cluster)).to.equal(Math.max(before, at + 7000));
   });
 
-  it("lets another one lead once it has run out, and at once then", () => {
-    const cluster = led();
+  it("lets another node lead as soon as it expires", () => {
+    const cluster = clusterWithLeader();
     const until = heldUntil(cluster) ?? 0;
     cluster.away.add("a");
     cluster.lead("b", { epoch: 2, mayFound: false });
@@ -60,8 +60,8 @@ describe("a majority that holds to its leader", () => {
     expect(leads(cluster, "b")).to.equal(true);
   });
 
-  it("holds no longer than it has said when somebody else is nominated, though the leader is well", () => {
-    const cluster = led();
+  it("is not renewed once another node is nominated, even if the leader is healthy", () => {
+    const cluster = clusterWithLeader();
     cluster.lead("b", { epoch: 2, mayFound: false });
     const until = heldUntil(cluster) ?? 0;
     cluster.pass(until - cluster.now - MARGIN_MS);
@@ -71,17 +71,19 @@ describe("a majority that holds to its leader", () => {
     expect(leads(cluster, "b")).to.equal(true);
   });
 
-  it("asks the others only while the next one itself still holds to the last one", () => {
-    const cluster = led();
+  it("lets a waiting candidate send promise requests to the other replicas only", () => {
+    const cluster = clusterWithLeader();
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.pass(10_000);
-    const asked = cluster.effects("b", "send").filter(({ message: { kind } }) => kind === "promise-request");
-    expect(new Set(asked.map(({ to }) => to))).to.deep.equal(new Set(["a", "c"]));
+    const requests = cluster
+      .effects("b", "send")
+      .filter(({ message: { kind } }) => kind === "promise-request");
+    expect(new Set(requests.map(({ to }) => to))).to.deep.equal(new Set(["a", "c"]));
     expect(cluster.effects("b", "deposed")).to.deep.equal([]);
   });
 
-  it("still keeps what the leader saves meanwhile, the next one included", () => {
-    const cluster = led();
+  it("does not stop replication to a waiting candidate", () => {
+    const cluster = clusterWithLeader();
     cluster.away.add("c");
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.write("a", "job_state", "the last");
@@ -92,8 +94,8 @@ describe("a majority that holds to its leader", () => {
     expect(cluster.of("b").directory.get("job_state")).to.equal("the last");
   });
 
-  it("need not be waited for by the next one when the leader lets go", () => {
-    const cluster = led();
+  it("does not delay the next leader after a release", () => {
+    const cluster = clusterWithLeader();
     cluster.give("a", { kind: "release" });
     cluster.settle();
     expect(heldUntil(cluster)).to.equal(undefined);
@@ -102,8 +104,8 @@ describe("a majority that holds to its leader", () => {
     expect(leads(cluster, "b")).to.equal(true);
   });
 
-  it("is asked anew when a leader that had let go leads on in the same epoch, and no answer from before counts", () => {
-    const cluster = led();
+  it("is requested again when the leader resumes its epoch after a release, and earlier responses are ignored", () => {
+    const cluster = clusterWithLeader();
     const at = cluster.now;
     cluster.give("a", { kind: "release" });
     cluster.settle();
@@ -113,20 +115,20 @@ describe("a majority that holds to its leader", () => {
     cluster.pass(1000);
     for (const from of ["b", "c"])
       cluster.give("a", { kind: "message", from, message: { kind: "held", epoch: 1, at } });
-    expect(heldUntil(cluster), "by what they said before they were let go").to.equal(undefined);
+    expect(heldUntil(cluster), "after responses from before the release").to.equal(undefined);
     cluster.loses = () => false;
     cluster.pass(1000);
     expect(heldUntil(cluster)).to.be.above(cluster.now + 6000);
     expect(cluster.of("a").replication.status()).to.not.have.property("isReleased");
   });
 
-  it("is not let go by a word that comes late, after it was asked anew", () => {
-    const cluster = led();
+  it("is not cancelled by a late release that precedes a new request", () => {
+    const cluster = clusterWithLeader();
     const message = { kind: "hold", epoch: 1, at: cluster.now, ms: 0 } as const;
     cluster.give("a", { kind: "release" });
     cluster.lead("a", { epoch: 1, replicas: SET });
     cluster.pass(1000);
-    const until = heldUntil(cluster) ?? expect.fail("nobody holds to it");
+    const until = heldUntil(cluster) ?? expect.fail("the leader has no hold");
     cluster.away.add("a");
     for (const id of ["b", "c"]) cluster.give(id, { kind: "message", from: "a", message });
     cluster.lead("b", { epoch: 2, mayFound: false });
@@ -136,15 +138,15 @@ describe("a majority that holds to its leader", () => {
     expect(leads(cluster, "b")).to.equal(true);
   });
 
-  it("nor by the leader itself in its next epoch", () => {
-    const cluster = led();
+  it("does not delay the same leader in its next epoch", () => {
+    const cluster = clusterWithLeader();
     cluster.lead("a", { epoch: 2, mayFound: false });
     cluster.pass(100);
     expect(cluster.effects("a", "leading").map(({ position: { epoch } }) => epoch)).to.deep.equal([1, 2]);
   });
 
-  it("holds on after a restart, for as long as it may have said before", () => {
-    const cluster = led();
+  it("is honored for the full duration after a restart", () => {
+    const cluster = clusterWithLeader();
     cluster.away.add("a");
     for (const id of ["b", "c"]) cluster.restart(id);
     const { now } = cluster;
@@ -155,16 +157,16 @@ describe("a majority that holds to its leader", () => {
     expect(leads(cluster, "b")).to.equal(true);
   });
 
-  it("is one of the next set as well before the set changes again", () => {
+  it("must be granted by the new replica set before the set changes again", () => {
     const cluster = new Cluster(["a", "b", "c", "d", "e"], HOLD);
     cluster.lead("a", { epoch: 1, replicas: SET });
     cluster.pass(1000);
-    // d and e keep all that they are told, and hold to nobody.
+    // d and e store every snapshot but receive no hold requests.
     cluster.loses = (_from, to, { kind }) => kind === "hold" && (to === "d" || to === "e");
     cluster.give("a", { kind: "wish-replicas", replicas: ["a", "d", "e"] });
     cluster.pass(20_000);
     const replicas = cluster.of("a").replication.report().replicas ?? [];
-    // Together they are no majority that could promise anything to another one.
+    // Together they must not form a majority that could promise an epoch to another node.
     expect(replicas.filter((id) => !SET.includes(id)).length * 2).to.be.at.most(replicas.length);
     cluster.loses = () => false;
     cluster.pass(5000);

@@ -16,12 +16,12 @@ import { snapshot } from "./store.contract.ts";
 
 const hash = hashOf(new Uint8Array(1));
 
-function folder(at: number): Extract<Entry, { kind: "folder" }> {
+function directoryEntry(at: number): Extract<Entry, { kind: "folder" }> {
   return { kind: "folder", path: String(at).padStart(4, "0"), mode: 0o700 };
 }
 
 describe("a manifest", () => {
-  it("reads what it writes", () => {
+  it("survives an encoding round trip", () => {
     const entries: Entry[] = [
       { kind: "folder", path: "hash.0", mode: 0o700 },
       { kind: "file", path: "hash.0/empty", mode: 0o600, size: 0, hash, blocks: [] },
@@ -33,7 +33,7 @@ describe("a manifest", () => {
     expect(decodeManifest(encodeManifest(manifest))).to.deep.equal(manifest);
   });
 
-  it("notices any change, and any end that is missing", () => {
+  it("is rejected if it is corrupt or truncated", () => {
     const bytes = encodeManifest(snapshot(4, 5, ["one", "two"]));
     for (let at = 0; at < bytes.length; at += 1) {
       const changed = Uint8Array.from(bytes);
@@ -43,10 +43,14 @@ describe("a manifest", () => {
     }
   });
 
-  const refused: { name: string; entries: readonly Entry[]; reason: string }[] = [
-    { name: "a way out", entries: [{ kind: "folder", path: "../etc", mode: 0o700 }], reason: "malformed" },
+  const invalid: { name: string; entries: readonly Entry[]; reason: string }[] = [
     {
-      name: "a path from the root",
+      name: "a path outside the directory",
+      entries: [{ kind: "folder", path: "../etc", mode: 0o700 }],
+      reason: "malformed",
+    },
+    {
+      name: "an absolute path",
       entries: [{ kind: "folder", path: "/etc", mode: 0o700 }],
       reason: "malformed",
     },
@@ -59,7 +63,7 @@ describe("a manifest", () => {
       reason: "in no directory",
     },
     {
-      name: "a path twice",
+      name: "a duplicate path",
       entries: [
         { kind: "folder", path: "a", mode: 0o700 },
         { kind: "link", path: "a", target: "b" },
@@ -67,27 +71,30 @@ describe("a manifest", () => {
       reason: "out of order",
     },
     {
-      name: "fewer blocks than the size says",
+      name: "fewer blocks than the size requires",
       entries: [{ kind: "file", path: "a", mode: 0o600, size: 3 * 1024 * 1024, hash, blocks: [hash] }],
       reason: "in 0 blocks",
     },
   ];
-  for (const { name, entries, reason } of refused) {
-    it(`refuses ${name}`, () => {
+  for (const { name, entries, reason } of invalid) {
+    it(`rejects ${name}`, () => {
       const bytes = encodeManifest({ ...snapshot(1, 1, []), entries });
       expect(() => decodeManifest(bytes)).to.throw(reason);
     });
   }
 
-  it("is deterministic CBOR, however it is put together", () => {
-    const manifest = { ...snapshot(4, 5, []), entries: Array.from({ length: 300 }, (_, at) => folder(at)) };
+  it("is encoded as deterministic CBOR, although it is assembled from parts", () => {
+    const manifest = {
+      ...snapshot(4, 5, []),
+      entries: Array.from({ length: 300 }, (_, at) => directoryEntry(at)),
+    };
     const { name, epoch, sequence, leader, replicas } = manifest;
     const entries = manifest.entries.map(({ path, mode }) => [0, path, mode]);
     const body = encodeCbor([1, name, epoch, sequence, leader, replicas, entries]);
     expect(encodeManifest(manifest).subarray(0, -32)).to.deep.equal(body);
   });
 
-  it("sorts as it wants to be read", () => {
+  it("accepts the order that sortEntries produces", () => {
     const path = fc.stringMatching(/^[a-c.]{1,3}$/).filter(isSafePath);
     fc.assert(
       fc.property(fc.uniqueArray(path), (paths) => {
@@ -113,7 +120,7 @@ describe("a message", () => {
     { kind: "blocks", epoch: 3, blocks: [new Uint8Array([1]), new Uint8Array()] },
   ];
   for (const message of messages) {
-    it(`${message.kind} is read as it was written`, () => {
+    it(`${message.kind} survives an encoding round trip`, () => {
       expect(decodeMessage(encodeMessage("slurmctld", message))).to.deep.equal({
         name: "slurmctld",
         message,
@@ -121,7 +128,7 @@ describe("a message", () => {
     });
   }
 
-  it("is nothing else", () => {
+  it("is not decoded from random bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         expect(() => decodeMessage(bytes)).to.throw("not a message");

@@ -24,37 +24,53 @@ function short(choice: Choice): string {
 
 describe("newest", () => {
   const table: { name: string; reports: readonly ReplicaReport[]; expected: string }[] = [
-    { name: "all the same", reports: SET.map((id) => report(id, [1, 4])), expected: "1/4 of a b c" },
     {
-      name: "the epoch counts first",
+      name: "chooses all replicas if they are equal",
+      reports: SET.map((id) => report(id, [1, 4])),
+      expected: "1/4 of a b c",
+    },
+    {
+      name: "compares epochs first",
       reports: [report("a", [1, 9]), report("b", [2, 3])],
       expected: "2/3 of b",
     },
-    { name: "then the sequence", reports: [report("a", [2, 9]), report("b", [2, 3])], expected: "2/9 of a" },
     {
-      name: "one of three is not enough",
+      name: "compares sequences within an epoch",
+      reports: [report("a", [2, 9]), report("b", [2, 3])],
+      expected: "2/9 of a",
+    },
+    {
+      name: "waits if only one of three has reported",
       reports: [report("a", [2, 9])],
       expected: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
     },
     {
-      name: "strangers do not count",
+      name: "ignores replicas outside the set",
       reports: [report("a", [2, 9]), report("x")],
       expected: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
     },
-    { name: "a majority without anything", reports: [report("a"), report("b")], expected: "empty" },
-    { name: "something beats nothing", reports: [report("a"), report("b", [1, 1])], expected: "1/1 of b" },
     {
-      name: "who lost something newer does not count",
+      name: "reports empty if a majority has no snapshot",
+      reports: [report("a"), report("b")],
+      expected: "empty",
+    },
+    {
+      name: "prefers any snapshot to none",
+      reports: [report("a"), report("b", [1, 1])],
+      expected: "1/1 of b",
+    },
+    {
+      name: "does not count a replica that lost a newer snapshot",
       reports: [report("a", [1, 3], [1, 4]), report("b", [1, 3])],
       expected: "1 of 3 replicas can answer, 2 are needed; no answer from c; a has lost its snapshot 1/4",
     },
     {
-      name: "who lost what another one has does count",
+      name: "counts a replica whose lost snapshot another replica has",
       reports: [report("a", [1, 3], [1, 4]), report("b", [1, 4])],
       expected: "1/4 of b",
     },
     {
-      name: "two that are whole do without a damaged third",
+      name: "decides with two intact replicas and a damaged third",
       reports: [report("a", [1, 3], [1, 4]), report("b", [1, 3]), report("c", [1, 3])],
       expected: "1/3 of a b c",
     },
@@ -65,7 +81,7 @@ describe("newest", () => {
     });
   }
 
-  it("asks a majority of the set that the newest snapshot names, not of the one that is remembered", () => {
+  it("requires a majority of the set in the newest snapshot, not of the caller's set", () => {
     const grown = { ...report("a", [1, 3]), replicas: ["a", "d", "e"] };
     expect(short(newest([grown, report("b", [1, 2]), report("c", [1, 2])], SET))).to.contain(
       "no answer from d, e",
@@ -76,18 +92,32 @@ describe("newest", () => {
 
 describe("the next replica set", () => {
   const table: (SetChange & { name: string; expected: readonly string[] | undefined })[] = [
-    { name: "nothing to do", now: SET, wish: SET, leader: "a", current: SET, expected: undefined },
     {
-      name: "in once it has everything",
+      name: "is undefined if the set is as desired",
+      now: SET,
+      wish: SET,
+      leader: "a",
+      current: SET,
+      expected: undefined,
+    },
+    {
+      name: "adds a replica that has caught up",
       now: SET,
       wish: [...SET, "d"],
       leader: "a",
       current: ["a", "b", "d"],
       expected: [...SET, "d"],
     },
-    { name: "not before", now: SET, wish: [...SET, "d"], leader: "a", current: SET, expected: undefined },
     {
-      name: "out when the other is in",
+      name: "does not add a lagging replica",
+      now: SET,
+      wish: [...SET, "d"],
+      leader: "a",
+      current: SET,
+      expected: undefined,
+    },
+    {
+      name: "removes a replica once its replacement has joined",
       now: [...SET, "d"],
       wish: ["a", "b", "d"],
       leader: "a",
@@ -95,7 +125,7 @@ describe("the next replica set", () => {
       expected: ["a", "b", "d"],
     },
     {
-      name: "who is replaced stays until then",
+      name: "retains a replica until its replacement has joined",
       now: SET,
       wish: ["a", "b", "d"],
       leader: "a",
@@ -103,7 +133,7 @@ describe("the next replica set", () => {
       expected: undefined,
     },
     {
-      name: "who is behind goes first",
+      name: "removes a lagging replica first",
       now: ["a", "b", "c", "d", "e"],
       wish: ["a", "b", "c"],
       leader: "a",
@@ -111,7 +141,7 @@ describe("the next replica set", () => {
       expected: ["a", "b", "c", "d"],
     },
     {
-      name: "nobody goes who is needed for a majority",
+      name: "retains a replica that the majority needs",
       now: SET,
       wish: ["a", "c"],
       leader: "a",
@@ -119,7 +149,7 @@ describe("the next replica set", () => {
       expected: undefined,
     },
     {
-      name: "the leader does not go",
+      name: "retains the leader",
       now: SET,
       wish: ["b", "c"],
       leader: "a",
@@ -127,7 +157,7 @@ describe("the next replica set", () => {
       expected: undefined,
     },
     {
-      name: "a lost one out of two may go",
+      name: "removes the failed replica from a set of two",
       now: ["a", "b"],
       wish: ["a"],
       leader: "a",

@@ -10,27 +10,27 @@ import { scriptOf } from "./support/slurm-writer.ts";
 
 const IDS = ["a", "b", "c"];
 
-/** A replica in a process of its own. */
-class Machine {
-  readonly folder: string;
+/** A replica in a child process. */
+class ReplicaProcess {
+  readonly directory: string;
   readonly reports: Report[] = [];
   readonly #process: ChildProcess;
-  readonly #ended: Promise<void>;
+  readonly #exited: Promise<void>;
 
   constructor(options: ReplicaProcessOptions) {
-    this.folder = options.folder;
+    this.directory = options.folder;
     this.#process = fork(join(import.meta.dirname, "support/replica-process.ts"), [JSON.stringify(options)], {
       execArgv: ["--conditions=@cluster-os/source", "--disable-warning=ExperimentalWarning"],
     });
     this.#process.on("message", (report: Report) => void this.reports.push(report));
-    this.#ended = new Promise((resolve) => this.#process.once("exit", () => resolve()));
+    this.#exited = new Promise((resolve) => this.#process.once("exit", () => resolve()));
   }
 
-  tell(order: Order): void {
-    this.#process.send(order);
+  send(command: Order): void {
+    this.#process.send(command);
   }
 
-  said(kind: Report["kind"], times = 1): Promise<boolean> {
+  reported(kind: Report["kind"], times = 1): Promise<boolean> {
     return waitFor(() => this.reports.filter((report) => report.kind === kind).length >= times, {
       what: `"${kind}" of a replica`,
       timeoutMs: 100_000,
@@ -39,48 +39,48 @@ class Machine {
 
   async kill(): Promise<void> {
     this.#process.kill("SIGKILL");
-    await this.#ended;
+    await this.#exited;
   }
 }
 
 describe("three processes over TLS", () => {
-  it("kill -9 of the leader amid a burst: everything acknowledged is in what the next one starts from", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-replicas-"));
+  it("lose no acknowledged job when the leader gets SIGKILL during a burst", async () => {
+    const root = await mkdtemp(join(tmpdir(), "cluster-os-replicas-"));
     using authority = new Authority();
     const hosts = IDS.map((id, at) => [id, `127.0.0.${21 + at}`] as const);
     const addresses = Object.fromEntries(
       await Promise.all(hosts.map(async ([id, host]) => [id, { host, port: await freePort(host) }] as const)),
     );
-    const machines = IDS.map(
+    const replicas = IDS.map(
       (self) =>
-        new Machine({
+        new ReplicaProcess({
           self,
-          folder: join(folder, self),
+          folder: join(root, self),
           addresses,
           credentials: authority.issue(`agent:${self}`),
         }),
     );
-    const [a, b] = machines as [Machine, Machine, Machine];
+    const [a, b] = replicas as [ReplicaProcess, ReplicaProcess, ReplicaProcess];
     try {
-      await Promise.all(machines.map((machine) => machine.said("listening")));
-      a.tell({ kind: "lead", epoch: 1, mayFound: true });
-      await a.said("leading");
-      a.tell({ kind: "burst", from: 1 });
-      await a.said("kept", 3);
+      await Promise.all(replicas.map((replica) => replica.reported("listening")));
+      a.send({ kind: "lead", epoch: 1, mayFound: true });
+      await a.reported("leading");
+      a.send({ kind: "burst", from: 1 });
+      await a.reported("kept", 3);
       await a.kill();
-      const kept = Math.max(...a.reports.map((report) => (report.kind === "kept" ? report.job : 0)));
-      b.tell({ kind: "lead", epoch: 2, mayFound: false });
-      await b.said("leading");
-      const state = join(b.folder, "state");
+      const replicated = Math.max(...a.reports.map((report) => (report.kind === "kept" ? report.job : 0)));
+      b.send({ kind: "lead", epoch: 2, mayFound: false });
+      await b.reported("leading");
+      const state = join(b.directory, "state");
       const jobs = JSON.parse(await readFile(join(state, "job_state"), "utf8")) as readonly number[];
-      expect(jobs.length, "jobs that the state knows").to.be.least(kept);
+      expect(jobs.length, "jobs in job_state").to.be.least(replicated);
       for (const job of jobs) {
         const script = await readFile(join(state, `hash.${job % 10}/job.${job}/script`), "utf8");
         expect(script, `job ${job}`).to.equal(scriptOf(job));
       }
     } finally {
-      await Promise.all(machines.map((machine) => machine.kill()));
-      await rm(folder, { recursive: true });
+      await Promise.all(replicas.map((replica) => replica.kill()));
+      await rm(root, { recursive: true });
     }
   }).timeout(180_000);
 });

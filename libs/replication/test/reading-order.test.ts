@@ -5,8 +5,8 @@ function plan(files: readonly string[], before: readonly string[] = []): readonl
   return planReading(slurmReadingOrder, files, before).map(({ path }) => path);
 }
 
-describe("how SLURM writes its state", () => {
-  it("job_state first, then node_state, then the rest of the top, then what belongs to jobs", () => {
+describe("slurmReadingOrder", () => {
+  it("reads job_state, node_state, the other top-level files and then the job directories", () => {
     const files = [
       "assoc_mgr_state",
       "hash.1/job.11/script",
@@ -23,16 +23,16 @@ describe("how SLURM writes its state", () => {
     ]);
   });
 
-  it("drafts are not kept, nor what was before", () => {
+  it("excludes .new files, .old files and heartbeat", () => {
     expect(plan(["job_state", "job_state.old", "job_state.new", "heartbeat"])).to.deep.equal(["job_state"]);
   });
 
-  it("what was before stands in for what is being replaced", () => {
+  it("falls back to the .old file while a file is being replaced", () => {
     const [step] = planReading(slurmReadingOrder, ["job_state.old", "job_state.new"]);
     expect(step).to.deep.equal({ path: "job_state", sources: ["job_state", "job_state.old", "job_state"] });
   });
 
-  it("what was there once is looked for, though the listing missed it", () => {
+  it("includes a required file that the listing missed", () => {
     expect(plan(["clustername"], ["job_state", "trigger_state"])).to.deep.equal(["job_state", "clustername"]);
   });
 });

@@ -4,7 +4,7 @@ import { Cluster } from "./support/cluster.ts";
 const SET = ["a", "b", "c"];
 
 describe("replication", () => {
-  it("founds, keeps every change on all, and acknowledges it", () => {
+  it("bootstraps, replicates every change to all nodes and acknowledges it", () => {
     const cluster = new Cluster(SET);
     cluster.of("a").directory.set("job_state", "one");
     cluster.lead("a", { epoch: 1 });
@@ -18,7 +18,7 @@ describe("replication", () => {
     }
   });
 
-  it("another machine goes on from what a majority has", () => {
+  it("fails over to the snapshot that a majority has", () => {
     const cluster = new Cluster(SET);
     cluster.lead("a", { epoch: 1 });
     cluster.write("a", "job_state", "kept");
@@ -35,7 +35,7 @@ describe("replication", () => {
     expect(cluster.of("c").replication.report().promised).to.equal(2);
   });
 
-  it("whoever missed it fetches it from a majority before it leads", () => {
+  it("makes a lagging candidate fetch the newest snapshot before it leads", () => {
     const cluster = new Cluster(SET);
     cluster.away.add("c");
     cluster.lead("a", { epoch: 1 });
@@ -49,7 +49,7 @@ describe("replication", () => {
     expect(cluster.effects("c", "leading")).to.have.length(1);
   });
 
-  it("leads nothing without a majority, and says whom it waits for", () => {
+  it("does not lead without a majority, and reports the missing replicas", () => {
     const cluster = new Cluster(SET);
     cluster.away.add("b").add("c");
     cluster.lead("a", { epoch: 1 });
@@ -65,7 +65,7 @@ describe("replication", () => {
     expect(cluster.effects("a", "leading")).to.have.length(1);
   });
 
-  it("a recovery goes on from the one copy that is left, and the lost ones follow when they return", () => {
+  it("recovers from the last remaining replica, and the others follow when they return", () => {
     const cluster = new Cluster(SET);
     cluster.lead("a", { epoch: 1 });
     cluster.write("a", "job_state", "kept");
@@ -86,7 +86,7 @@ describe("replication", () => {
     expect(cluster.of("b").directory.get("job_state")).to.equal("later");
   });
 
-  it("a recovery where no copy is left begins with the directory as it is", () => {
+  it("recovers from the local directory if no snapshot remains", () => {
     const cluster = new Cluster(SET);
     cluster.away.add("a").add("b");
     cluster.lead("c", { epoch: 2, mayFound: false, isRecovery: true });
@@ -94,28 +94,28 @@ describe("replication", () => {
     expect(cluster.effects("c", "leading").map(({ replicas }) => replicas)).to.deep.equal([["c"]]);
   });
 
-  it("tells who keeps up only what changed, and who does not the whole", () => {
+  it("sends differences to current followers and the full manifest to lagging ones", () => {
     const cluster = new Cluster(SET);
     cluster.lead("a", { epoch: 1 });
     cluster.pass(200);
-    const told = (): readonly string[] =>
+    const sent = (): readonly string[] =>
       cluster.effects("a", "send").flatMap(({ to, message: { kind } }) => {
         return kind === "offer" || kind === "change" ? [`${to} ${kind}`] : [];
       });
-    expect(told()).to.deep.equal(["b offer", "c offer"]);
+    expect(sent()).to.deep.equal(["b offer", "c offer"]);
     cluster.write("a", "job_state", "one");
     cluster.pass(200);
-    expect(told().slice(2)).to.deep.equal(["b change", "c change"]);
+    expect(sent().slice(2)).to.deep.equal(["b change", "c change"]);
     cluster.loses = (_from, to, { kind }) => to === "c" && kind === "change";
     cluster.write("a", "job_state", "two");
     cluster.pass(1_500);
     expect(cluster.of("c").replication.report().position?.sequence).to.equal(2);
     cluster.pass(2_000);
     expect(cluster.of("c").replication.report().position?.sequence).to.equal(3);
-    expect(told().at(-1)).to.equal("c offer");
+    expect(sent().at(-1)).to.equal("c offer");
   });
 
-  it("a reading that took long is not followed by the next at once", () => {
+  it("pauses after a slow scan", () => {
     const cluster = new Cluster(SET);
     cluster.lead("a", { epoch: 1 });
     cluster.pass(1_000);
@@ -123,15 +123,15 @@ describe("replication", () => {
     cluster.write("a", "job_state", "one");
     cluster.pass(200);
     cluster.diskCatchesUp("a");
-    const readings = cluster.effects("a", "capture").length;
+    const scans = cluster.effects("a", "capture").length;
     cluster.write("a", "job_state", "two");
     cluster.pass(400);
-    expect(cluster.effects("a", "capture")).to.have.length(readings);
+    expect(cluster.effects("a", "capture")).to.have.length(scans);
     cluster.pass(400);
-    expect(cluster.effects("a", "capture")).to.have.length(readings + 1);
+    expect(cluster.effects("a", "capture")).to.have.length(scans + 1);
   });
 
-  it("does not begin anew where there was something", () => {
+  it("does not bootstrap without mayFound", () => {
     const cluster = new Cluster(SET);
     cluster.lead("b", { epoch: 3, mayFound: false });
     cluster.pass(1_000);

@@ -17,18 +17,18 @@ const N = FAILURES_UNTIL_STALL;
 
 describe("a leader's stall", () => {
   const cases: [name: string, inputs: ReplicationInput[], reason: string | undefined][] = [
-    ["does not begin with a few failed readings", times(N - 1, unreadable()), undefined],
+    ["does not start after a few failed scans", times(N - 1, unreadable()), undefined],
     [
-      "does not begin with failures between successes",
+      "does not start with failures between successes",
       times(N, unreadable(), read, full, written),
       undefined,
     ],
-    ["begins when readings keep failing", times(N, unreadable()), "unreadable"],
-    ["begins when writes keep failing, although readings succeed", times(N, read, full), "disk full"],
+    ["starts when scans keep failing", times(N, unreadable()), "unreadable"],
+    ["starts when writes keep failing, although scans succeed", times(N, read, full), "disk full"],
     ["keeps its first reason", [...times(N, unreadable()), unreadable("other")], "unreadable"],
-    ["outlasts a write while readings fail", [...times(N, unreadable()), written], "unreadable"],
-    ["ends with a reading", [...times(N, unreadable()), read], undefined],
-    ["ends with a write", [...times(N, full), written], undefined],
+    ["continues after a write while scans fail", [...times(N, unreadable()), written], "unreadable"],
+    ["ends with a successful scan", [...times(N, unreadable()), read], undefined],
+    ["ends with a successful write", [...times(N, full), written], undefined],
   ];
   for (const [name, inputs, reason] of cases) {
     it(name, () => {

@@ -1,16 +1,16 @@
 import { expect } from "chai";
 import { hashOf, type Hash, type Inventory, type Manifest, type Store } from "../src/index.ts";
 
-/** A store that is opened, used, and opened again as after a restart. */
+/** Opens a store, and reopens it as after a restart. */
 export interface StoreRig extends AsyncDisposable {
   open(): Promise<Store>;
-  /** Changes what is kept of a block, behind the store's back. */
+  /** Corrupts a block without the store noticing. */
   damage(hash: Hash): Promise<void>;
 }
 
 export const NAME = "test";
 
-/** A snapshot of one file for each text. */
+/** Returns a snapshot with one file for each text. */
 export function snapshot(epoch: number, sequence: number, texts: readonly string[]): Manifest {
   const entries = texts.map((text, at) => {
     const hash = hashOf(bytesOf(text));
@@ -28,12 +28,12 @@ export async function keep(store: Store, manifest: Manifest, texts: readonly str
   await store.commit(manifest);
 }
 
-/** What every store does, on a disk or not. */
+/** Defines the contract tests that every store must pass. */
 export function describeStore(name: string, openRig: () => Promise<StoreRig>): void {
   describe(`a store ${name}`, () => {
     const inventoryOf = async (rig: StoreRig): Promise<Inventory> => (await rig.open()).inventory;
 
-    it("begins empty", async () => {
+    it("starts empty", async () => {
       await using rig = await openRig();
       expect(await inventoryOf(rig)).to.deep.equal({
         promise: undefined,
@@ -43,7 +43,7 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       });
     });
 
-    it("keeps promises and snapshots", async () => {
+    it("persists promises and snapshots", async () => {
       await using rig = await openRig();
       const store = await rig.open();
       await store.promise({ epoch: 3, leader: "a" });
@@ -58,7 +58,7 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       expect(inventory.lost).to.equal(undefined);
     });
 
-    it("does not write a snapshot whose blocks it does not have", async () => {
+    it("rejects a snapshot with missing blocks", async () => {
       await using rig = await openRig();
       const store = await rig.open();
       const error: unknown = await store
@@ -68,7 +68,7 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       expect((await inventoryOf(rig)).snapshots).to.deep.equal([]);
     });
 
-    it("says what was lost when a block is damaged, and gives nothing for it", async () => {
+    it("does not return a damaged block, and reports its snapshot as lost", async () => {
       await using rig = await openRig();
       const store = await rig.open();
       await keep(store, snapshot(1, 1, ["old"]), ["old"]);
@@ -80,7 +80,7 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       expect(inventory.lost).to.deep.equal({ epoch: 1, sequence: 2 });
     });
 
-    it("takes a damaged block again", async () => {
+    it("accepts a replacement for a damaged block", async () => {
       await using rig = await openRig();
       await keep(await rig.open(), snapshot(1, 1, ["text"]), ["text"]);
       await rig.damage(hashOf(bytesOf("text")));
@@ -90,7 +90,7 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       expect((await inventoryOf(rig)).lost).to.equal(undefined);
     });
 
-    it("lets go of what it is told to", async () => {
+    it("discards snapshots and blocks", async () => {
       await using rig = await openRig();
       const store = await rig.open();
       await keep(store, snapshot(1, 1, ["old"]), ["old"]);

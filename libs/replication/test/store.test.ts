@@ -16,51 +16,55 @@ describeStore("in memory", async (): Promise<StoreRig> => {
   };
 });
 
-/** As where a sector cannot be read: no file of this size is. It takes no room. */
+/** Simulates a bad sector with a sparse file that is too large for Node.js to read. */
 const makeUnreadable = (path: string): Promise<void> => truncate(path, 2 ** 32);
 
 for (const { name, damage } of [
-  { name: "in a folder", damage: (path: string) => writeFile(path, "x") },
-  { name: "in a folder on a disk that does not give back what is damaged", damage: makeUnreadable },
+  { name: "in a directory", damage: (path: string) => writeFile(path, "x") },
+  { name: "in a directory where damaged files are unreadable", damage: makeUnreadable },
 ])
   describeStore(name, async (): Promise<StoreRig> => {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
     return {
-      open: () => openFolderStore({ folder, name: NAME }),
-      damage: (hash) => damage(join(folder, blockPath(hash))),
-      [Symbol.asyncDispose]: () => rm(folder, { recursive: true }),
+      open: () => openFolderStore({ folder: directory, name: NAME }),
+      damage: (hash) => damage(join(directory, blockPath(hash))),
+      [Symbol.asyncDispose]: () => rm(directory, { recursive: true }),
     };
   });
 
 describe("a store's snapshot", () => {
-  it("that cannot be read is lost, and the log says which file and why", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
+  it("is lost if it is unreadable, and the log names the file and the error", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
     try {
-      const told: unknown[] = [];
-      const logger = { ...silentLogger, warn: (_: string, fields?: object) => void told.push(fields) };
-      await keep(await openFolderStore({ folder, name: NAME }), snapshot(1, 2, ["text"]), ["text"]);
-      const path = join(folder, "manifests/0000000001-0000000000000002");
+      const logged: unknown[] = [];
+      const logger = { ...silentLogger, warn: (_: string, fields?: object) => void logged.push(fields) };
+      await keep(await openFolderStore({ folder: directory, name: NAME }), snapshot(1, 2, ["text"]), [
+        "text",
+      ]);
+      const path = join(directory, "manifests/0000000001-0000000000000002");
       await makeUnreadable(path);
-      const { inventory } = await openFolderStore({ folder, name: NAME, logger });
+      const { inventory } = await openFolderStore({ folder: directory, name: NAME, logger });
       expect(inventory.lost).to.deep.equal({ epoch: 1, sequence: 2 });
-      expect(told).to.deep.equal([{ path, error: "File size (4294967296) is greater than 2 GiB" }]);
+      expect(logged).to.deep.equal([{ path, error: "File size (4294967296) is greater than 2 GiB" }]);
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });
 
 describe("a store's promise", () => {
-  it("that is damaged is an error, and says what to do", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
+  it("causes a PromiseError if it is damaged", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
     try {
-      const store: Store = await openFolderStore({ folder, name: NAME });
+      const store: Store = await openFolderStore({ folder: directory, name: NAME });
       await store.promise({ epoch: 3, leader: "a" });
-      await writeFile(join(folder, "promise"), "nonsense");
-      const error: unknown = await openFolderStore({ folder, name: NAME }).catch((caught: unknown) => caught);
+      await writeFile(join(directory, "promise"), "nonsense");
+      const error: unknown = await openFolderStore({ folder: directory, name: NAME }).catch(
+        (caught: unknown) => caught,
+      );
       expect(error).to.be.an("error").with.property("name", "PromiseError");
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   });
 });

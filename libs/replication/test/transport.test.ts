@@ -15,18 +15,18 @@ describeTransport("in memory", async (): Promise<TransportRig> => {
 
 const HOSTS: Readonly<Record<string, string>> = { a: "127.0.0.11", b: "127.0.0.12" };
 let authority: Authority;
-let stranger: Authority;
+let foreignAuthority: Authority;
 let known: Record<"a" | "b", Credentials>;
 
 before(function () {
   this.timeout(60_000);
   authority = new Authority();
-  stranger = new Authority();
+  foreignAuthority = new Authority();
   known = { a: authority.issue("agent:a"), b: authority.issue("agent:b") };
 });
 after(() => {
   authority[Symbol.dispose]();
-  stranger[Symbol.dispose]();
+  foreignAuthority[Symbol.dispose]();
 });
 
 async function openPair(
@@ -61,8 +61,8 @@ async function openPair(
 describeTransport("over TLS", () => openPair(known));
 
 describe("TLS between replicas", () => {
-  /** Says it some times; gives what was heard meanwhile. */
-  async function heardOf(credentials: Record<"a" | "b", Credentials>): Promise<number> {
+  /** Sends four messages and returns how many arrived. */
+  async function countReceived(credentials: Record<"a" | "b", Credentials>): Promise<number> {
     await using rig = await openPair(credentials);
     let count = 0;
     rig.b.listen(() => void (count += 1));
@@ -73,15 +73,15 @@ describe("TLS between replicas", () => {
     return count;
   }
 
-  /** How often "a" connects to a "b" that treats connections so, while it says ten things one after the other. */
-  async function connectionsOf(treat: (socket: TLSSocket) => unknown): Promise<number> {
+  /** Sends ten messages and returns how often "a" connected to a "b" whose connections `handle` serves. */
+  async function connectionsOf(handle: (socket: TLSSocket) => unknown): Promise<number> {
     const [port, own] = [await freePort("127.0.0.11"), await freePort("127.0.0.12")];
     let connections = 0;
     const { keyPem: key, certificatePem: cert, caPem: ca } = known.b;
     const server = createServer({ key, cert, ca, requestCert: true }, (socket) => {
       connections += 1;
       socket.on("error", () => {}).resume();
-      treat(socket);
+      handle(socket);
     }).listen(port, "127.0.0.12");
     const addresses: Readonly<Record<string, { readonly host: string; readonly port: number }>> = {
       a: { host: "127.0.0.11", port: own },
@@ -104,27 +104,27 @@ describe("TLS between replicas", () => {
     return connections;
   }
 
-  it("refuses certificates of another authority", async () => {
-    const foreign = { ...stranger.issue("agent:a"), caPem: authority.caPem };
-    expect(await heardOf({ ...known, a: foreign })).to.equal(0);
+  it("rejects a client certificate from another CA", async () => {
+    const foreign = { ...foreignAuthority.issue("agent:a"), caPem: authority.caPem };
+    expect(await countReceived({ ...known, a: foreign })).to.equal(0);
   }).timeout(60_000);
 
-  it("speaks to nobody who only claims to be the other one", async () => {
-    const foreign = { ...stranger.issue("agent:b"), caPem: authority.caPem };
-    expect(await heardOf({ ...known, b: foreign })).to.equal(0);
+  it("sends nothing to a server with a certificate from another CA", async () => {
+    const foreign = { ...foreignAuthority.issue("agent:b"), caPem: authority.caPem };
+    expect(await countReceived({ ...known, b: foreign })).to.equal(0);
   }).timeout(60_000);
 
-  it("refuses a certificate that comes from another machine's address", async () => {
-    expect(await heardOf({ ...known, a: known.b })).to.equal(0);
+  it("rejects a certificate that comes from another node's address", async () => {
+    expect(await countReceived({ ...known, a: known.b })).to.equal(0);
   }).timeout(60_000);
 
-  it("connects anew where nothing comes back", async () => {
+  it("reconnects if no acknowledgement arrives", async () => {
     expect(await connectionsOf(() => {})).to.be.greaterThan(2);
   }).timeout(60_000);
 
-  it("stays with a connection on which is said that it came", async () => {
-    const told: string[] = [];
-    const logger = { ...silentLogger, info: (message: string) => void told.push(message) };
+  it("keeps a connection on which acknowledgements arrive", async () => {
+    const logged: string[] = [];
+    const logger = { ...silentLogger, info: (message: string) => void logged.push(message) };
     await using rig = await openPair(known, { silenceMs: 500, logger });
     let count = 0;
     rig.b.listen(() => void (count += 1));
@@ -133,24 +133,24 @@ describe("TLS between replicas", () => {
       await delay(100);
     }
     expect(count).to.be.greaterThan(10);
-    expect(told).to.deep.equal([]);
+    expect(logged).to.deep.equal([]);
   }).timeout(60_000);
 
-  it("takes up a renewed certificate without being told", async () => {
-    const credentials = { ...known, a: { ...stranger.issue("agent:a"), caPem: authority.caPem } };
+  it("picks up a renewed certificate automatically", async () => {
+    const credentials = { ...known, a: { ...foreignAuthority.issue("agent:a"), caPem: authority.caPem } };
     await using rig = await openPair(credentials);
     let count = 0;
     rig.b.listen(() => void (count += 1));
     rig.a.send("b", Uint8Array.of(1));
     credentials.a = known.a;
-    const heard = (): boolean => {
+    const hasReceived = (): boolean => {
       rig.a.send("b", Uint8Array.of(1));
       return count > 0;
     };
-    await waitFor(heard, { what: "a message under the new certificate", timeoutMs: 30_000 });
+    await waitFor(hasReceived, { what: "a message under the new certificate", timeoutMs: 30_000 });
   }).timeout(60_000);
 
-  it("believes a certificate a while after its end, not for ever and not before it begins", () => {
+  it("accepts a certificate only from its start until the end of the grace period", () => {
     const certificate = new X509Certificate(known.a.certificatePem);
     const end = certificate.validToDate.getTime();
     const check = (now: number) =>

@@ -1,29 +1,27 @@
 import { X509Certificate } from "node:crypto";
 
-/** Why a peer's certificate is not believed. */
+/** A peer's certificate was rejected. */
 export class CertificateError extends Error {
   override readonly name = "CertificateError";
 }
 
 export interface CertificateCheck {
-  /** Certificates of the authorities that count, in PEM, one after the other. */
+  /** The trusted CA certificates, as concatenated PEM. */
   readonly caPem: string;
-  /** Unix milliseconds. */
+  /** Unix time in milliseconds. */
   readonly now: number;
-  /** A certificate is believed so long after its end, in milliseconds. */
+  /** How long a certificate is still accepted after it expires, in milliseconds. */
   readonly graceMs: number;
 }
 
-/** Whom a certificate names. */
 export interface CertificateSubject {
   readonly commonName: string;
   readonly organizations: readonly string[];
 }
 
 /**
- * Whom a certificate names, if one of the authorities issued it and its time has come and not gone. That the peer has its key is
- * proven by the handshake. What the key may be used for is not looked at: node-agents' certificates are for clients, and here
- * each side is both.
+ * Verifies a certificate's issuer and validity period, and returns its subject. The TLS handshake proves that the peer has the
+ * key. Key usage is not checked, because node-agent has client certificates and each side here is both client and server.
  */
 export function checkCertificate(certificate: X509Certificate, check: CertificateCheck): CertificateSubject {
   const authorities = parseAll(check.caPem);

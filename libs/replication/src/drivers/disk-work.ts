@@ -11,7 +11,7 @@ import { DirectoryReader } from "./read-directory.ts";
 import { RestoreError, restoreDirectory, type Owner } from "./restore-directory.ts";
 import { DirectoryWatch } from "./watch-directory.ts";
 
-/** What the disk is asked for. */
+/** The effects that need disk I/O. */
 export type DiskEffect = Exclude<
   ReplicationEffect,
   { kind: "send" | "leading" | "acknowledged" | "deposed" }
@@ -28,50 +28,50 @@ export interface DiskWorkOptions {
   readonly clock: Clock;
 }
 
-/** One `blocks` message carries about so many bytes at most. */
+/** Approximate size limit of one `blocks` message. */
 const BYTES_PER_MESSAGE = 2 * 1024 * 1024;
 const PROMISE_RETRY_MS = 2_000;
-/** Readings that are not thorough go on for no longer than this: many of slurmctld's saves, which are five seconds apart. */
-const THOROUGH_EVERY_MS = 60_000;
+/** Interval between full scans. It spans many of slurmctld's saves, which are five seconds apart. */
+const FULL_SCAN_INTERVAL_MS = 60_000;
 
-/** One thing after the other, in the order in which the core asked. What comes of it is told to the core. */
+/** Executes disk effects sequentially, in the order in which the core emitted them, and feeds the results back to the core. */
 export class DiskWork implements AsyncDisposable {
   readonly #options: DiskWorkOptions;
-  readonly #tell: (input: ReplicationInput) => void;
+  readonly #report: (input: ReplicationInput) => void;
   #reader: DirectoryReader;
   readonly #watch: DirectoryWatch;
   #last: Promise<void> = Promise.resolve();
   readonly #closing = new AbortController();
-  /** Blocks that the disk refused, and why: told when the snapshot that needs them is to be written. */
-  readonly #refused = new Map<Hash, string>();
-  /** Entries of the snapshot that is being put in place which are written. */
+  /** Blocks that could not be written, with the error. Reported when a snapshot that needs them is committed. */
+  readonly #failedBlocks = new Map<Hash, string>();
   #written = 0;
-  /** When a reading last looked at everything. */
-  #thoroughAt: Instant = -Infinity;
+  /** When the last full scan started. */
+  #fullScanAt: Instant = -Infinity;
 
-  constructor(options: DiskWorkOptions, tell: (input: ReplicationInput) => void) {
+  constructor(options: DiskWorkOptions, report: (input: ReplicationInput) => void) {
     const { directory, order, store } = options;
     this.#options = options;
-    this.#tell = tell;
+    this.#report = report;
     this.#reader = new DirectoryReader(directory, order, store);
-    this.#watch = new DirectoryWatch(directory, order, () => tell({ kind: "changed" }));
+    this.#watch = new DirectoryWatch(directory, order, () => report({ kind: "changed" }));
   }
 
-  /** How many files and folders of the snapshot that is being put in place are there; 0 when none is. */
+  /** The number of entries that the restore in progress has written, or 0 if there is no restore. */
   get written(): number {
     return this.#written;
   }
 
-  /** The next reading takes nothing for what it was. */
+  /** Makes the next scan a full one. */
   lookAtAll(): void {
-    this.#thoroughAt = -Infinity;
+    this.#fullScanAt = -Infinity;
   }
 
   add(effect: DiskEffect): void {
-    // Others wait for these, and a long reading may be under way: nothing that is being read or written minds.
+    // Bypasses the queue: other replicas are waiting, a long scan may be running, and reading blocks conflicts with no other
+    // work.
     if (effect.kind === "supply") {
       this.#supply(effect.to, effect.epoch, effect.hashes).catch((error: unknown) => {
-        // Whoever wants them asks again.
+        // The requester retries.
         this.#options.logger.warn("cannot send blocks to a replica", {
           to: effect.to,
           error: describeError(error),
@@ -81,8 +81,8 @@ export class DiskWork implements AsyncDisposable {
     }
     this.#last = this.#last.then(async () => {
       if (this.#closing.signal.aborted) return;
-      const input = await this.#do(effect);
-      if (input && !this.#closing.signal.aborted) this.#tell(input);
+      const input = await this.#execute(effect);
+      if (input && !this.#closing.signal.aborted) this.#report(input);
     });
   }
 
@@ -92,7 +92,7 @@ export class DiskWork implements AsyncDisposable {
     this.#watch[Symbol.dispose]();
   }
 
-  async #do(effect: Exclude<DiskEffect, { kind: "supply" }>): Promise<ReplicationInput | undefined> {
+  async #execute(effect: Exclude<DiskEffect, { kind: "supply" }>): Promise<ReplicationInput | undefined> {
     const { store } = this.#options;
     switch (effect.kind) {
       case "promise":
@@ -115,7 +115,10 @@ export class DiskWork implements AsyncDisposable {
     }
   }
 
-  /** A promise that is not on disk is never told. Until it is, this machine is as one that does not answer. */
+  /**
+   * Writes a promise, retrying until it succeeds. A promise is sent only once it is on disk, so the node is unresponsive until
+   * then.
+   */
   async #promise({
     promise,
   }: Extract<DiskEffect, { kind: "promise" }>): Promise<ReplicationInput | undefined> {
@@ -137,23 +140,23 @@ export class DiskWork implements AsyncDisposable {
   async #put(hash: Hash, bytes: Uint8Array): Promise<undefined> {
     try {
       await this.#options.store.put(hash, bytes);
-      this.#refused.delete(hash);
+      this.#failedBlocks.delete(hash);
     } catch (error) {
-      this.#refused.set(hash, describeError(error));
+      this.#failedBlocks.set(hash, describeError(error));
     }
   }
 
   async #commit(manifest: Manifest): Promise<ReplicationInput> {
     const position = manifest;
-    const refused = [...this.#refused.keys()].filter((hash) => blocksOf(manifest).has(hash));
+    const failed = [...this.#failedBlocks.keys()].filter((hash) => blocksOf(manifest).has(hash));
     try {
-      const [first] = refused;
-      if (first !== undefined) throw new Error(this.#refused.get(first));
+      const [first] = failed;
+      if (first !== undefined) throw new Error(this.#failedBlocks.get(first));
       await this.#options.store.commit(manifest);
       return { kind: "committed", position };
     } catch (error) {
-      if (refused.length > 0) this.#tell({ kind: "damaged", hashes: refused });
-      for (const hash of refused) this.#refused.delete(hash);
+      if (failed.length > 0) this.#report({ kind: "damaged", hashes: failed });
+      for (const hash of failed) this.#failedBlocks.delete(hash);
       return { kind: "commit-failed", position, reason: describeError(error) };
     }
   }
@@ -168,7 +171,7 @@ export class DiskWork implements AsyncDisposable {
       blocks = [];
       size = 0;
     };
-    // What was let go of meanwhile is not damaged.
+    // A block that was discarded in the meantime does not count as damaged.
     for (const hash of hashes.filter((wanted) => store.has(wanted))) {
       const bytes = await store.read(hash);
       if (!bytes) {
@@ -180,16 +183,16 @@ export class DiskWork implements AsyncDisposable {
       size += bytes.length;
     }
     send();
-    if (damaged.length > 0) this.#tell({ kind: "damaged", hashes: damaged });
+    if (damaged.length > 0) this.#report({ kind: "damaged", hashes: damaged });
   }
 
   async #capture(ticket: number): Promise<ReplicationInput> {
     try {
       await this.#watch.refresh();
       const now = this.#options.clock.now();
-      const isThorough = now - this.#thoroughAt >= THOROUGH_EVERY_MS;
-      if (isThorough) this.#thoroughAt = now;
-      return { kind: "captured", ticket, entries: await this.#reader.read(isThorough) };
+      const isFullScan = now - this.#fullScanAt >= FULL_SCAN_INTERVAL_MS;
+      if (isFullScan) this.#fullScanAt = now;
+      return { kind: "captured", ticket, entries: await this.#reader.read(isFullScan) };
     } catch (error) {
       return { kind: "capture-failed", ticket, reason: describeError(error) };
     }
@@ -208,7 +211,7 @@ export class DiskWork implements AsyncDisposable {
       return { kind: "restored", position: manifest };
     } catch (error) {
       if (error instanceof RestoreError && error.damaged.length > 0) {
-        this.#tell({ kind: "damaged", hashes: error.damaged });
+        this.#report({ kind: "damaged", hashes: error.damaged });
       }
       return { kind: "restore-failed", position: manifest, reason: describeError(error) };
     } finally {

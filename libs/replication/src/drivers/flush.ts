@@ -1,12 +1,12 @@
 import { open } from "node:fs/promises";
 
-/** Not all at once: each is an open file meanwhile. */
-const AT_ONCE = 256;
+/** Limits the number of open files. */
+const BATCH_SIZE = 256;
 
-/** Puts files and folders on disk for good. Many wait together: the file system writes its journal once for all of them. */
+/** Fsyncs files and directories. The calls run concurrently, so that the file system commits its journal once for the batch. */
 export async function flush(paths: readonly string[]): Promise<void> {
-  for (let at = 0; at < paths.length; at += AT_ONCE)
-    await Promise.all(paths.slice(at, at + AT_ONCE).map(flushOne));
+  for (let at = 0; at < paths.length; at += BATCH_SIZE)
+    await Promise.all(paths.slice(at, at + BATCH_SIZE).map(flushOne));
 }
 
 async function flushOne(path: string): Promise<void> {

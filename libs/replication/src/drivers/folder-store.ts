@@ -21,40 +21,40 @@ import { StoreError, type Store } from "../store/store.ts";
 import { flush } from "./flush.ts";
 
 export interface FolderStoreOptions {
-  /** The store's own folder, such as /var/lib/cluster-os/replicas/slurmctld. Made if it is missing, 0700. */
+  /** The store's directory, such as /var/lib/cluster-os/replicas/slurmctld. Created with mode 0700 if it is missing. */
   readonly folder: string;
-  /** Which directory is kept in it. */
+  /** The name of the replicated directory. */
   readonly name: string;
-  /** Told of files that the disk does not give back. */
+  /** Receives warnings about unreadable files. */
   readonly logger?: Logger;
 }
 
-/** Opens the store in a folder: reads and checks all of it. */
+/** Opens the store in a directory, and reads and verifies all of its contents. */
 export async function openFolderStore(options: FolderStoreOptions): Promise<Store> {
-  const { folder, name, logger = silentLogger } = options;
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await run(folder, [...foundingSteps(), ...StorePlanner.openingSteps()]);
-  const promise = await readFileIfExists(join(folder, PROMISE_FILE));
+  const { folder: directory, name, logger = silentLogger } = options;
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await run(directory, [...foundingSteps(), ...StorePlanner.openingSteps()]);
+  const promise = await readFileIfExists(join(directory, PROMISE_FILE));
   const inventory = takeInventory(
     {
       promise: promise && new Uint8Array(promise),
-      manifests: await readManifests(join(folder, MANIFESTS_FOLDER), logger),
-      blocks: await soundBlocks(join(folder, BLOCKS_FOLDER), logger),
+      manifests: await readManifests(join(directory, MANIFESTS_FOLDER), logger),
+      blocks: await readValidBlocks(join(directory, BLOCKS_FOLDER), logger),
     },
     name,
   );
-  return new FolderStore(folder, inventory, logger);
+  return new DirectoryStore(directory, inventory, logger);
 }
 
-class FolderStore implements Store {
+class DirectoryStore implements Store {
   readonly inventory: Inventory;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #logger: Logger;
   readonly #planner: StorePlanner;
   readonly #blocks: Set<Hash>;
 
-  constructor(folder: string, inventory: Inventory, logger: Logger) {
-    this.#folder = folder;
+  constructor(directory: string, inventory: Inventory, logger: Logger) {
+    this.#directory = directory;
     this.#logger = logger;
     this.inventory = inventory;
     this.#planner = new StorePlanner(inventory);
@@ -62,7 +62,7 @@ class FolderStore implements Store {
   }
 
   promise(promise: KeptPromise): Promise<void> {
-    return run(this.#folder, this.#planner.promise(promise));
+    return run(this.#directory, this.#planner.promise(promise));
   }
 
   has(hash: Hash): boolean {
@@ -71,7 +71,7 @@ class FolderStore implements Store {
 
   async put(hash: Hash, bytes: Uint8Array): Promise<void> {
     try {
-      await run(this.#folder, this.#planner.put(hash, bytes));
+      await run(this.#directory, this.#planner.put(hash, bytes));
       this.#blocks.add(hash);
     } catch (error) {
       this.#forget([hash]);
@@ -83,12 +83,12 @@ class FolderStore implements Store {
     const missing = [...blocksOf(manifest).keys()].filter((hash) => !this.#blocks.has(hash));
     if (missing.length > 0)
       throw new StoreError(`${missing.length} blocks of the snapshot are not in the store`);
-    await run(this.#folder, this.#planner.commit(manifest));
+    await run(this.#directory, this.#planner.commit(manifest));
     this.#planner.committed();
   }
 
   async read(hash: Hash): Promise<Uint8Array | undefined> {
-    const bytes = readBlock(join(this.#folder, blockPath(hash)), this.#logger);
+    const bytes = readBlock(join(this.#directory, blockPath(hash)), this.#logger);
     if (bytes && hashOf(bytes) === hash) return bytes;
     this.#forget([hash]);
     return undefined;
@@ -96,7 +96,7 @@ class FolderStore implements Store {
 
   async discard(positions: readonly Position[], hashes: readonly Hash[]): Promise<void> {
     for (const hash of hashes) this.#blocks.delete(hash);
-    await run(this.#folder, this.#planner.discard(positions, hashes));
+    await run(this.#directory, this.#planner.discard(positions, hashes));
   }
 
   #forget(hashes: readonly Hash[]): void {
@@ -105,25 +105,25 @@ class FolderStore implements Store {
   }
 }
 
-async function readManifests(folder: string, logger: Logger): Promise<ReadonlyMap<string, Uint8Array>> {
+async function readManifests(directory: string, logger: Logger): Promise<ReadonlyMap<string, Uint8Array>> {
   const found = new Map<string, Uint8Array>();
-  for (const file of await readdir(folder)) {
-    const path = join(folder, file);
-    // A draft is what a crash left behind.
+  for (const file of await readdir(directory)) {
+    const path = join(directory, file);
+    // A temporary file left by a crash.
     if (file.endsWith(".new")) await rm(path, { force: true });
     else found.set(file, new Uint8Array(await readFile(path).catch(unreadable(path, logger))));
   }
   return found;
 }
 
-async function soundBlocks(folder: string, logger: Logger): Promise<ReadonlySet<Hash>> {
-  const sound = new Set<Hash>();
-  for (const entry of await readdir(folder, { withFileTypes: true, recursive: true })) {
+async function readValidBlocks(directory: string, logger: Logger): Promise<ReadonlySet<Hash>> {
+  const valid = new Set<Hash>();
+  for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {
     if (!entry.isFile()) continue;
     const path = join(entry.parentPath, entry.name);
-    if (hashOf(await readFile(path).catch(unreadable(path, logger))) === entry.name) sound.add(entry.name);
+    if (hashOf(await readFile(path).catch(unreadable(path, logger))) === entry.name) valid.add(entry.name);
   }
-  return sound;
+  return valid;
 }
 
 function readBlock(path: string, logger: Logger): Buffer | undefined {
@@ -135,7 +135,7 @@ function readBlock(path: string, logger: Logger): Buffer | undefined {
   }
 }
 
-/** A file that the disk does not give back is as one with nothing in it: it is lost, and other machines have the like. */
+/** Returns an error handler that treats an unreadable file as empty. It then counts as lost, and other replicas can supply it. */
 function unreadable(path: string, logger: Logger): (error: unknown) => Buffer {
   return (error) => {
     logger.warn("could not read part of the replica", { path, error: describeError(error) });
@@ -144,28 +144,28 @@ function unreadable(path: string, logger: Logger): (error: unknown) => Buffer {
 }
 
 /**
- * Carries out disk steps one after the other; throws at the first that fails. Only flushing is waited for: the rest goes to the
- * kernel's memory, a megabyte at most at a time, and on a busy machine each wait costs more than that.
+ * Executes disk steps in order and throws at the first failure. Only fsync is asynchronous. The other steps touch the page cache,
+ * with at most a megabyte at a time, which on a busy host costs less than an asynchronous call.
  */
-export async function run(folder: string, steps: readonly DiskStep[]): Promise<void> {
-  for (const step of steps) await runStep(folder, step);
+export async function run(directory: string, steps: readonly DiskStep[]): Promise<void> {
+  for (const step of steps) await runStep(directory, step);
 }
 
-async function runStep(folder: string, step: DiskStep): Promise<void> {
+async function runStep(directory: string, step: DiskStep): Promise<void> {
   switch (step.kind) {
     case "make-folder":
-      mkdirSync(join(folder, step.path), { recursive: true, mode: 0o700 });
+      mkdirSync(join(directory, step.path), { recursive: true, mode: 0o700 });
       return;
     case "write":
-      return writeFileSync(join(folder, step.path), step.bytes, { mode: 0o600 });
+      return writeFileSync(join(directory, step.path), step.bytes, { mode: 0o600 });
     case "sync":
-      return flush(step.paths.map((path) => join(folder, path)));
+      return flush(step.paths.map((path) => join(directory, path)));
     case "sync-folder":
-      return flush([join(folder, step.path)]);
+      return flush([join(directory, step.path)]);
     case "rename":
-      return renameSync(join(folder, step.from), join(folder, step.to));
+      return renameSync(join(directory, step.from), join(directory, step.to));
     case "remove":
-      return rmSync(join(folder, step.path), { force: true });
+      return rmSync(join(directory, step.path), { force: true });
     default:
       step satisfies never;
   }

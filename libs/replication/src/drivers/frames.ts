@@ -1,6 +1,6 @@
-/** 4 bytes length, big-endian, then the message. */
+/** A frame is a 4-byte big-endian length followed by the message. */
 const HEADER_BYTES = 4;
-/** A manifest of some hundred thousand files, or some blocks. */
+/** Large enough for a manifest of several hundred thousand files, or for a batch of blocks. */
 export const LARGEST_MESSAGE_BYTES = 64 * 1024 * 1024;
 
 export function frame(bytes: Uint8Array): readonly [Buffer, Uint8Array] {
@@ -9,12 +9,12 @@ export function frame(bytes: Uint8Array): readonly [Buffer, Uint8Array] {
   return [header, bytes];
 }
 
-/** Cuts a stream into messages. Throws a RangeError when one claims to be longer than any is. */
+/** Splits a stream into messages. Throws RangeError if a frame's length exceeds the limit. */
 export class FrameReader {
   #parts: Buffer[] = [];
   #size = 0;
 
-  /** The messages that are whole now. */
+  /** Appends received bytes and returns the messages that are now complete. */
   push(part: Buffer): readonly Uint8Array[] {
     this.#parts.push(part);
     this.#size += part.length;

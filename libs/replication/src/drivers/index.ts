@@ -1,4 +1,6 @@
-/** The parts of replication that touch a machine: the store in a folder, the directory itself, connections, and what runs them. */
+/**
+ * The I/O side of replication: the on-disk store, access to the directory, the TLS transport, and the driver that runs the core.
+ */
 export { openFolderStore, type FolderStoreOptions } from "./folder-store.ts";
 export { DirectoryReader, ReadingError } from "./read-directory.ts";
 export {

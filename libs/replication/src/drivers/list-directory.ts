@@ -3,126 +3,126 @@ import type { Entry } from "../entry.ts";
 import { isKept, type ReadingOrder } from "../reading-order.ts";
 import type { Turns } from "./turns.ts";
 
-type Folder = Extract<Entry, { kind: "folder" }>;
+type DirectoryEntry = Extract<Entry, { kind: "folder" }>;
 type Link = Extract<Entry, { kind: "link" }>;
 
-/** What a directory has, at any depth. Files by their paths. */
+/** The recursive contents of a directory. Files are listed by path only. */
 export interface Listing {
   readonly files: readonly string[];
-  readonly folders: readonly Folder[];
+  readonly folders: readonly DirectoryEntry[];
   readonly links: readonly Link[];
 }
 
-/** What one folder has, by paths from the top. */
+/** The direct children of one directory, with paths relative to the root. */
 interface Contents {
   readonly files: string[];
   readonly folders: string[];
   readonly links: Link[];
 }
 
-/** A folder that was listed when its times told. */
-interface KnownFolder {
+/** A cached listing of a directory whose timestamps had settled. */
+interface CachedDirectory {
   readonly stamp: string;
   readonly isAged: boolean;
-  readonly folder: Folder;
+  readonly folder: DirectoryEntry;
   readonly contents: Contents;
 }
 
-/** What changed less than this before it was looked at may change again without its times telling, in milliseconds. */
+/** An entry that changed less than this many milliseconds ago can change again without its timestamps changing. */
 const SETTLED_MS = 100;
 
 /**
- * Lists a directory, with what a reading order keeps of it. A folder that has not changed since it was listed, by its inode and times, is
- * not listed again: of thousands of jobs, each with a folder, few are new.
+ * Lists a directory recursively, without the entries that the reading order excludes. A subdirectory whose inode and timestamps
+ * are unchanged is not listed again: there is one for each of thousands of jobs, and few of them are new.
  */
 export class DirectoryLister {
   readonly #directory: string;
   readonly #order: ReadingOrder;
-  readonly #turns: Turns;
+  readonly #yielder: Turns;
   readonly #isAged: (path: string, stats: BigIntStats) => boolean;
-  #known = new Map<string, KnownFolder>();
+  #known = new Map<string, CachedDirectory>();
 
   constructor(
     directory: string,
     order: ReadingOrder,
     options: {
       readonly turns: Turns;
-      /** Whether this is not to be looked at each time any more. */
+      /** Returns whether incremental scans may skip this entry. */
       readonly isAged: (path: string, stats: BigIntStats) => boolean;
     },
   ) {
     this.#directory = directory;
     this.#order = order;
-    this.#turns = options.turns;
+    this.#yielder = options.turns;
     this.#isAged = options.isAged;
   }
 
-  /** The paths of the files that are in no folder. */
+  /** Returns the paths of the top-level files. */
   top(): readonly string[] {
     return this.#contentsOf("").files;
   }
 
-  /** `isThorough`: nothing is taken for what it was because it has been so for long. */
-  async all(isThorough: boolean): Promise<Listing> {
+  /** Lists everything. Unless `isFullScan` is set, aged directories are taken from the cache without a stat call. */
+  async all(isFullScan: boolean): Promise<Listing> {
     const { files, folders, links } = this.#contentsOf("");
-    const listing = { files: [...files], folders: [] as Folder[], links: [...links] };
-    const known = new Map<string, KnownFolder>();
-    const waiting = [...folders];
-    for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
-      await this.#turns.next();
-      const found = this.#look(path, isThorough);
+    const listing = { files: [...files], folders: [] as DirectoryEntry[], links: [...links] };
+    const known = new Map<string, CachedDirectory>();
+    const pending = [...folders];
+    for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
+      await this.#yielder.next();
+      const found = this.#check(path, isFullScan);
       if (!found) continue;
       if (found.stamp !== undefined) known.set(path, { ...found, stamp: found.stamp });
       listing.folders.push(found.folder);
       listing.files.push(...found.contents.files);
       listing.links.push(...found.contents.links);
-      waiting.push(...found.contents.folders);
+      pending.push(...found.contents.folders);
     }
     this.#known = known;
     return listing;
   }
 
-  #look(
+  #check(
     path: string,
-    isThorough: boolean,
-  ): (Omit<KnownFolder, "stamp"> & { readonly stamp: string | undefined }) | undefined {
+    isFullScan: boolean,
+  ): (Omit<CachedDirectory, "stamp"> & { readonly stamp: string | undefined }) | undefined {
     const before = this.#known.get(path);
-    if (!isThorough && before?.isAged) return before;
-    const stats = orMissing(() => lstatSync(this.#placeOf(path), { bigint: true }));
+    if (!isFullScan && before?.isAged) return before;
+    const stats = orMissing(() => lstatSync(this.#fullPath(path), { bigint: true }));
     if (!stats?.isDirectory()) return undefined;
     const stamp = settledStampOf(stats);
     if (before && before.stamp === stamp) return { ...before, isAged: this.#isAged(path, stats) };
-    const folder: Folder = { kind: "folder", path, mode: Number(stats.mode) & 0o7777 };
-    return { stamp, isAged: false, folder, contents: this.#contentsOf(path) };
+    const entry: DirectoryEntry = { kind: "folder", path, mode: Number(stats.mode) & 0o7777 };
+    return { stamp, isAged: false, folder: entry, contents: this.#contentsOf(path) };
   }
 
-  #contentsOf(folder: string): Contents {
+  #contentsOf(directoryPath: string): Contents {
     const contents: Contents = { files: [], folders: [], links: [] };
-    const entries = orMissing(() => readdirSync(this.#placeOf(folder), { withFileTypes: true }));
+    const entries = orMissing(() => readdirSync(this.#fullPath(directoryPath), { withFileTypes: true }));
     for (const entry of entries ?? []) {
-      const path = folder === "" ? entry.name : `${folder}/${entry.name}`;
+      const path = directoryPath === "" ? entry.name : `${directoryPath}/${entry.name}`;
       if (!isKept(this.#order, path)) continue;
       if (entry.isFile()) contents.files.push(path);
       else if (entry.isDirectory()) contents.folders.push(path);
       else if (entry.isSymbolicLink()) {
-        const target = orMissing(() => readlinkSync(this.#placeOf(path)));
+        const target = orMissing(() => readlinkSync(this.#fullPath(path)));
         if (target !== undefined) contents.links.push({ kind: "link", path, target });
       }
     }
     return contents;
   }
 
-  #placeOf(path: string): string {
+  #fullPath(path: string): string {
     return path === "" ? this.#directory : `${this.#directory}/${path}`;
   }
 }
 
-/** What tells a file or folder from what it was before; undefined while its times do not tell yet. */
+/** Returns a fingerprint for change detection, or undefined if the timestamps are too recent to rely on. */
 export function settledStampOf(stats: BigIntStats): string | undefined {
   return ageOf(stats) > SETTLED_MS ? stampOf(stats) : undefined;
 }
 
-/** For how long it has been as it is, in milliseconds. */
+/** Returns the time since the last change (ctime), in milliseconds. */
 export function ageOf({ ctimeNs }: BigIntStats): number {
   return Date.now() - Number(ctimeNs / 1_000_000n);
 }
@@ -131,10 +131,10 @@ export function stampOf({ ino, size, mtimeNs, ctimeNs, mode }: BigIntStats): str
   return `${ino} ${size} ${mtimeNs} ${ctimeNs} ${mode}`;
 }
 
-/** What is removed between the listing and the look is simply not there. */
-export function orMissing<T>(look: () => T): T | undefined {
+/** Runs a file system call and returns undefined on ENOENT, because an entry can be removed after it was listed. */
+export function orMissing<T>(operation: () => T): T | undefined {
   try {
-    return look();
+    return operation();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;

@@ -6,19 +6,19 @@ import type { Store } from "../store/store.ts";
 import { ageOf, DirectoryLister, orMissing, settledStampOf, stampOf } from "./list-directory.ts";
 import { Turns } from "./turns.ts";
 
-/** The directory could not be read as it has to be: something that lasts is missing, or a file changed under the reader. */
+/** A scan failed because a required file is missing or a file changed while it was read. */
 export class ReadingError extends Error {
   override readonly name = "ReadingError";
 }
 
 const TRIES = 3;
-/** Who writes something once is not held up for longer than this while at it, in milliseconds; if so, the next thorough look tells. */
+/** How long a write-once file may take to be written, in milliseconds. The next full scan detects any later change. */
 const AGED_MS = 10_000;
 
-interface Known {
-  /** Undefined where it has to be read again. */
+interface CachedFile {
+  /** The file's fingerprint, or undefined if it must be read again. */
   readonly stamp: string | undefined;
-  /** Whether it need not be looked at each time. */
+  /** Whether incremental scans may skip the file. */
   readonly isAged: boolean;
   readonly entry: Extract<Entry, { kind: "file" }>;
 }
@@ -30,8 +30,8 @@ interface ReaderOptions {
 }
 
 /**
- * Reads a directory by its reading order and puts what is new into the store. What has not changed since the last reading, by the
- * file's inode, size and times, is not read again.
+ * Scans a directory in its reading order and adds new blocks to the store. A file whose inode, size and timestamps are unchanged
+ * since the last scan is not read again.
  */
 export class DirectoryReader {
   readonly #directory: string;
@@ -39,12 +39,12 @@ export class DirectoryReader {
   readonly #store: Store;
   readonly #agedMs: number;
   readonly #lister: DirectoryLister;
-  #known = new Map<string, Known>();
-  /** What the last reading found, sorted. */
+  #known = new Map<string, CachedFile>();
+  /** The entries of the last scan, sorted. */
   #before: readonly Entry[];
-  /** Paths of what was there once and is there for ever. */
-  readonly #lasting: Set<string>;
-  readonly #turns = new Turns();
+  /** Paths of the required files (`ReadingOrder.lasting`) seen so far. */
+  readonly #required: Set<string>;
+  readonly #yielder = new Turns();
 
   constructor(directory: string, order: ReadingOrder, store: Store, options: ReaderOptions = {}) {
     this.#directory = directory;
@@ -52,34 +52,34 @@ export class DirectoryReader {
     this.#store = store;
     this.#agedMs = options.agedMs ?? AGED_MS;
     this.#lister = new DirectoryLister(directory, order, {
-      turns: this.#turns,
+      turns: this.#yielder,
       isAged: (path, stats) => this.#isAged(path, stats),
     });
     this.#before = options.entries ?? store.inventory.snapshots.at(-1)?.entries ?? [];
-    this.#lasting = new Set(this.#before.map(({ path }) => path).filter((path) => order.lasting.test(path)));
+    this.#required = new Set(this.#before.map(({ path }) => path).filter((path) => order.lasting.test(path)));
   }
 
   /**
-   * Throws ReadingError when the directory is in the middle of something; try again soon. If it is not thorough, what is written once
-   * and has been as it is for long is taken to be so still: of thousands of files, a few are new.
+   * Scans the directory. Throws ReadingError if it is in an intermediate state, and the caller should then retry soon. Unless
+   * `isFullScan` is set, aged write-once files are assumed to be unchanged, since only a few of thousands of files are new.
    */
-  async read(isThorough = true): Promise<readonly Entry[]> {
-    const known = new Map<string, Known>();
-    // What has to be read first is at the top; the rest is listed only when that is read.
+  async read(isFullScan = true): Promise<readonly Entry[]> {
+    const known = new Map<string, CachedFile>();
+    // The files that must be read first are at the top level. The rest is listed only after they have been read.
     const first = this.#plan(this.#lister.top());
     await this.#readAll(
       first.filter(({ path }) => this.#order.stages.some((stage) => stage.test(path))),
       known,
     );
-    const { files, folders, links } = await this.#lister.all(isThorough);
-    const others = files.filter((path) => isThorough || !this.#takeAged(path, known));
+    const { files, folders: directories, links } = await this.#lister.all(isFullScan);
+    const others = files.filter((path) => isFullScan || !this.#reuseAged(path, known));
     await this.#readAll(
       this.#plan(others).filter(({ path }) => !known.has(path)),
       known,
     );
     this.#known = known;
     this.#before = inOrder(this.#before, [
-      ...folders,
+      ...directories,
       ...links,
       ...Array.from(known.values(), ({ entry }) => entry),
     ]);
@@ -87,38 +87,38 @@ export class DirectoryReader {
   }
 
   #plan(files: readonly string[]): readonly ReadStep[] {
-    return planReading(this.#order, files, [...this.#lasting]);
+    return planReading(this.#order, files, [...this.#required]);
   }
 
-  /** Whether a file is taken for what it was, without a look at it. */
-  #takeAged(path: string, known: Map<string, Known>): boolean {
+  /** Reuses the cached entry of an aged file without a stat call. Returns whether it did. */
+  #reuseAged(path: string, known: Map<string, CachedFile>): boolean {
     const before = this.#known.get(path);
     if (!before?.isAged || !this.#isStored(before)) return false;
     known.set(path, before);
     return true;
   }
 
-  async #readAll(steps: readonly ReadStep[], known: Map<string, Known>): Promise<void> {
+  async #readAll(steps: readonly ReadStep[], known: Map<string, CachedFile>): Promise<void> {
     for (const step of steps) {
       const read = await this.#readFile(step);
       if (read) {
         known.set(step.path, read);
-        if (this.#order.lasting.test(step.path)) this.#lasting.add(step.path);
+        if (this.#order.lasting.test(step.path)) this.#required.add(step.path);
       } else if (!mayVanish(this.#order, step.path)) {
         throw new ReadingError(`${step.path} is missing, under every name that it may have`);
       }
-      await this.#turns.next();
+      await this.#yielder.next();
     }
   }
 
-  async #readFile({ path, sources }: ReadStep): Promise<Known | undefined> {
+  async #readFile({ path, sources }: ReadStep): Promise<CachedFile | undefined> {
     for (const source of sources) {
-      const place = `${this.#directory}/${source}`;
-      const stats = lstatSync(place, { bigint: true, throwIfNoEntry: false });
+      const fullPath = `${this.#directory}/${source}`;
+      const stats = lstatSync(fullPath, { bigint: true, throwIfNoEntry: false });
       if (!stats) continue;
       const known = this.#unchanged(path, stats);
       if (known) return known;
-      const file = openIfThere(place);
+      const file = openIfExists(fullPath);
       if (file === undefined) continue;
       try {
         return await this.#readOpen(path, file);
@@ -129,7 +129,7 @@ export class DirectoryReader {
     return undefined;
   }
 
-  #unchanged(path: string, stats: BigIntStats): Known | undefined {
+  #unchanged(path: string, stats: BigIntStats): CachedFile | undefined {
     const known = this.#known.get(path);
     if (known?.stamp !== stampOf(stats) || !this.#isStored(known)) return undefined;
     return { ...known, isAged: this.#isAged(path, stats) };
@@ -139,14 +139,14 @@ export class DirectoryReader {
     return this.#order.writtenOnce.test(path) && ageOf(stats) > this.#agedMs;
   }
 
-  #isStored({ entry }: Known): boolean {
+  #isStored({ entry }: CachedFile): boolean {
     return entry.blocks.every((hash) => this.#store.has(hash));
   }
 
-  async #readOpen(path: string, file: number): Promise<Known> {
+  async #readOpen(path: string, file: number): Promise<CachedFile> {
     for (let attempt = 1; ; attempt += 1) {
       const stats = fstatSync(file, { bigint: true });
-      const entry = await this.#take(path, file, stats);
+      const entry = await this.#storeFile(path, file, stats);
       const after = fstatSync(file, { bigint: true });
       if (after.mtimeNs === stats.mtimeNs && after.size === stats.size) {
         return { stamp: settledStampOf(stats), isAged: false, entry };
@@ -155,8 +155,8 @@ export class DirectoryReader {
     }
   }
 
-  async #take(path: string, file: number, { size, mode }: BigIntStats): Promise<Known["entry"]> {
-    const whole = createHash("sha256");
+  async #storeFile(path: string, file: number, { size, mode }: BigIntStats): Promise<CachedFile["entry"]> {
+    const fileHash = createHash("sha256");
     const blocks: Hash[] = [];
     let read = 0;
     while (read < Number(size)) {
@@ -164,18 +164,25 @@ export class DirectoryReader {
       const count = readFully(file, block, read);
       if (count < block.length) throw new ReadingError(`${path} became shorter while it was read`);
       read += count;
-      whole.update(block);
+      fileHash.update(block);
       const hash = hashOf(block);
       blocks.push(hash);
       if (!this.#store.has(hash)) await this.#store.put(hash, block);
     }
-    return { kind: "file", path, mode: Number(mode) & 0o7777, size: read, hash: whole.digest("hex"), blocks };
+    return {
+      kind: "file",
+      path,
+      mode: Number(mode) & 0o7777,
+      size: read,
+      hash: fileHash.digest("hex"),
+      blocks,
+    };
   }
 }
 
 /**
- * Sorted. What has not changed is the same object from one reading to the next, so that it is encoded only once; and it is where it was,
- * so that little is left to sort.
+ * Sorts the entries of a scan. An unchanged entry keeps its identity, so it is encoded only once, and its position, so little is
+ * left to sort.
  */
 function inOrder(before: readonly Entry[], found: readonly Entry[]): readonly Entry[] {
   const left = new Map(found.map((entry) => [entry.path, entry]));
@@ -189,7 +196,7 @@ function inOrder(before: readonly Entry[], found: readonly Entry[]): readonly En
   return sortEntries([...entries, ...left.values()]);
 }
 
-function openIfThere(path: string): number | undefined {
+function openIfExists(path: string): number | undefined {
   return orMissing(() => openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW));
 }
 

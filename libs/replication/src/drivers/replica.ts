@@ -16,37 +16,37 @@ import type { Owner } from "./restore-directory.ts";
 
 export interface ReplicaOptions {
   readonly self: ReplicaId;
-  /** Which directory, such as "slurmctld": the same on all machines. */
+  /** The name of the replicated directory, such as "slurmctld". Must be the same on all nodes. */
   readonly name: string;
-  /** The directory itself: read while this machine leads, replaced when it is about to. */
+  /** The path of the directory. It is replaced before this node starts to lead, and scanned while it leads. */
   readonly directory: string;
   readonly order: ReadingOrder;
   readonly store: Store;
   readonly transport: Transport;
   readonly logger: Logger;
-  /** Whose files those of a restored directory become. */
+  /** The owner of restored files. */
   readonly owner?: Owner;
-  /** Time that goes on while the machine is suspended, where machines are to hold to a leader. */
+  /** If holds are enabled, this clock must count the time for which the host is suspended. */
   readonly clock?: Clock;
   readonly config?: Partial<ReplicationConfig>;
   /** Called whenever {@link Replica.status} may have changed. */
   readonly onChange?: () => void;
 }
 
-/** This machine leads: the directory is in place. */
+/** Indicates that this node leads and that the directory is ready to use. */
 export interface Leadership {
   readonly epoch: number;
   readonly replicas: readonly ReplicaId[];
-  /** Aborted when it leads no longer: what works on the directory must stop at once. */
+  /** Aborted when leadership ends. The service that uses the directory must then stop immediately. */
   readonly signal: AbortSignal;
 }
 
-/** This machine does not lead, or leads no longer. */
+/** This node is not, or is no longer, the leader. */
 export class NotLeadingError extends Error {
   override readonly name = "NotLeadingError";
 }
 
-/** Runs one machine's part: starts as a follower. */
+/** Starts this node's replica as a follower. */
 export function openReplica(options: ReplicaOptions): Replica {
   return new Replica(options);
 }
@@ -56,7 +56,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** The effects of the core, carried out: messages by the transport, the rest by the disk, one after the other. */
+/** Drives the core and executes its effects: messages through the transport, and disk work sequentially. */
 export class Replica implements AsyncDisposable {
   readonly #options: ReplicaOptions;
   readonly #clock: Clock;
@@ -67,12 +67,12 @@ export class Replica implements AsyncDisposable {
   #isOpen = true;
   #epoch: number | undefined;
   #replicas: readonly ReplicaId[] = [];
-  #end: AbortController | undefined;
+  #leadershipAbort: AbortController | undefined;
   #acknowledged: Position | undefined;
   /** Exists only while this node leads. */
   #stall: StallDetector | undefined;
   #nominated: { readonly epoch: number; readonly settle: PromiseWithResolvers<Leadership> } | undefined;
-  /** Called when a reading that began after they came is over. */
+  /** Pending `flush` calls. Each one waits for a scan that started after the call. */
   #flushes: { isRead: boolean; goal: Position | undefined; readonly waiter: Waiter }[] = [];
 
   constructor(options: ReplicaOptions) {
@@ -87,11 +87,11 @@ export class Replica implements AsyncDisposable {
       now: clock.now(),
     });
     this.#disk = new DiskWork({ ...options, clock }, (input) => this.#step(input));
-    this.#listening = transport.listen((from, bytes) => this.#hear(from, bytes));
+    this.#listening = transport.listen((from, bytes) => this.#receive(from, bytes));
     this.#schedule();
   }
 
-  /** What to tell whoever nominates. */
+  /** Returns the report that the nominating component needs. */
   report(): ReplicaReport {
     return this.#core.report();
   }
@@ -107,14 +107,15 @@ export class Replica implements AsyncDisposable {
   }
 
   /**
-   * Leads under this epoch: resolves when the directory is in place and a majority knows it. Call it only while nothing works on
-   * the directory, unless what works on it was started under this very epoch. Rejects with NotLeadingError when somebody else has
-   * the epoch or a higher one; waits as long as no majority answers (`status()` says for whom), until `signal` ends it.
+   * Becomes the leader of the nominated epoch. Resolves when the directory is restored and a majority has acknowledged it. Call
+   * it only while the service is stopped, unless the service was started under this same epoch. Rejects with NotLeadingError if
+   * another node has this epoch or a higher one. Without a majority it waits until `signal` is aborted, and `status()` shows
+   * which replicas are missing.
    */
   async lead(nomination: Nomination, signal: AbortSignal): Promise<Leadership> {
     signal.throwIfAborted();
-    if (this.#epoch === nomination.epoch && this.#end) {
-      // It may have let go since: then the others are asked to hold to it again.
+    if (this.#epoch === nomination.epoch && this.#leadershipAbort) {
+      // The hold may have been released since. If so, this requests it again.
       this.#step({ kind: "lead", nomination });
       return this.#leadership();
     }
@@ -136,31 +137,31 @@ export class Replica implements AsyncDisposable {
   }
 
   /**
-   * Another machine may lead at once: what works on the directory has ended, and does not begin again before `lead`. Until another one
-   * does, what lies in the directory is kept on.
+   * Releases the hold, so that another node may lead immediately. The service must have stopped and must not restart before the
+   * next `lead`. Replication continues until another node takes over.
    */
   release(): void {
     this.#step({ kind: "release" });
   }
 
-  /** Leads no longer. What is not yet read of the directory is not kept: `flush` first. */
+  /** Steps down. Changes that have not been scanned are not replicated, so call `flush` first. */
   follow(): void {
     this.#step({ kind: "follow" });
-    this.#ended("it became a follower");
+    this.#abandonEpoch("it became a follower");
   }
 
-  /** Brings the replica set to this, one machine at a time. Only a leader does; another one remembers it. */
+  /** Sets the desired replica set. The leader converges on it one node at a time. Other replicas store it for when they lead. */
   wishReplicas(replicas: readonly ReplicaId[]): void {
     this.#step({ kind: "wish-replicas", replicas });
   }
 
   /**
-   * Resolves when everything that lies in the directory at this moment is on a majority's disks. For planned moves: stop what works
-   * on the directory, flush, nominate another machine.
+   * Resolves when the current contents of the directory are on the disks of a majority. For a planned move, stop the service,
+   * flush, and then nominate another node.
    */
   async flush(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    if (!this.#end) throw new NotLeadingError("only a leader flushes");
+    if (!this.#leadershipAbort) throw new NotLeadingError("only a leader flushes");
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const flush = { isRead: false, goal: undefined, waiter: { resolve, reject } };
     this.#flushes.push(flush);
@@ -180,11 +181,11 @@ export class Replica implements AsyncDisposable {
     this.#isOpen = false;
     clearTimeout(this.#timer);
     this.#listening[Symbol.dispose]();
-    this.#ended("the replica is closed");
+    this.#abandonEpoch("the replica is closed");
     await this.#disk[Symbol.asyncDispose]();
   }
 
-  #hear(from: ReplicaId, bytes: Uint8Array): void {
+  #receive(from: ReplicaId, bytes: Uint8Array): void {
     try {
       const { name, message } = decodeMessage(bytes);
       if (name === this.#options.name) this.#step({ kind: "message", from, message });
@@ -197,8 +198,8 @@ export class Replica implements AsyncDisposable {
     if (!this.#isOpen) return;
     this.#detectStall(input);
     const effects = this.#core.step(input, this.#clock.now());
-    for (const effect of effects) this.#carryOut(effect);
-    if (input.kind === "captured") this.#read();
+    for (const effect of effects) this.#execute(effect);
+    if (input.kind === "captured") this.#onScanned();
     this.#schedule();
     this.#options.onChange?.();
   }
@@ -213,7 +214,7 @@ export class Replica implements AsyncDisposable {
     if (wasStalled && reason === undefined) logger.info("replication resumed", { name });
   }
 
-  #carryOut(effect: ReplicationEffect): void {
+  #execute(effect: ReplicationEffect): void {
     const { transport, name, logger } = this.#options;
     switch (effect.kind) {
       case "send":
@@ -224,17 +225,17 @@ export class Replica implements AsyncDisposable {
           position: showPosition(effect.position),
           replicas: effect.replicas,
         });
-        return this.#leads(effect.position.epoch, effect.replicas);
+        return this.#startLeadership(effect.position.epoch, effect.replicas);
       case "acknowledged":
         this.#acknowledged = effect.position;
         return this.#settleFlushes();
       case "deposed":
         logger.warn("this replica is not the leader", { name, epoch: effect.epoch, reason: effect.reason });
-        if (this.#nominated?.epoch === effect.epoch) this.#ended(effect.reason);
+        if (this.#nominated?.epoch === effect.epoch) this.#abandonEpoch(effect.reason);
         else this.#endLeadership(new NotLeadingError(effect.reason));
         return;
       case "capture":
-        // What is asked to be flushed from here on waits for the reading after this one.
+        // A flush that is requested after this point waits for the next scan.
         for (const flush of this.#flushes) flush.isRead = true;
         return this.#disk.add(effect);
       default:
@@ -242,10 +243,10 @@ export class Replica implements AsyncDisposable {
     }
   }
 
-  #leads(epoch: number, replicas: readonly ReplicaId[]): void {
+  #startLeadership(epoch: number, replicas: readonly ReplicaId[]): void {
     this.#epoch = epoch;
     this.#replicas = replicas;
-    this.#end = new AbortController();
+    this.#leadershipAbort = new AbortController();
     this.#stall = new StallDetector();
     const nominated = this.#nominated;
     this.#nominated = undefined;
@@ -253,11 +254,11 @@ export class Replica implements AsyncDisposable {
   }
 
   #leadership(): Leadership {
-    const signal = this.#end?.signal ?? AbortSignal.abort();
+    const signal = this.#leadershipAbort?.signal ?? AbortSignal.abort();
     return { epoch: this.#epoch ?? 0, replicas: this.#replicas, signal };
   }
 
-  #ended(reason: string): void {
+  #abandonEpoch(reason: string): void {
     const error = new NotLeadingError(reason);
     this.#nominated?.settle.reject(error);
     this.#nominated = undefined;
@@ -265,15 +266,15 @@ export class Replica implements AsyncDisposable {
   }
 
   #endLeadership(error: NotLeadingError): void {
-    this.#end?.abort(error);
-    this.#end = undefined;
+    this.#leadershipAbort?.abort(error);
+    this.#leadershipAbort = undefined;
     this.#stall = undefined;
     this.#epoch = undefined;
     for (const { waiter } of this.#flushes.splice(0)) waiter.reject(error);
   }
 
-  /** A reading is over: flushes that came before it began know which snapshot they wait for. */
-  #read(): void {
+  /** Assigns a target snapshot to the flushes that were requested before the completed scan started. */
+  #onScanned(): void {
     for (const flush of this.#flushes) if (flush.isRead) flush.goal ??= this.#core.latest;
     this.#settleFlushes();
   }

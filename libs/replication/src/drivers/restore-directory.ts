@@ -29,13 +29,13 @@ export interface RestoreOptions {
   readonly directory: string;
   readonly manifest: Manifest;
   readonly store: Store;
-  /** Whose everything becomes; without it, whose process this is. */
+  /** The owner of the restored entries. Default: the user of this process. */
   readonly owner?: Owner;
-  /** Called with how many entries of the snapshot are written, as it gets on. */
+  /** Progress callback, called with the number of entries written so far. */
   readonly onWritten?: (entries: number) => void;
 }
 
-/** A snapshot cannot be put into place. `damaged` are blocks that were found not to be what they are called. */
+/** A snapshot cannot be restored. `damaged` lists the blocks that are missing or do not match their hashes. */
 export class RestoreError extends Error {
   override readonly name = "RestoreError";
   readonly damaged: readonly Hash[];
@@ -47,41 +47,41 @@ export class RestoreError extends Error {
 }
 
 /**
- * Makes the directory what a snapshot says. It is put together beside it, checked and flushed, and takes its place by a rename;
- * what was there before is kept as `<directory>.replaced` until the next time. A crash leaves the old one, the new one, or
- * none in place with both beside it: then this is simply done again.
+ * Replaces the directory with a snapshot. The new directory is built beside it, verified, fsynced and renamed into place. The old
+ * one stays as `<directory>.replaced` until the next restore. A crash leaves the old directory, the new one, or neither in place
+ * with both beside it. In each case the restore can be repeated.
  */
 export async function restoreDirectory(options: RestoreOptions): Promise<void> {
   const { directory, manifest, store, owner, onWritten } = options;
-  const draft = `${directory}.restoring`;
+  const staging = `${directory}.restoring`;
   const replaced = `${directory}.replaced`;
-  await rm(draft, { recursive: true, force: true });
-  await mkdir(draft, { recursive: true, mode: 0o700 });
+  await rm(staging, { recursive: true, force: true });
+  await mkdir(staging, { recursive: true, mode: 0o700 });
   const damaged: Hash[] = [];
-  const turns = new Turns();
+  const yielder = new Turns();
   for (const [at, entry] of manifest.entries.entries()) {
-    damaged.push(...(await restoreEntry(draft, entry, store, owner)));
+    damaged.push(...(await restoreEntry(staging, entry, store, owner)));
     onWritten?.(at + 1);
-    await turns.next();
+    await yielder.next();
   }
   if (damaged.length > 0) {
     throw new RestoreError(`snapshot ${showPosition(manifest)} is damaged on this node`, damaged);
   }
-  const inDraft = ({ path }: Entry): string => join(draft, path);
-  await flush(manifest.entries.filter(({ kind }) => kind !== "link").map(inDraft));
-  // Deepest first, and last: a folder may be one that even its owner cannot write to.
+  const inStaging = ({ path }: Entry): string => join(staging, path);
+  await flush(manifest.entries.filter(({ kind }) => kind !== "link").map(inStaging));
+  // Directory modes are set last, deepest first, because a directory may be read-only even for its owner.
   for (const entry of manifest.entries.toReversed())
-    if (entry.kind === "folder") chmodSync(inDraft(entry), entry.mode);
-  await finishTop(directory, draft, owner);
+    if (entry.kind === "folder") chmodSync(inStaging(entry), entry.mode);
+  await finishRoot(directory, staging, owner);
   await rm(replaced, { recursive: true, force: true });
-  if (await isThere(directory)) await moveAway(directory, replaced);
-  await rename(draft, directory);
+  if (await exists(directory)) await moveAway(directory, replaced);
+  await rename(staging, directory);
   await flush([dirname(directory)]);
 }
 
 /**
- * A root of layers, as in containers, live systems and the lab, does not rename a directory that came with its image (EXDEV; see "renaming
- * directories" in the kernel's overlayfs.rst). Its content can be copied, and the directory be removed.
+ * Renames a directory, or copies and removes it on EXDEV. An overlayfs root, as in containers, live systems and the lab, cannot
+ * rename a directory from a lower layer (see "renaming directories" in the kernel's overlayfs.rst).
  */
 async function moveAway(directory: string, to: string): Promise<void> {
   try {
@@ -94,12 +94,12 @@ async function moveAway(directory: string, to: string): Promise<void> {
 }
 
 async function restoreEntry(
-  draft: string,
+  staging: string,
   entry: Entry,
   store: Store,
   owner: Owner | undefined,
 ): Promise<readonly Hash[]> {
-  const path = join(draft, entry.path);
+  const path = join(staging, entry.path);
   switch (entry.kind) {
     case "folder":
       mkdirSync(path, { mode: 0o700 });
@@ -139,7 +139,7 @@ async function fill(
   { blocks, hash, path }: Extract<Entry, { kind: "file" }>,
   store: Store,
 ): Promise<readonly Hash[]> {
-  const whole = createHash("sha256");
+  const fileHash = createHash("sha256");
   const damaged: Hash[] = [];
   for (const block of blocks) {
     const bytes = await store.read(block);
@@ -147,26 +147,26 @@ async function fill(
       damaged.push(block);
       continue;
     }
-    whole.update(bytes);
-    // All of it, or an error: a single write may stop halfway where the disk is nearly full.
+    fileHash.update(bytes);
+    // Writes everything or throws. A single write(2) can be short when the disk is nearly full.
     writeFileSync(file, bytes);
   }
-  if (damaged.length === 0 && whole.digest("hex") !== hash) {
+  if (damaged.length === 0 && fileHash.digest("hex") !== hash) {
     throw new RestoreError(`the blocks of ${path} do not make the file that its leader read`, []);
   }
   return damaged;
 }
 
-/** The top keeps the mode and owner of the directory that is replaced. */
-async function finishTop(directory: string, draft: string, owner: Owner | undefined): Promise<void> {
-  const old = (await isThere(directory)) ? await stat(directory) : undefined;
+/** Gives the new root the mode of the directory that it replaces, and also its owner unless `owner` is set. */
+async function finishRoot(directory: string, staging: string, owner: Owner | undefined): Promise<void> {
+  const old = (await exists(directory)) ? await stat(directory) : undefined;
   const { uid, gid } = owner ?? old ?? {};
-  if (uid !== undefined && gid !== undefined) await chown(draft, uid, gid);
-  await chmod(draft, old ? old.mode & 0o7777 : 0o700);
-  await flush([draft]);
+  if (uid !== undefined && gid !== undefined) await chown(staging, uid, gid);
+  await chmod(staging, old ? old.mode & 0o7777 : 0o700);
+  await flush([staging]);
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   try {
     await stat(path);
     return true;

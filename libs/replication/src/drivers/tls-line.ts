@@ -8,23 +8,23 @@ import { frame, LARGEST_MESSAGE_BYTES } from "./frames.ts";
 import { HANDSHAKE_MS, peerOf } from "./tls-peer.ts";
 import type { Credentials, TlsTransportOptions } from "./tls-options.ts";
 
-const SILENCE_MS = 3_000;
+const ACK_TIMEOUT_MS = 3_000;
 const RECONNECT = { initialMs: 100, maxMs: 2_000, factor: 2 };
-/** What waits for a connection, at most; what is more is lost, as on any wire. */
-const WAITING_BYTES = 2 * LARGEST_MESSAGE_BYTES;
+/** Limit of the send queue. Messages beyond it are dropped, which the protocol tolerates. */
+const MAX_QUEUED_BYTES = 2 * LARGEST_MESSAGE_BYTES;
 
-/** What this machine says to one other. */
+/** The outbound connection to one replica. Reconnects on demand, with back-off. */
 export class Line {
   readonly #to: ReplicaId;
   readonly #options: TlsTransportOptions;
   #socket: TLSSocket | undefined;
   #isSecure = false;
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #queue: Uint8Array[] = [];
+  #queuedBytes = 0;
   #failures = 0;
   #notBefore = 0;
   #retry: NodeJS.Timeout | undefined;
-  #silence: NodeJS.Timeout | undefined;
+  #ackTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(to: ReplicaId, options: TlsTransportOptions) {
@@ -35,45 +35,44 @@ export class Line {
   send(bytes: Uint8Array): void {
     if (this.#isClosed || bytes.length > LARGEST_MESSAGE_BYTES) return;
     if (this.#socket && this.#isSecure) return this.#write(this.#socket, bytes);
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
-    while (this.#waitingBytes > WAITING_BYTES)
-      this.#waitingBytes -= this.#waiting.shift()?.length ?? Infinity;
+    this.#queue.push(bytes);
+    this.#queuedBytes += bytes.length;
+    while (this.#queuedBytes > MAX_QUEUED_BYTES) this.#queuedBytes -= this.#queue.shift()?.length ?? Infinity;
     this.#connect();
   }
 
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#retry);
-    this.#hears();
+    this.#clearAckTimer();
     this.#socket?.destroy();
   }
 
   #write(socket: TLSSocket, bytes: Uint8Array): void {
-    this.#silence ??= this.#listenTo(socket);
-    // Who does not read is told again later; memory is not for waiting.
-    if (socket.writableLength > WAITING_BYTES) return;
+    this.#ackTimer ??= this.#startAckTimer(socket);
+    // Drop the message instead of buffering without limit for a peer that does not read. The protocol resends it.
+    if (socket.writableLength > MAX_QUEUED_BYTES) return;
     socket.cork();
     for (const part of frame(bytes)) socket.write(part);
     socket.uncork();
   }
 
-  #listenTo(socket: TLSSocket): NodeJS.Timeout {
-    const { silenceMs = SILENCE_MS, logger } = this.#options;
-    const silence = setTimeout(() => {
-      // After a pause of this process timers come before what was received meanwhile.
+  #startAckTimer(socket: TLSSocket): NodeJS.Timeout {
+    const { silenceMs = ACK_TIMEOUT_MS, logger } = this.#options;
+    const timer = setTimeout(() => {
+      // After a process pause, timers fire before pending I/O. Let a received acknowledgement be handled first.
       setImmediate(() => {
-        if (this.#silence !== silence) return;
+        if (this.#ackTimer !== timer) return;
         logger.info("a replica is not responding; reconnecting", { to: this.#to, silenceMs });
         socket.destroy();
       });
     }, silenceMs).unref();
-    return silence;
+    return timer;
   }
 
-  #hears(): void {
-    clearTimeout(this.#silence);
-    this.#silence = undefined;
+  #clearAckTimer(): void {
+    clearTimeout(this.#ackTimer);
+    this.#ackTimer = undefined;
   }
 
   #connect(): void {
@@ -83,7 +82,7 @@ export class Line {
     if (wait > 0) {
       this.#retry = setTimeout(() => {
         this.#retry = undefined;
-        if (this.#waiting.length > 0) this.#connect();
+        if (this.#queue.length > 0) this.#connect();
       }, wait);
       this.#retry.unref();
       return;
@@ -111,7 +110,7 @@ export class Line {
     });
     socket.on("close", () => {
       clearTimeout(deadline);
-      this.#hears();
+      this.#clearAckTimer();
       this.#socket = undefined;
       this.#isSecure = false;
       this.#failed();
@@ -133,18 +132,18 @@ export class Line {
       });
       return void socket.destroy();
     }
-    socket.on("data", () => this.#hears());
+    socket.on("data", () => this.#clearAckTimer());
     this.#isSecure = true;
     this.#failures = 0;
-    this.#waitingBytes = 0;
-    for (const bytes of this.#waiting.splice(0)) this.#write(socket, bytes);
+    this.#queuedBytes = 0;
+    for (const bytes of this.#queue.splice(0)) this.#write(socket, bytes);
   }
 
   #failed(): void {
     this.#failures += 1;
     this.#notBefore = systemClock.now() + backoffMs(RECONNECT, this.#failures, systemRng);
-    // What waited is old by the next time; whoever sent it says it again.
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    // The queued messages will be stale by the next attempt. The protocol resends them.
+    this.#queue = [];
+    this.#queuedBytes = 0;
   }
 }

@@ -5,30 +5,30 @@ import type { CertificateSubject } from "./certificate.ts";
 export interface Credentials {
   readonly keyPem: string;
   readonly certificatePem: string;
-  /** Whose certificates are believed. */
+  /** The trusted CA certificates. */
   readonly caPem: string;
 }
 
 export interface TlsTransportOptions {
   readonly self: ReplicaId;
-  /** The mesh address and port to listen on, and no other. */
+  /** The mesh address and port. The transport listens on no other address. */
   readonly host: string;
   readonly port: number;
-  /** This machine's own, asked for at each connection: it may have been renewed. Undefined while there is none. */
+  /** Returns this node's credentials, or undefined if it has none yet. Called for each connection, to pick up renewals. */
   readonly credentials: () => Credentials | undefined;
-  /** Where a replica is reached; undefined for one that is unknown or admitted no longer. */
+  /** Returns a replica's address, or undefined if the replica is unknown or no longer admitted. */
   readonly addressOf: (replica: ReplicaId) => { readonly host: string; readonly port: number } | undefined;
-  /** Which replica a certificate's subject is; undefined for anybody else. */
+  /** Maps a certificate subject to a replica. Returns undefined for any other subject. */
   readonly replicaOf: (subject: CertificateSubject) => ReplicaId | undefined;
   readonly logger: Logger;
   /**
-   * How long a certificate is believed after its end. Who may speak is decided by the mesh within seconds; this only lets replicas
-   * go on while nobody renews certificates. Default: a day.
+   * How long a certificate is still accepted after it expires. The mesh revokes access within seconds regardless, so this only
+   * keeps replication running while certificates cannot be renewed. Default: one day.
    */
   readonly graceMs?: number;
   /**
-   * A connection on which nothing comes back for so long is made anew, in milliseconds. TCP itself would go on with one from before a
-   * partition, and try again as seldom as it learned to meanwhile: up to minutes after the network is whole. Default: 3 s.
+   * Reconnects if no acknowledgement arrives within this many milliseconds. TCP would keep a connection from before a partition
+   * and retransmit with its accumulated back-off, up to minutes after the network has healed. Default: 3 s.
    */
   readonly silenceMs?: number;
 }

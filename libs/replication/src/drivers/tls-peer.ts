@@ -5,11 +5,11 @@ import type { ReplicaId } from "../manifest.ts";
 import { CertificateError, checkCertificate } from "./certificate.ts";
 import type { Credentials, TlsTransportOptions } from "./tls-options.ts";
 
-/** From a connection to proof of who is at both ends, in milliseconds. */
+/** Timeout from opening a connection to completing the mutual TLS handshake, in milliseconds. */
 export const HANDSHAKE_MS = 5_000;
 const DAY_MS = 24 * 3600 * 1000;
 
-/** Who is at the other end. Throws CertificateError if that is nobody who may speak here. */
+/** Identifies the replica at the other end of a connection. Throws CertificateError if the peer is not authorized. */
 export function peerOf(
   socket: TLSSocket,
   { caPem }: Credentials,

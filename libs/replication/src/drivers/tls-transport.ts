@@ -8,14 +8,14 @@ import { Line } from "./tls-line.ts";
 import { HANDSHAKE_MS, peerOf } from "./tls-peer.ts";
 import type { TlsTransportOptions } from "./tls-options.ts";
 
-/** What a hearer says for whatever came, whole messages or parts: that it came. */
-const CAME = Uint8Array.of(0);
-const MOST_CONNECTIONS = 128;
+/** The receiver's acknowledgement of any received data, whether or not it completes a message. */
+const ACK = Uint8Array.of(0);
+const MAX_CONNECTIONS = 128;
 
 /**
- * TLS 1.3 between machines, with certificates on both sides. Each machine speaks on a connection that it made itself, and hears on
- * those that others made; all that goes the other way is a byte for whatever came. Besides the certificate, a peer has to
- * come from its own mesh address: two proofs of who it is, as for the peer API.
+ * Opens a mutual TLS 1.3 transport. Each node sends on the connections that it opened and receives on those that it accepted.
+ * Only acknowledgement bytes travel in the other direction. As in the peer API, a peer must both present its certificate and
+ * connect from its own mesh address.
  */
 export async function openTlsTransport(options: TlsTransportOptions): Promise<Transport & AsyncDisposable> {
   const transport = new TlsTransport(options);
@@ -26,16 +26,16 @@ export async function openTlsTransport(options: TlsTransportOptions): Promise<Tr
 class TlsTransport implements Transport, AsyncDisposable {
   readonly #options: TlsTransportOptions;
   readonly #server: Server;
-  readonly #hearers = new Set<Hearer>();
+  readonly #listeners = new Set<Hearer>();
   readonly #sockets = new Set<Socket>();
-  /** On which each replica speaks. */
-  readonly #heard = new Map<ReplicaId, TLSSocket>();
-  readonly #lines = new Map<ReplicaId, Line>();
+  /** The inbound connection of each replica. */
+  readonly #inbound = new Map<ReplicaId, TLSSocket>();
+  readonly #outbound = new Map<ReplicaId, Line>();
 
   constructor(options: TlsTransportOptions) {
     this.#options = options;
     this.#server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
-    this.#server.maxConnections = MOST_CONNECTIONS;
+    this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   async open(): Promise<void> {
@@ -53,18 +53,18 @@ class TlsTransport implements Transport, AsyncDisposable {
   }
 
   send(to: ReplicaId, bytes: Uint8Array): void {
-    let line = this.#lines.get(to);
-    if (!line) this.#lines.set(to, (line = new Line(to, this.#options)));
-    line.send(bytes);
+    let connection = this.#outbound.get(to);
+    if (!connection) this.#outbound.set(to, (connection = new Line(to, this.#options)));
+    connection.send(bytes);
   }
 
-  listen(hear: Hearer): Disposable {
-    this.#hearers.add(hear);
-    return { [Symbol.dispose]: () => void this.#hearers.delete(hear) };
+  listen(listener: Hearer): Disposable {
+    this.#listeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const line of this.#lines.values()) line.close();
+    for (const connection of this.#outbound.values()) connection.close();
     for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => this.#server.close(resolve));
   }
@@ -83,7 +83,7 @@ class TlsTransport implements Transport, AsyncDisposable {
       cert: own.certificatePem,
       minVersion: "TLSv1.3",
       requestCert: true,
-      // Judged below: by authority, subject and address.
+      // `peerOf` verifies the issuer, subject and address below.
       rejectUnauthorized: false,
     });
     const deadline = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
@@ -95,7 +95,7 @@ class TlsTransport implements Transport, AsyncDisposable {
     secured.once("secure", () => {
       clearTimeout(deadline);
       try {
-        this.#hear(secured, peerOf(secured, own, remoteAddress, this.#options));
+        this.#receive(secured, peerOf(secured, own, remoteAddress, this.#options));
       } catch (error) {
         logger.warn("connection refused", { remoteAddress, error: describeError(error) });
         socket.destroy();
@@ -103,19 +103,20 @@ class TlsTransport implements Transport, AsyncDisposable {
     });
   }
 
-  #hear(secured: TLSSocket, from: ReplicaId): void {
-    // It gave up the former one, whose end may never have come through.
-    this.#heard.get(from)?.destroy();
-    this.#heard.set(from, secured);
+  #receive(secured: TLSSocket, from: ReplicaId): void {
+    // The peer has abandoned its previous connection, whose close may never have arrived.
+    this.#inbound.get(from)?.destroy();
+    this.#inbound.set(from, secured);
     secured.on("close", () => {
-      if (this.#heard.get(from) === secured) this.#heard.delete(from);
+      if (this.#inbound.get(from) === secured) this.#inbound.delete(from);
     });
     const reader = new FrameReader();
     secured.on("data", (part: Buffer) => {
-      // One that waits says the same.
-      if (secured.writableLength === 0) secured.write(CAME);
+      // An acknowledgement that is still queued covers this data too.
+      if (secured.writableLength === 0) secured.write(ACK);
       try {
-        for (const message of reader.push(part)) for (const hear of this.#hearers) hear(from, message);
+        for (const message of reader.push(part))
+          for (const listener of this.#listeners) listener(from, message);
       } catch (error) {
         this.#options.logger.warn("connection dropped", { from, error: describeError(error) });
         secured.destroy();

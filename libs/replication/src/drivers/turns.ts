@@ -1,16 +1,16 @@
 /**
- * After so many files others get a turn. Between turns it does not wait: a look at a file takes microseconds, and to be told of it
- * by an event a hundred times that.
+ * The number of files between two yields. File access in between is synchronous, because a stat call takes microseconds and its
+ * asynchronous form a hundred times as long.
  */
-const FILES_PER_TURN = 100;
+const FILES_PER_YIELD = 100;
 
-/** For work on thousands of files, one after the other, in a process that others wait for. */
+/** Yields to the event loop periodically, so that sequential work on thousands of files does not block the process. */
 export class Turns {
   #files = 0;
 
   /** Await it after each file. */
   async next(): Promise<void> {
     this.#files += 1;
-    if (this.#files % FILES_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+    if (this.#files % FILES_PER_YIELD === 0) await new Promise((resolve) => setImmediate(resolve));
   }
 }

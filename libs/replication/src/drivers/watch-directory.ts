@@ -7,8 +7,9 @@ import type { ReadingOrder } from "../reading-order.ts";
 const UNWATCHED_MS = 5000;
 
 /**
- * Tells that something in a directory may have changed: inotify by Node's fs.watch, one watch for each folder that the reading order
- * names. It need not tell what changed, nor every time: whoever is told reads everything, and reads everything now and then besides.
+ * Signals that a directory may have changed. Uses inotify through fs.watch, with one watch for each directory that the reading
+ * order selects. Notifications carry no details and can be missed: the consumer scans the whole directory, and also rescans
+ * periodically.
  */
 export class DirectoryWatch implements Disposable {
   readonly #directory: string;
@@ -23,62 +24,63 @@ export class DirectoryWatch implements Disposable {
     this.#onChange = onChange;
   }
 
-  /** Watches the folders there are by now. Call it before each reading: what changes after it is told. */
+  /** Updates the watches to match the existing directories. Call it before each scan, so that later changes are reported. */
   async refresh(): Promise<void> {
-    const folders = await this.#folders();
-    for (const [folder, { inode }] of this.#watchers) {
-      // One that was removed and made again is another one.
-      if (folders.get(folder) !== inode) this.#drop(folder);
+    const subdirectories = await this.#listWatched();
+    for (const [subdirectory, { inode }] of this.#watchers) {
+      // A directory that was removed and recreated needs a new watch.
+      if (subdirectories.get(subdirectory) !== inode) this.#drop(subdirectory);
     }
-    for (const [folder, inode] of folders) if (!this.#watchers.has(folder)) this.#watch(folder, inode);
+    for (const [subdirectory, inode] of subdirectories)
+      if (!this.#watchers.has(subdirectory)) this.#watch(subdirectory, inode);
   }
 
-  /** The directory was replaced as a whole: the old one's folders mean nothing any more. */
+  /** Drops all watches. Call it when the whole directory is replaced. */
   reset(): void {
     clearTimeout(this.#poll);
-    for (const folder of [...this.#watchers.keys()]) this.#drop(folder);
+    for (const subdirectory of [...this.#watchers.keys()]) this.#drop(subdirectory);
   }
 
   [Symbol.dispose](): void {
     this.reset();
   }
 
-  async #folders(): Promise<ReadonlyMap<string, bigint>> {
+  async #listWatched(): Promise<ReadonlyMap<string, bigint>> {
     const names = (await readdir(this.#directory, { withFileTypes: true }))
       .filter((entry) => entry.isDirectory() && this.#order.watched.test(entry.name))
       .map(({ name }) => name);
     const inodes = new Map<string, bigint>();
-    for (const folder of ["", ...names]) {
-      const stats = await stat(join(this.#directory, folder), { bigint: true }).catch(() => undefined);
-      if (stats) inodes.set(folder, stats.ino);
+    for (const subdirectory of ["", ...names]) {
+      const stats = await stat(join(this.#directory, subdirectory), { bigint: true }).catch(() => undefined);
+      if (stats) inodes.set(subdirectory, stats.ino);
     }
     return inodes;
   }
 
-  #watch(folder: string, inode: bigint): void {
-    const path = join(this.#directory, folder);
+  #watch(subdirectory: string, inode: bigint): void {
+    const path = join(this.#directory, subdirectory);
     try {
       const watcher = watch(path, { persistent: false });
       watcher.on("change", (_event, name) => {
-        // Said of the folder itself when it is removed. Another one may come under its name, even with its inode.
-        if (name === basename(path)) this.#drop(folder);
+        // The watched directory itself was removed. A new one may appear under the same name, even with the same inode.
+        if (name === basename(path)) this.#drop(subdirectory);
         this.#onChange();
       });
       watcher.on("error", () => {
-        this.#drop(folder);
+        this.#drop(subdirectory);
         this.#onChange();
       });
-      this.#watchers.set(folder, { watcher, inode });
+      this.#watchers.set(subdirectory, { watcher, inode });
     } catch (error) {
-      // Removed since it was listed, or no watches are left. The next reading tries again.
+      // The directory was removed after it was listed, or the watch limit is reached. The next scan tries again.
       if (!["ENOENT", "ENOSPC", "EMFILE"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
       clearTimeout(this.#poll);
       this.#poll = setTimeout(this.#onChange, UNWATCHED_MS).unref();
     }
   }
 
-  #drop(folder: string): void {
-    this.#watchers.get(folder)?.watcher.close();
-    this.#watchers.delete(folder);
+  #drop(subdirectory: string): void {
+    this.#watchers.get(subdirectory)?.watcher.close();
+    this.#watchers.delete(subdirectory);
   }
 }

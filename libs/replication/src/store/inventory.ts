@@ -5,31 +5,31 @@ import type { KeptPromise } from "./kept-promise.ts";
 import { manifestPosition } from "./layout.ts";
 import { decodePromise } from "./kept-promise.ts";
 
-/** What a machine keeps, after everything was checked. */
+/** The verified contents of a store. */
 export interface Inventory {
   readonly promise: KeptPromise | undefined;
-  /** Snapshots that are whole, oldest first. */
+  /** Intact snapshots, oldest first. */
   readonly snapshots: readonly Manifest[];
-  /** The newest one that is not whole, if it is newer than all that are. */
+  /** The newest damaged snapshot, if it is newer than all intact ones. */
   readonly lost: Position | undefined;
-  /** Blocks that match their names. */
+  /** Blocks that match their hashes. */
   readonly blocks: readonly Hash[];
 }
 
-/** What lies on disk, as read. */
+/** The raw contents of a store. */
 export interface StoreContents {
   readonly promise: Uint8Array | undefined;
   /** By file name. */
   readonly manifests: ReadonlyMap<string, Uint8Array>;
-  /** Blocks whose content was read and matches their names. */
+  /** Blocks that were read and match their hashes. */
   readonly blocks: ReadonlySet<Hash>;
 }
 
 export const EMPTY_INVENTORY: Inventory = { promise: undefined, snapshots: [], lost: undefined, blocks: [] };
 
 /**
- * What of it can be used. A manifest that is damaged, or misses a block, is lost, and its name still tells which it was. A damaged
- * promise is an error: a machine that forgets what it promised must not answer.
+ * Determines which contents of a store are usable. A snapshot with a damaged manifest or a missing block is lost, and the
+ * manifest's file name gives its position. A damaged promise throws, because a replica that forgot its promise must not respond.
  */
 export function takeInventory({ promise, manifests, blocks }: StoreContents, name: string): Inventory {
   const snapshots: Manifest[] = [];
@@ -37,7 +37,7 @@ export function takeInventory({ promise, manifests, blocks }: StoreContents, nam
   for (const [file, bytes] of manifests) {
     const position = manifestPosition(file);
     if (!position) continue;
-    const manifest = readWhole(bytes, position, name, blocks);
+    const manifest = readIntact(bytes, position, name, blocks);
     if (manifest) snapshots.push(manifest);
     else broken.push(position);
   }
@@ -53,7 +53,7 @@ export function takeInventory({ promise, manifests, blocks }: StoreContents, nam
   };
 }
 
-function readWhole(
+function readIntact(
   bytes: Uint8Array,
   position: Position,
   name: string,
@@ -61,8 +61,10 @@ function readWhole(
 ): Manifest | undefined {
   try {
     const manifest = decodeManifest(bytes);
-    const isIt = manifest.name === name && comparePositions(positionOf(manifest), position) === 0;
-    return isIt && [...blocksOf(manifest).keys()].every((hash) => blocks.has(hash)) ? manifest : undefined;
+    const isExpected = manifest.name === name && comparePositions(positionOf(manifest), position) === 0;
+    return isExpected && [...blocksOf(manifest).keys()].every((hash) => blocks.has(hash))
+      ? manifest
+      : undefined;
   } catch {
     return undefined;
   }

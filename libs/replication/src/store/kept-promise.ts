@@ -4,13 +4,13 @@ import { concatBytes, equalBytes, fromHex } from "@cluster-os/std";
 import { z } from "zod";
 import { hashOf } from "../entry.ts";
 
-/** "I follow `leader` in `epoch`, and nobody of an earlier one." On disk before anybody is told. */
+/** A promise to follow `leader` in `epoch` and to reject earlier epochs. It is persisted before it is sent. */
 export interface KeptPromise {
   readonly epoch: number;
   readonly leader: ReplicaId;
 }
 
-/** The file in which a promise is kept cannot be believed. */
+/** The promise file is damaged. */
 export class PromiseError extends Error {
   override readonly name = "PromiseError";
 }
@@ -24,7 +24,7 @@ export function encodePromise({ epoch, leader }: KeptPromise): Uint8Array {
   return concatBytes(body, fromHex(hashOf(body)));
 }
 
-/** Throws PromiseError when it is damaged. */
+/** Decodes the promise file. Throws PromiseError if its checksum does not match. */
 export function decodePromise(bytes: Uint8Array): KeptPromise {
   const body = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
   if (!equalBytes(fromHex(hashOf(body)), bytes.subarray(body.length))) {

@@ -5,24 +5,24 @@ import type { KeptPromise } from "./kept-promise.ts";
 import { encodePromise } from "./kept-promise.ts";
 
 /**
- * One thing that is done to the disk. Paths are relative to the store's folder. Nothing is on disk for good before `sync` names it,
- * and no name in a folder before `sync-folder` does.
+ * One disk operation, with paths relative to the store's directory. File contents are durable only after `sync`, and directory
+ * entries only after `sync-folder`.
  */
 export type DiskStep =
   | { readonly kind: "make-folder"; readonly path: string }
   /** Creates or replaces a file. */
   | { readonly kind: "write"; readonly path: string; readonly bytes: Uint8Array }
-  /** All of these, in any order. */
+  /** Fsyncs these files, in any order. */
   | { readonly kind: "sync"; readonly paths: readonly string[] }
   | { readonly kind: "sync-folder"; readonly path: string }
   | { readonly kind: "rename"; readonly from: string; readonly to: string }
-  /** A file that is not there is no error. */
+  /** Succeeds if the file does not exist. */
   | { readonly kind: "remove"; readonly path: string };
 
 /*
  * promise                          the epoch and leader that are followed
  * blocks/ab/abcd...                each named by the SHA-256 of its content
- * manifests/0000000003-0000000041  epoch and sequence; what is listed here is whole
+ * manifests/0000000003-0000000041  epoch and sequence; written only after all of its blocks
  */
 export const PROMISE_FILE = "promise";
 export const BLOCKS_FOLDER = "blocks";
@@ -43,13 +43,13 @@ export function manifestFile({ epoch, sequence }: Position): string {
   return `${String(epoch).padStart(EPOCH_DIGITS, "0")}-${String(sequence).padStart(SEQUENCE_DIGITS, "0")}`;
 }
 
-/** The position that a manifest's file name says; undefined for any other name. */
+/** Parses the position from a manifest's file name. Returns undefined for any other name. */
 export function manifestPosition(file: string): Position | undefined {
   const [, epoch, sequence] = /^(\d{10})-(\d{16})$/.exec(file) ?? [];
   return epoch === undefined ? undefined : { epoch: Number(epoch), sequence: Number(sequence) };
 }
 
-/** An empty store. */
+/** Returns the steps that create an empty store. */
 export function foundingSteps(): readonly DiskStep[] {
   return [
     { kind: "make-folder", path: BLOCKS_FOLDER },
@@ -62,7 +62,7 @@ export function promiseSteps(promise: KeptPromise): readonly DiskStep[] {
   return replaceSteps(".", PROMISE_FILE, encodePromise(promise));
 }
 
-/** A block under its name at once: a torn one is found out by its content, and no manifest needs it yet. */
+/** Writes a block directly under its final name. Its hash reveals a torn write, and no manifest refers to it yet. */
 export function putSteps(hash: Hash, bytes: Uint8Array): readonly DiskStep[] {
   return [
     { kind: "make-folder", path: blockFolder(hash) },
@@ -71,23 +71,24 @@ export function putSteps(hash: Hash, bytes: Uint8Array): readonly DiskStep[] {
 }
 
 /**
- * The manifest last: `fresh` are the blocks that were put since the last commit. First their content, then their names, then the
- * manifest's content, then its name. A crash before the last rename leaves the snapshot before it, after it this one.
+ * Returns the steps of a commit. `fresh` lists the blocks written since the last commit. The sync order is block contents, block
+ * names, manifest contents, manifest name. A crash before the final rename leaves the previous snapshot, and a crash after it
+ * leaves this one.
  */
 export function commitSteps(manifest: Manifest, fresh: readonly Hash[]): readonly DiskStep[] {
-  const folders = [...new Set(fresh.map(blockFolder))];
+  const directories = [...new Set(fresh.map(blockFolder))];
   const blocks: readonly DiskStep[] =
     fresh.length === 0
       ? []
       : [
           { kind: "sync", paths: fresh.map(blockPath) },
-          ...folders.map((path): DiskStep => ({ kind: "sync-folder", path })),
+          ...directories.map((path): DiskStep => ({ kind: "sync-folder", path })),
           { kind: "sync-folder", path: BLOCKS_FOLDER },
         ];
   return [...blocks, ...replaceSteps(MANIFESTS_FOLDER, manifestFile(manifest), encodeManifest(manifest))];
 }
 
-/** Manifests first: none is listed without its blocks, at any moment. */
+/** Removes manifests before blocks, so that no manifest ever exists without its blocks. */
 export function discardSteps(positions: readonly Position[], hashes: readonly Hash[]): readonly DiskStep[] {
   if (positions.length + hashes.length === 0) return [];
   return [
@@ -100,13 +101,13 @@ export function discardSteps(positions: readonly Position[], hashes: readonly Ha
   ];
 }
 
-function replaceSteps(folder: string, file: string, bytes: Uint8Array): readonly DiskStep[] {
-  const path = folder === "." ? file : `${folder}/${file}`;
-  const draft = `${path}.new`;
+function replaceSteps(directory: string, file: string, bytes: Uint8Array): readonly DiskStep[] {
+  const path = directory === "." ? file : `${directory}/${file}`;
+  const temporary = `${path}.new`;
   return [
-    { kind: "write", path: draft, bytes },
-    { kind: "sync", paths: [draft] },
-    { kind: "rename", from: draft, to: path },
-    { kind: "sync-folder", path: folder },
+    { kind: "write", path: temporary, bytes },
+    { kind: "sync", paths: [temporary] },
+    { kind: "rename", from: temporary, to: path },
+    { kind: "sync-folder", path: directory },
   ];
 }

@@ -7,7 +7,7 @@ import { encodePromise } from "./kept-promise.ts";
 import { manifestFile } from "./layout.ts";
 import { StoreError, type Store } from "./store.ts";
 
-/** A store that is gone with its process; opening it again shows what a disk would. For tests, and as the model of the real one. */
+/** An in-memory store for tests, and the reference model of the on-disk store. `reopened` simulates a restart. */
 export class MemoryStore implements Store {
   readonly inventory: Inventory;
   readonly #name: string;
@@ -57,12 +57,12 @@ export class MemoryStore implements Store {
     for (const hash of hashes) this.#blocks.delete(hash);
   }
 
-  /** Changes a block behind the store's back. */
+  /** Corrupts a block without the store noticing. */
   damage(hash: Hash): void {
     this.#blocks.set(hash, new Uint8Array(1));
   }
 
-  /** The same as a machine finds it after a restart. */
+  /** Returns the store as a node would find it after a restart. */
   reopened(): MemoryStore {
     return new MemoryStore(this.#name, this);
   }

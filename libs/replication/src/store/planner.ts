@@ -12,17 +12,17 @@ import {
   type DiskStep,
 } from "./layout.ts";
 
-/** Plans a store's disk steps; remembers which blocks are written and not yet on disk for good. */
+/** Plans a store's disk steps, and tracks the blocks that are written but not yet durable. */
 export class StorePlanner {
   readonly #fresh: Set<Hash>;
 
   constructor(inventory: Inventory) {
-    const safe = new Set(inventory.snapshots.flatMap((manifest) => [...blocksOf(manifest).keys()]));
-    // What no snapshot needed yet may have been read from memory only: a process ends without its machine.
-    this.#fresh = new Set(inventory.blocks.filter((hash) => !safe.has(hash)));
+    const durable = new Set(inventory.snapshots.flatMap((manifest) => [...blocksOf(manifest).keys()]));
+    // After a process crash, blocks that no snapshot uses may exist only in the page cache.
+    this.#fresh = new Set(inventory.blocks.filter((hash) => !durable.has(hash)));
   }
 
-  /** Before anything that was found is believed: a name that is seen may not be on disk yet. */
+  /** Returns the steps to run before the store is read, because a visible directory entry may not be durable yet. */
   static openingSteps(): readonly DiskStep[] {
     return [
       { kind: "sync-folder", path: MANIFESTS_FOLDER },
@@ -39,7 +39,7 @@ export class StorePlanner {
     return putSteps(hash, bytes);
   }
 
-  /** Call `committed` when all of it is done. */
+  /** Plans a commit. Call `committed` once all steps have succeeded. */
   commit(manifest: Manifest): readonly DiskStep[] {
     return commitSteps(manifest, [...this.#fresh]);
   }
@@ -53,7 +53,7 @@ export class StorePlanner {
     return discardSteps(positions, hashes);
   }
 
-  /** These are not there: they were refused by the disk, removed or damaged. */
+  /** Stops tracking blocks that failed to be written, were removed or are damaged. */
   forget(hashes: readonly Hash[]): void {
     for (const hash of hashes) this.#fresh.delete(hash);
   }

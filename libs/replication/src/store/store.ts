@@ -5,24 +5,24 @@ import type { KeptPromise } from "./kept-promise.ts";
 import type { Inventory } from "./inventory.ts";
 
 /**
- * Where one machine keeps its copies. One call at a time. What `promise` and `commit` have written when they return survives a power
- * cut; nothing else has to.
+ * A node's storage for snapshots. Calls must not overlap. Data written by `promise` and `commit` survives a power cut once they
+ * return. Other writes need not.
  */
 export interface Store {
-  /** What was found when it was opened. */
+  /** The store's contents when it was opened. */
   readonly inventory: Inventory;
   promise(promise: KeptPromise): Promise<void>;
-  /** Whether the block was put, found at opening, and not discarded since. */
+  /** Returns whether the block was written or found at opening, and has not been discarded since. */
   has(hash: Hash): boolean;
   put(hash: Hash, bytes: Uint8Array): Promise<void>;
-  /** Throws if any block of the manifest is not there. */
+  /** Makes a snapshot durable. Throws if any of its blocks is missing. */
   commit(manifest: Manifest): Promise<void>;
-  /** A block whose content matches its name; undefined if it does not, or is not there. */
+  /** Returns a block, or undefined if it is missing or does not match its hash. */
   read(hash: Hash): Promise<Uint8Array | undefined>;
   discard(positions: readonly Position[], hashes: readonly Hash[]): Promise<void>;
 }
 
-/** The store did not do what it was asked for: a full disk, a block that is missing. */
+/** A store operation failed, for example because the disk is full or a block is missing. */
 export class StoreError extends Error {
   override readonly name = "StoreError";
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Credentials } from "../../src/drivers/index.ts";
 
-/** A certificate authority of its own, as the cluster's: its certificates are for clients, like those of node-agents. */
+/** A test CA. Like the cluster's CA for node-agent, it issues client certificates. */
 export class Authority implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
   readonly caPem: string;
@@ -70,7 +70,7 @@ export class Authority implements Disposable {
 
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
 
-/** A port that is free at this moment on a loopback address. */
+/** Returns a currently unused port on a loopback address. */
 export async function freePort(host: string): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, host, resolve));

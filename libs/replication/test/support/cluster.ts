@@ -17,15 +17,15 @@ import {
 
 const rng = seededRng(1);
 
-/** Bytes by their hash: the content of a directory in a test is a map of paths to texts. */
+/** A simulated node. Its directory maps paths to texts, and its store maps hashes to bytes. */
 export class Machine {
   readonly id: ReplicaId;
   readonly blocks = new Map<Hash, Uint8Array>();
   directory = new Map<string, string>();
   readonly effects: ReplicationEffect[] = [];
-  /** Disk answers are kept back while true. */
+  /** While true, the results of disk operations are queued. */
   isDiskSlow = false;
-  /** What the disk was asked for and has not answered. */
+  /** The queued results of disk operations. */
   readonly diskAnswers: ReplicationInput[] = [];
   readonly #config: Partial<ReplicationConfig>;
   replication: Replication;
@@ -43,12 +43,12 @@ export class Machine {
   }
 }
 
-/** Machines on a wire that loses nothing unless it is told to: for looking at one thing after the other. */
+/** Simulated nodes on a network that drops messages only on request, for step-by-step tests. */
 export class Cluster {
   now: Instant = 0;
   readonly machines: ReadonlyMap<ReplicaId, Machine>;
-  readonly #wire: { readonly from: ReplicaId; readonly to: ReplicaId; readonly message: Message }[] = [];
-  /** Who hears nobody and is heard by nobody. */
+  readonly #inFlight: { readonly from: ReplicaId; readonly to: ReplicaId; readonly message: Message }[] = [];
+  /** Nodes that are partitioned from all others. */
   readonly away = new Set<ReplicaId>();
   /** Decides which messages are lost. */
   loses: (from: ReplicaId, to: ReplicaId, message: Message) => boolean = () => false;
@@ -62,11 +62,11 @@ export class Cluster {
   }
 
   give(id: ReplicaId, input: ReplicationInput): void {
-    const machine = this.of(id);
-    for (const effect of machine.replication.step(input, this.now)) this.#carryOut(machine, effect);
+    const node = this.of(id);
+    for (const effect of node.replication.step(input, this.now)) this.#execute(node, effect);
   }
 
-  /** The process ends and begins anew, on what is on its disk. */
+  /** Restarts a node from the contents of its disk. */
   restart(id: ReplicaId): void {
     const inventory: Inventory = {
       promise: this.effects(id, "promise").at(-1)?.promise,
@@ -90,10 +90,10 @@ export class Cluster {
     this.give(id, { kind: "changed" });
   }
 
-  /** Delivers what is on its way, and what that brings about. */
+  /** Delivers all messages in flight, including those that they trigger. */
   settle(): void {
     for (;;) {
-      const next = this.#wire.shift();
+      const next = this.#inFlight.shift();
       if (!next) return;
       const { from, to, message } = next;
       if (this.away.has(from) || this.away.has(to) || this.loses(from, to, message)) continue;
@@ -101,7 +101,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time go by; wakes whoever wants to be woken. */
+  /** Advances the clock and wakes the nodes whose timers are due. */
   pass(ms: number): void {
     const end = this.now + ms;
     for (this.settle(); this.now < end; this.settle()) {
@@ -112,15 +112,15 @@ export class Cluster {
     }
   }
 
-  /** The disk answers what it was asked for. */
+  /** Delivers the queued results of disk operations. */
   diskCatchesUp(id: ReplicaId): void {
-    const machine = this.of(id);
-    machine.isDiskSlow = false;
-    for (const input of machine.diskAnswers.splice(0)) this.give(id, input);
+    const node = this.of(id);
+    node.isDiskSlow = false;
+    for (const input of node.diskAnswers.splice(0)) this.give(id, input);
     this.settle();
   }
 
-  /** Everything of one kind that a machine was told to do. */
+  /** Returns all effects of one kind that a node has emitted. */
   effects<K extends ReplicationEffect["kind"]>(
     id: ReplicaId,
     kind: K,
@@ -130,30 +130,34 @@ export class Cluster {
     );
   }
 
-  #carryOut(machine: Machine, effect: ReplicationEffect): void {
-    machine.effects.push(effect);
+  #execute(node: Machine, effect: ReplicationEffect): void {
+    node.effects.push(effect);
     switch (effect.kind) {
       case "send":
-        return void this.#wire.push({ from: machine.id, to: effect.to, message: effect.message });
+        return void this.#inFlight.push({ from: node.id, to: effect.to, message: effect.message });
       case "promise":
-        return this.#answer(machine, { kind: "promised", epoch: effect.promise.epoch });
+        return this.#completeDiskWork(node, { kind: "promised", epoch: effect.promise.epoch });
       case "put":
-        return void machine.blocks.set(effect.hash, effect.bytes);
+        return void node.blocks.set(effect.hash, effect.bytes);
       case "commit":
-        return this.#answer(machine, { kind: "committed", position: effect.manifest });
+        return this.#completeDiskWork(node, { kind: "committed", position: effect.manifest });
       case "discard":
-        for (const hash of effect.hashes) machine.blocks.delete(hash);
+        for (const hash of effect.hashes) node.blocks.delete(hash);
         return;
       case "supply": {
-        const blocks = effect.hashes.map((hash) => machine.blocks.get(hash) as Uint8Array);
+        const blocks = effect.hashes.map((hash) => node.blocks.get(hash) as Uint8Array);
         const message: Message = { kind: "blocks", epoch: effect.epoch, blocks };
-        return void this.#wire.push({ from: machine.id, to: effect.to, message });
+        return void this.#inFlight.push({ from: node.id, to: effect.to, message });
       }
       case "capture":
-        return this.#answer(machine, { kind: "captured", ticket: effect.ticket, entries: capture(machine) });
+        return this.#completeDiskWork(node, {
+          kind: "captured",
+          ticket: effect.ticket,
+          entries: capture(node),
+        });
       case "restore":
-        restore(machine, effect.manifest);
-        return this.#answer(machine, { kind: "restored", position: effect.manifest });
+        restore(node, effect.manifest);
+        return this.#completeDiskWork(node, { kind: "restored", position: effect.manifest });
       case "leading":
       case "acknowledged":
       case "deposed":
@@ -163,28 +167,28 @@ export class Cluster {
     }
   }
 
-  #answer(machine: Machine, input: ReplicationInput): void {
-    if (machine.isDiskSlow) machine.diskAnswers.push(input);
-    else this.give(machine.id, input);
+  #completeDiskWork(node: Machine, input: ReplicationInput): void {
+    if (node.isDiskSlow) node.diskAnswers.push(input);
+    else this.give(node.id, input);
   }
 }
 
-function capture(machine: Machine): readonly Entry[] {
-  return [...machine.directory]
+function capture(node: Machine): readonly Entry[] {
+  return [...node.directory]
     .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, text]) => {
       const bytes = new TextEncoder().encode(text);
       const hash = hashOf(bytes);
-      machine.blocks.set(hash, bytes);
+      node.blocks.set(hash, bytes);
       return { kind: "file", path, mode: 0o600, size: bytes.length, hash, blocks: [hash] };
     });
 }
 
-function restore(machine: Machine, manifest: Manifest): void {
-  machine.directory = new Map(
+function restore(node: Machine, manifest: Manifest): void {
+  node.directory = new Map(
     manifest.entries.map((entry) => {
       const hash = entry.kind === "file" ? entry.hash : "";
-      return [entry.path, new TextDecoder().decode(machine.blocks.get(hash))];
+      return [entry.path, new TextDecoder().decode(node.blocks.get(hash))];
     }),
   );
 }

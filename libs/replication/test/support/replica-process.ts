@@ -1,6 +1,6 @@
 /**
- * One replica as a process of its own, on a loopback address, over TLS. Told what to do by its parent:
- * {lead: epoch, mayFound}, {burst: jobs} and asked for nothing; tells {listening}, {leading}, {kept: job}.
+ * Runs one replica as a child process, with TLS on a loopback address. It receives `lead` and `burst` commands from its parent,
+ * and reports `listening`, `leading` and `kept`.
  */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -24,12 +24,17 @@ export type Order =
 export type Report =
   | { readonly kind: "listening" }
   | { readonly kind: "leading" }
-  /** Every job up to this one is with a majority. */
+  /** A majority has stored every job up to this one. */
   | { readonly kind: "kept"; readonly job: number };
 
-const { self, folder, addresses, credentials } = JSON.parse(process.argv[2] ?? "") as ReplicaProcessOptions;
-const directory = join(folder, "state");
-const tell = (report: Report): void => void process.send?.(report);
+const {
+  self,
+  folder: root,
+  addresses,
+  credentials,
+} = JSON.parse(process.argv[2] ?? "") as ReplicaProcessOptions;
+const directory = join(root, "state");
+const sendReport = (report: Report): void => void process.send?.(report);
 const own = addresses[self] ?? { host: "", port: 0 };
 
 await mkdir(directory, { recursive: true });
@@ -41,7 +46,7 @@ const transport = await openTlsTransport({
   replicaOf: ({ commonName }) => commonName.replace(/^agent:/, ""),
   logger: silentLogger,
 });
-const store = await openFolderStore({ folder: join(folder, "store"), name: "slurmctld" });
+const store = await openFolderStore({ folder: join(root, "store"), name: "slurmctld" });
 const replica = openReplica({
   self,
   name: "slurmctld",
@@ -53,23 +58,23 @@ const replica = openReplica({
 });
 const never = new AbortController().signal;
 process.on("disconnect", () => process.exit(0));
-process.on("message", (order: Order) => {
-  if (order.kind === "burst") return void burst(order.from);
-  const { epoch, mayFound } = order;
+process.on("message", (command: Order) => {
+  if (command.kind === "burst") return void burst(command.from);
+  const { epoch, mayFound } = command;
   void replica
     .lead({ epoch, mayFound, replicas: Object.keys(addresses) }, never)
-    .then(() => tell({ kind: "leading" }));
+    .then(() => sendReport({ kind: "leading" }));
 });
-tell({ kind: "listening" });
+sendReport({ kind: "listening" });
 
-/** Submits without end, and tells now and then what is kept. */
+/** Submits jobs forever, and reports the last replicated job after each flush. */
 async function burst(from: number): Promise<void> {
   let job = from;
   void (async () => {
     for (;;) {
       const upTo = job - 1;
       await replica.flush(never);
-      if (upTo >= from) tell({ kind: "kept", job: upTo });
+      if (upTo >= from) sendReport({ kind: "kept", job: upTo });
     }
   })();
   for (; ; job += 1) {

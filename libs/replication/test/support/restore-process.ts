@@ -1,4 +1,4 @@
-/** Restores a snapshot of one file into the directory that is given, and prints what lies there then. */
+/** Restores a one-file snapshot into the directory in the first argument, and prints the new and the replaced contents. */
 import { readdir } from "node:fs/promises";
 import { hashOf, MemoryStore } from "../../src/index.ts";
 import { restoreDirectory } from "../../src/drivers/index.ts";

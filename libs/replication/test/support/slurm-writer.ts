@@ -1,12 +1,12 @@
 import { linkSync, mkdirSync, rmSync, unlinkSync, writeFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 
-/** The script of a job in tests. */
+/** Returns the script of a test job. */
 export function scriptOf(job: number): string {
   return `#!/bin/sh\n# job ${job}\n${"sleep 1\n".repeat(job % 50)}`;
 }
 
-/** Replaces a file as slurmctld does: for a moment there is only the one before it. */
+/** Replaces a file as slurmctld does, so that briefly the file is missing and `.old` has its previous contents. */
 export function save(directory: string, file: string, text: string): void {
   const path = join(directory, file);
   writeFileSync(`${path}.new`, text, { mode: 0o600 });
@@ -19,12 +19,12 @@ export function save(directory: string, file: string, text: string): void {
   unlinkSync(`${path}.new`);
 }
 
-/** Submits a job as slurmctld keeps it: its files first, then the state that speaks of it. Old jobs disappear the other way round. */
+/** Submits a job as slurmctld does: writes its files first, and then the state that lists the jobs from `oldest` to `job`. */
 export function submit(directory: string, job: number, oldest: number): void {
-  const folder = join(directory, `hash.${job % 10}`, `job.${job}`);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(join(folder, "script"), scriptOf(job), { mode: 0o600 });
-  writeFileSync(join(folder, "environment"), `JOB=${job}\0`, { mode: 0o600 });
+  const jobDirectory = join(directory, `hash.${job % 10}`, `job.${job}`);
+  mkdirSync(jobDirectory, { recursive: true, mode: 0o700 });
+  writeFileSync(join(jobDirectory, "script"), scriptOf(job), { mode: 0o600 });
+  writeFileSync(join(jobDirectory, "environment"), `JOB=${job}\0`, { mode: 0o600 });
   const jobs = Array.from({ length: job - oldest + 1 }, (_, at) => oldest + at);
   save(directory, "job_state", JSON.stringify(jobs));
   save(directory, "node_state", `nodes at ${job}`);

@@ -1,4 +1,4 @@
-/** Submits many jobs as fast as it can in the directory given, and ends. */
+/** Submits 80 jobs as fast as possible to the directory in the first argument, and exits. */
 import { submit } from "./slurm-writer.ts";
 
 const directory = process.argv[2] ?? "";
