@@ -26,18 +26,18 @@ import type { NodeAction } from "./plan/actions.ts";
 
 export const CLUSTER_NODE: Resource<ClusterNodeObject> = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 
-/** Owns in the API what the operator applies. */
+/** The field manager for the operator's writes. */
 const FIELD_MANAGER = "cluster-os-clusternode-operator";
 
 const isGone = (error: KubeError): boolean => error.isNotFound;
 
-/** The objects of one machine as the plan saw them. */
+/** The objects of one node, as the planner observed them. */
 export interface Subject {
   readonly clusterNode: ClusterNodeObject;
   readonly node: Node | undefined;
 }
 
-/** Carries out one action on the API. Each may be repeated; what is gone already is as wished. */
+/** Executes one action against the API. Every action is idempotent, and deleting a missing object succeeds. */
 export async function execute(
   client: KubeClient,
   action: NodeAction,
@@ -55,7 +55,7 @@ export async function execute(
       await client.patch(RESOURCES.node, { name }, action.patch, { fieldManager: FIELD_MANAGER, signal });
       return;
     case "set-conditions": {
-      // With its uid, so that it is not written to another one that has come under the name since.
+      // The UID prevents a write to a ClusterNode that has since been recreated under the same name.
       const object = {
         apiVersion,
         kind,
@@ -75,7 +75,7 @@ export async function execute(
       return;
     }
     case "rest-index":
-      return restIndex(client, name, nowIso, signal);
+      return quarantineIndex(client, name, nowIso, signal);
     case "remove-finalizer":
       return removeFinalizer(client, CLUSTER_NODE, clusterNode, CLUSTER_NODE_FINALIZER, { signal });
     default:
@@ -83,7 +83,7 @@ export async function execute(
   }
 }
 
-/** Bindings before roles: the rights end with the first call. */
+/** Deletes bindings before roles, so that the first call already revokes permissions. */
 async function revokeAccess(client: KubeClient, name: string, signal: AbortSignal): Promise<void> {
   for (const object of [...agentAccessObjects(name)].reverse()) {
     await client
@@ -94,8 +94,11 @@ async function revokeAccess(client: KubeClient, name: string, signal: AbortSigna
   await client.delete(RESOURCES.lease, lease, { signal }).catch(when<unknown>(isGone, undefined));
 }
 
-/** A node's name does not tell its index, and a machine that never reported has none in its status: the objects do. */
-async function restIndex(
+/**
+ * Quarantines the node's index. It searches the index ConfigMaps, because the index cannot be derived from the node's name, and
+ * a node that never reported has none in its status.
+ */
+async function quarantineIndex(
   client: KubeClient,
   name: string,
   nowIso: string,

@@ -3,44 +3,44 @@ import type { Lease } from "@cluster-os/kube";
 import { judgeHeartbeat, sight, type Heartbeat, type Sighting } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
 
-interface Seen {
+interface ObservedLease {
   readonly sighting: Sighting;
   readonly durationMs: number;
   readonly bootId: string | undefined;
 }
 
 /**
- * A stream of Leases in which nothing moved for so long is not to be believed, in milliseconds: leaders renew theirs every four
- * seconds. An API server that loses its power says no goodbye, and its watch is missed only later than a lease lasts.
+ * The Lease watch counts as stale after this many milliseconds without any event, since leaders renew their Leases every four
+ * seconds. An API server that loses power does not close its connections, and the watch's own timeout is longer than a lease.
  */
-const DEAF_MS = (AGENT_LEASE_SECONDS * 1000) / 2;
+const STALE_WATCH_MS = (AGENT_LEASE_SECONDS * 1000) / 2;
 
-/** The heartbeats of all node-agents, as this process saw their Leases change. */
+/** Tracks the heartbeats of all node-agents by the local time at which their Leases changed. */
 export class Heartbeats {
-  readonly #seen = new Map<string, Seen>();
-  readonly #deafMs: number;
-  #heardAt: Instant | undefined;
+  readonly #seen = new Map<string, ObservedLease>();
+  readonly #staleWatchMs: number;
+  #lastEventAt: Instant | undefined;
 
-  /** `patience`: how many times slower than usual the machines are. */
+  /** `patience` is the timeout scale. */
   constructor(patience = 1) {
-    this.#deafMs = DEAF_MS * patience;
+    this.#staleWatchMs = STALE_WATCH_MS * patience;
   }
 
-  /** Some Lease changed, whosesoever it is. After a while without any, silence is measured from now on. */
+  /** Records an event for any Lease. If the watch was stale, all heartbeat timers restart. */
   heard(now: Instant): void {
-    if (this.#isDeaf(now)) this.restart(now);
-    this.#heardAt = now;
+    if (this.#isWatchStale(now)) this.restart(now);
+    this.#lastEventAt = now;
   }
 
-  /** A Lease is as given now; undefined if it is gone. Returns whether that changes what is thought of the node. */
+  /** Records a node's Lease, or its deletion if `lease` is undefined. Returns whether the node needs a reconcile. */
   saw(node: string, lease: Lease | undefined, now: Instant): boolean {
     const before = this.#seen.get(node);
     const sighting = sight(before?.sighting, lease?.spec?.renewTime, now);
     const durationMs = (lease?.spec?.leaseDurationSeconds ?? AGENT_LEASE_SECONDS) * 1000;
-    const was = this.judge(node, now);
+    const previous = this.judge(node, now);
     const bootId = bootIdOfLeaseHolder(lease?.spec?.holderIdentity);
     this.#seen.set(node, { sighting, durationMs, bootId });
-    return !before || before.bootId !== bootId || was !== this.judge(node, now);
+    return !before || before.bootId !== bootId || previous !== this.judge(node, now);
   }
 
   /** The boot ID in the node's Lease, if it has one. */
@@ -52,28 +52,28 @@ export class Heartbeats {
     const seen = this.#seen.get(node);
     if (!seen) return "never";
     const heartbeat = judgeHeartbeat(seen.sighting, seen.durationMs, now);
-    return heartbeat === "expired" && this.#isDeaf(now) ? "unjudged" : heartbeat;
+    return heartbeat === "expired" && this.#isWatchStale(now) ? "unjudged" : heartbeat;
   }
 
-  /** In how many milliseconds silence would be noticed; undefined if only a renewal can change the judgement. */
+  /** Returns the milliseconds until the next check for expiry, or undefined if only a renewal can change the result. */
   lookAgainMs(node: string, now: Instant): number | undefined {
     const seen = this.#seen.get(node);
     const heartbeat = this.judge(node, now);
     if (!seen || heartbeat === "never" || heartbeat === "expired") return undefined;
-    const restMs = Math.floor(seen.sighting.changedAt + seen.durationMs - now) + 1;
-    // Its time is over, and nobody may say so yet.
-    return restMs > 0 ? restMs : this.#deafMs;
+    const remainingMs = Math.floor(seen.sighting.changedAt + seen.durationMs - now) + 1;
+    // The lease has run out, but the watch is stale, so it cannot be declared expired yet.
+    return remainingMs > 0 ? remainingMs : this.#staleWatchMs;
   }
 
-  #isDeaf(now: Instant): boolean {
-    return this.#heardAt !== undefined && now - this.#heardAt > this.#deafMs;
+  #isWatchStale(now: Instant): boolean {
+    return this.#lastEventAt !== undefined && now - this.#lastEventAt > this.#staleWatchMs;
   }
 
   forget(node: string): void {
     this.#seen.delete(node);
   }
 
-  /** Whoever did not look for a while, or was not to judge until now, begins to watch anew. */
+  /** Restarts all heartbeat timers. Call it after a gap in observation, and when this replica becomes the leader. */
   restart(now: Instant): void {
     for (const [node, seen] of this.#seen) {
       this.#seen.set(node, { ...seen, sighting: sight(undefined, seen.sighting.value, now) });

@@ -3,8 +3,8 @@ import type { Node } from "@cluster-os/kube";
 import { healthOf } from "./plan/kubernetes-node.ts";
 
 /**
- * What of a ClusterNode is looked at here. The rest - hardware, addresses, the mesh - is most of it, and of a thousand
- * machines more than fits in the operator's memory.
+ * Trims a ClusterNode to the fields that the operator reads. Hardware, addresses and mesh peers make up most of the object, and
+ * for a thousand nodes they would not fit in the operator's memory.
  */
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;

@@ -21,15 +21,15 @@ import { keepOfClusterNode, keepOfNode } from "./keep.ts";
 import { NodeReconciler } from "./reconciler.ts";
 
 const NAME = "clusternode";
-/** A Node with what a busy kubelet and its plugins write is some 30 KB of text; memory is short. */
+/** A Node on a busy host is about 30 KB of JSON, and the operator has little memory. */
 const PAGE_SIZE = 100;
 
 export interface OperatorOptions extends OperatorContext {
-  /** A watch on which nothing arrives for so long is dead, in milliseconds. Default: that of libs/kube. */
+  /** Fails a watch that receives no data for this many milliseconds. Default: the informer's default. */
   readonly inactivityMs?: number;
 }
 
-/** Everything of the operator, ready to run. */
+/** Creates the operator with all of its controllers, ready to run. */
 export function createOperator(options: OperatorOptions): Manager {
   const { client, metrics, identity, listen, onLost, clock, rng, logger } = options;
   const common = { client, clock, rng, logger };
@@ -74,7 +74,7 @@ export function createOperator(options: OperatorOptions): Manager {
   const controller = new Controller({
     name: NAME,
     reconcile,
-    // More at once do not finish sooner on an API server that is busy with a thousand heartbeats; they compete with those.
+    // More concurrency is no faster on an API server that handles a thousand heartbeats, and it would compete with them.
     concurrency: 4,
     timeoutMs: 30_000 * patience,
     clock,
@@ -84,7 +84,7 @@ export function createOperator(options: OperatorOptions): Manager {
   });
 
   feed(clusterNodes, controller);
-  feed(nodes, controller, { when: isNodeWorthALook });
+  feed(nodes, controller, { when: isRelevantNodeChange });
   leases.store.onChange(({ kind, object }) => {
     heartbeats.heard(clock.now());
     const node = nodeOfAgentLease(object.metadata.name);
@@ -109,7 +109,7 @@ export function createOperator(options: OperatorOptions): Manager {
       return controller.isHealthy;
     },
     start: () => {
-      // The other caches may have taken long to fill, so silence counts from now.
+      // The other caches may have taken long to sync, so the heartbeat timers start now.
       heartbeats.restart(clock.now());
       controller.start();
     },
@@ -118,12 +118,12 @@ export function createOperator(options: OperatorOptions): Manager {
       await events.flush();
     },
   });
-  addAddonControllers(manager, { ...options, events, nodes, isRelevant: isNodeWorthALook });
+  addAddonControllers(manager, { ...options, events, nodes, isRelevant: isRelevantNodeChange });
   return manager;
 }
 
-/** kubelets write their Node's status all the time; only what the operator looks at counts. */
-function isNodeWorthALook(change: Change<Node>): boolean {
+/** Filters out the kubelet's frequent status updates, unless they change a field that the operator reads. */
+function isRelevantNodeChange(change: Change<Node>): boolean {
   if (change.kind !== "updated") return true;
   const { object, previous } = change;
   const view = ({ metadata: { labels, annotations }, spec, status }: Node) => ({
@@ -131,7 +131,7 @@ function isNodeWorthALook(change: Change<Node>): boolean {
     annotations,
     unschedulable: spec?.unschedulable,
     taints: spec?.taints,
-    // keepOfNode has reduced it to the Node's health.
+    // trimNode has reduced it to the Node's health.
     status,
   });
   return !isDeepStrictEqual(view(object), view(previous));

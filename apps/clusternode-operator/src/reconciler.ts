@@ -18,8 +18,8 @@ export interface NodeReconcilerOptions {
   readonly logger: Logger;
 }
 
-/** The word in an event for what was done. */
-const ACTION_WORDS: Readonly<Record<NodeAction["kind"], string>> = {
+/** The `action` field of the Events for each kind of action. These values are released and must not change. */
+const EVENT_ACTIONS: Readonly<Record<NodeAction["kind"], string>> = {
   "add-finalizer": "Hold",
   "patch-node": "PatchNode",
   "set-conditions": "Judge",
@@ -29,7 +29,7 @@ const ACTION_WORDS: Readonly<Record<NodeAction["kind"], string>> = {
   "remove-finalizer": "Release",
 };
 
-/** Looks at one machine, plans, acts, tells. The key is the node's name. */
+/** Reconciles one node: observes it, plans and executes actions, and records events. The key is the node's name. */
 export class NodeReconciler {
   readonly #options: NodeReconcilerOptions;
 
@@ -44,30 +44,40 @@ export class NodeReconciler {
     const heartbeat = heartbeats.judge(name, clock.now());
     const observed = { clusterNode, node: nodes.get(name), heartbeat, bootId: heartbeats.bootIdOf(name) };
     const nowIso = new Date(Math.floor(clock.wallTime() / 1000) * 1000).toISOString().replace(".000Z", "Z");
-    for (const action of planNode(observed, nowIso)) await this.#act(action, observed, nowIso, signal);
-    // Silence makes no event: it has to be looked for.
-    const lookAgainMs = heartbeats.lookAgainMs(name, clock.now());
-    return lookAgainMs === undefined ? DONE : again(lookAgainMs);
+    for (const action of planNode(observed, nowIso)) await this.#apply(action, observed, nowIso, signal);
+    // A missing heartbeat causes no watch event, so requeue to detect it.
+    const recheckMs = heartbeats.lookAgainMs(name, clock.now());
+    return recheckMs === undefined ? DONE : again(recheckMs);
   };
 
-  async #act(action: NodeAction, observed: NodeObserved, nowIso: string, signal: AbortSignal): Promise<void> {
+  async #apply(
+    action: NodeAction,
+    observed: NodeObserved,
+    nowIso: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { client, events, logger } = this.#options;
     const { clusterNode } = observed;
-    const word = ACTION_WORDS[action.kind];
+    const eventAction = EVENT_ACTIONS[action.kind];
     try {
       await execute(client, action, observed, nowIso, signal);
     } catch (error) {
       if (!(error instanceof KubeError) || error.status !== 422) throw error;
-      // The API says that this can never be: only another spec helps.
-      events.record(clusterNode, { type: "Warning", reason: "Refused", action: word, note: error.message });
+      // The API rejected the write as invalid. A retry cannot succeed until the spec changes.
+      events.record(clusterNode, {
+        type: "Warning",
+        reason: "Refused",
+        action: eventAction,
+        note: error.message,
+      });
       throw new TerminalError(error.message, { cause: error });
     }
-    const told = "events" in action ? action.events : [];
+    const actionEvents = "events" in action ? action.events : [];
     logger.info("reconciled a node", {
       node: clusterNode.metadata.name,
       action: action.kind,
-      reasons: told.map(({ reason }) => reason),
+      reasons: actionEvents.map(({ reason }) => reason),
     });
-    for (const event of told) events.record(clusterNode, { ...event, action: word });
+    for (const event of actionEvents) events.record(clusterNode, { ...event, action: eventAction });
   }
 }

@@ -37,13 +37,13 @@ const COUNT = 30;
 const CHANGES = 600;
 
 /**
- * The operator against an API server whose lists and watches go wrong all the time, while people, agents and kubelets
- * change things. When it is over, everything has to be as if nothing had gone wrong.
+ * Runs the operator against an API server with frequent list and watch faults, while users, agents and kubelets make changes.
+ * The final state must be the same as without faults.
  */
-describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, function () {
+describe(`clusternode-operator on an API server with injected faults (SEED=${SEED})`, function () {
   this.timeout(120_000);
 
-  it(`has brought all of ${COUNT} nodes to what ${CHANGES} changes wished`, async () => {
+  it(`converges ${COUNT} nodes after ${CHANGES} changes`, async () => {
     const rng = seededRng(SEED);
     await using fake = await FakeApiServer.start([
       CLUSTER_NODES,
@@ -102,10 +102,10 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
       clock: systemClock,
       rng: seededRng(SEED + 1),
       logger: silentLogger,
-      // A watch that has gone silent without a word is given up soon, or the test would wait for it.
+      // Detect a hung watch quickly, so that the test does not have to wait for the default timeout.
       inactivityMs: 500,
     }).run(stopping.signal);
-    const heart = setInterval(renewAll, 400);
+    const heartbeatTimer = setInterval(renewAll, 400);
 
     fake.faults = randomFaults(seededRng(SEED + 2), { readsPer: 4, eventsPer: 60 });
     const names = ids.map(nodeName);
@@ -128,30 +128,30 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
       if (change % 5 === 0) await delay(5);
     }
     fake.faults = NO_FAULTS;
-    // What is silent by then says so by its silence; the others are in order.
+    // Watches that hang at this point recover through the inactivity timeout.
 
     const clusterNodes = (): readonly ClusterNodeObject[] =>
       [...world.at("clusternodes").values()] as unknown as readonly ClusterNodeObject[];
-    const wrong = (): readonly string[] =>
+    const unconverged = (): readonly string[] =>
       clusterNodes().flatMap((object) => {
         const { name, generation } = object.metadata;
         const node = world.at("nodes").get(name) as unknown as Node;
         const ready = findCondition(object.status?.conditions, "Ready");
         const applied = findCondition(object.status?.conditions, "SpecApplied");
-        const isWished = planNodePatch(nodeWish(object.spec, ["worker"]), node) === undefined;
-        const isRight =
-          isWished &&
+        const isInSync = planNodePatch(nodeWish(object.spec, ["worker"]), node) === undefined;
+        const isConverged =
+          isInSync &&
           ready?.status === "True" &&
           applied?.observedGeneration === generation &&
           alive.has(name);
-        return isRight ? [] : [`${name}: wished ${isWished}, ready ${ready?.status}`];
+        return isConverged ? [] : [`${name}: in sync ${isInSync}, ready ${ready?.status}`];
       });
-    await waitFor(() => wrong().length === 0 && clusterNodes().length === alive.size, {
-      what: "everything in order",
+    await waitFor(() => unconverged().length === 0 && clusterNodes().length === alive.size, {
+      what: "convergence",
       timeoutMs: 60_000,
       everyMs: 200,
     }).catch((error: unknown) => {
-      throw new Error(`not in order: ${wrong().join("; ")}`, { cause: error });
+      throw new Error(`not converged: ${unconverged().join("; ")}`, { cause: error });
     });
 
     const removed = names.filter((name) => !alive.has(name));
@@ -160,7 +160,7 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
       // A ClusterNode that was deleted before it had a finalizer is gone before its cleanup ends.
       const index = keyOf({ name: `node-index-${names.indexOf(name) + 1}`, namespace: NAMESPACE });
       await waitFor(() => world.get("configmaps", index).metadata.labels?.[RESTING_LABEL] === "true", {
-        what: `the index of ${name} to rest`,
+        what: `the quarantine of the index of ${name}`,
         timeoutMs: 30_000,
       });
       expect(world.at("nodes").has(name)).to.equal(false);
@@ -169,7 +169,7 @@ describe(`clusternode-operator on an API that goes wrong (SEED=${SEED})`, functi
         expect(world.at(resourceOf(object).plural).has(keyOf(object.metadata)), object.kind).to.equal(false);
       }
     }
-    clearInterval(heart);
+    clearInterval(heartbeatTimer);
     stopping.abort();
     await running;
   });

@@ -28,7 +28,7 @@ export const SPEC_APPLIED: Condition = {
   observedGeneration: 1,
 };
 
-/** A ClusterNode on which there is nothing to do, but for what is changed here. */
+/** Returns a ClusterNode that needs no action, with `change` applied. */
 export function clusterNode(
   change: {
     readonly metadata?: Partial<ClusterNodeObject["metadata"]>;
@@ -52,7 +52,7 @@ export function clusterNode(
   };
 }
 
-/** A Kubernetes Node as kubelet and kubeadm leave it. */
+/** Returns a Kubernetes Node as the kubelet and kubeadm create it. */
 export function kubernetesNode(change: Partial<Node> = {}): Node {
   return {
     apiVersion: "v1",
@@ -64,7 +64,7 @@ export function kubernetesNode(change: Partial<Node> = {}): Node {
   };
 }
 
-/** The Node after a JSON merge patch (RFC 7386), as the API server would have it. */
+/** Applies a JSON merge patch (RFC 7386) to the Node, as the API server would. */
 export function patched(node: Node, patch: NodePatch): Node {
   const merged = merge(node, patch) as Node;
   return { ...merged, metadata: { ...merged.metadata, resourceVersion: "8" } };

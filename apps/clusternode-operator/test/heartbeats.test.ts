@@ -8,7 +8,7 @@ function lease(renewTime?: string, leaseDurationSeconds = 15): Lease {
 }
 
 describe("Heartbeats", () => {
-  it("a node is looked at when its heartbeat begins, and not at each beat", () => {
+  it("requests a reconcile when a heartbeat starts, but not for each renewal", () => {
     const heartbeats = new Heartbeats();
     expect(heartbeats.judge("n-a", 0)).to.equal("never");
     expect(heartbeats.saw("n-a", lease(), 0)).to.equal(true);
@@ -18,7 +18,7 @@ describe("Heartbeats", () => {
     expect(heartbeats.judge("n-a", 12_000)).to.equal("fresh");
   });
 
-  it("tells when to look for silence, and finds it then", () => {
+  it("schedules a check for expiry, and detects the expiry then", () => {
     const heartbeats = new Heartbeats();
     heartbeats.saw("n-a", lease("t1"), 0);
     heartbeats.saw("n-a", lease("t2"), 5000);
@@ -30,7 +30,7 @@ describe("Heartbeats", () => {
     expect(heartbeats.judge("n-a", 30_000)).to.equal("fresh");
   });
 
-  it("judges nobody by what it saw before it was to judge", () => {
+  it("ignores observations from before a restart", () => {
     const heartbeats = new Heartbeats();
     heartbeats.saw("n-a", lease("t1"), 0);
     heartbeats.saw("n-a", lease("t2"), 5000);
@@ -41,25 +41,25 @@ describe("Heartbeats", () => {
     expect(heartbeats.judge("n-a", 66_000)).to.equal("fresh");
   });
 
-  it("calls nobody silent while it hears nothing at all, and then watches a whole lease", () => {
+  it("expires no heartbeat while the watch is stale, and then waits a full lease", () => {
     const heartbeats = new Heartbeats();
-    const hear = (beat: string, now: number): void => {
+    const renew = (beat: string, now: number): void => {
       heartbeats.heard(now);
       heartbeats.saw("a", lease(beat), now);
     };
-    hear("t1", 0);
-    hear("t2", 5_000);
-    // The API server behind the watch lost its power.
+    renew("t1", 0);
+    renew("t2", 5_000);
+    // The API server that serves the watch loses power.
     expect(heartbeats.judge("a", 21_000)).to.equal("unjudged");
     expect(heartbeats.lookAgainMs("a", 21_000)).to.be.within(1000, 15_000);
-    // Another one answers; somebody else's Lease comes first.
+    // The watch reconnects to another server, and the first event is for another Lease.
     heartbeats.heard(30_000);
     expect(heartbeats.judge("a", 30_000)).to.equal("unjudged");
     for (let now = 32_000; now <= 46_000; now += 2000) heartbeats.heard(now);
     expect(heartbeats.judge("a", 46_000)).to.equal("expired");
   });
 
-  it("a lease that is gone, and a node that is gone, were never heard", () => {
+  it("treats a deleted Lease and a forgotten node as never reported", () => {
     const heartbeats = new Heartbeats();
     heartbeats.saw("n-a", lease("t1"), 0);
     expect(heartbeats.saw("n-a", undefined, 1000)).to.equal(true);
@@ -69,14 +69,14 @@ describe("Heartbeats", () => {
     expect(heartbeats.judge("n-b", 1)).to.equal("never");
   });
 
-  it("believes a stream of slow machines' Leases for longer", () => {
-    const [usual, patient] = [new Heartbeats(), new Heartbeats(10)];
-    for (const heartbeats of [usual, patient]) {
+  it("applies the timeout scale to the stale-watch limit", () => {
+    const [unscaled, scaled] = [new Heartbeats(), new Heartbeats(10)];
+    for (const heartbeats of [unscaled, scaled]) {
       heartbeats.heard(0);
       heartbeats.saw("n-a", lease("t1", 20), 0);
       heartbeats.saw("n-a", lease("t2", 20), 1000);
     }
-    expect(usual.judge("n-a", 30_000)).to.equal("unjudged");
-    expect(patient.judge("n-a", 30_000)).to.equal("expired");
+    expect(unscaled.judge("n-a", 30_000)).to.equal("unjudged");
+    expect(scaled.judge("n-a", 30_000)).to.equal("expired");
   });
 });

@@ -3,7 +3,7 @@ import { keepOfClusterNode, keepOfNode } from "../src/keep.ts";
 import { planNode } from "../src/plan/plan-node.ts";
 import { clusterNode, condition, kubernetesNode, NOW } from "./fixtures.ts";
 
-describe("what the operator keeps", () => {
+describe("trimming cached objects", () => {
   const reported = clusterNode({
     spec: { labels: { rack: "7" } },
     conditions: [condition("MeshConnected"), condition("KubernetesReady", "False")],
@@ -14,16 +14,16 @@ describe("what the operator keeps", () => {
     },
   });
 
-  it("of a ClusterNode is no hardware, address or peer", () => {
+  it("drops the hardware, addresses and peers of a ClusterNode", () => {
     expect(keepOfClusterNode(reported).status).to.have.all.keys("roles", "conditions");
   });
 
-  it("of a ClusterNode that nobody reported on is all there is", () => {
+  it("leaves a ClusterNode without a status unchanged", () => {
     const { status: _, ...bare } = clusterNode();
     expect(keepOfClusterNode(bare)).to.deep.equal(bare);
   });
 
-  it("of a Node is its health, and nothing else that its kubelet reports", () => {
+  it("reduces the status of a Node to its health", () => {
     const node = kubernetesNode({ spec: { unschedulable: true } });
     const ready = { type: "Ready", status: "False", message: "runtime is down" };
     const conditions = [
@@ -38,10 +38,10 @@ describe("what the operator keeps", () => {
   });
 
   for (const heartbeat of ["fresh", "expired", "never", "unjudged"] as const) {
-    it(`leads to the same plan as all of it, heartbeat ${heartbeat}`, () => {
+    it(`does not change the plan, with heartbeat ${heartbeat}`, () => {
       const node = kubernetesNode();
-      const kept = { clusterNode: keepOfClusterNode(reported), node: keepOfNode(node), heartbeat };
-      expect(planNode(kept, NOW)).to.deep.equal(planNode({ clusterNode: reported, node, heartbeat }, NOW));
+      const trimmed = { clusterNode: keepOfClusterNode(reported), node: keepOfNode(node), heartbeat };
+      expect(planNode(trimmed, NOW)).to.deep.equal(planNode({ clusterNode: reported, node, heartbeat }, NOW));
     });
   }
 });

@@ -8,16 +8,16 @@ const NOTHING: NodeWish = { labels: {}, taints: [], isCordoned: false };
 const gpuTaint: Taint = { key: "gpu", value: "yes", effect: "NoSchedule" };
 const notReady: Taint = { key: "node.kubernetes.io/not-ready", effect: "NoExecute" };
 
-/** The Node after the operator has seen the wishes one after the other. */
-function after(node: Node, ...wishes: readonly NodeWish[]): Node {
-  return wishes.reduce((current, wish) => {
-    const patch = planNodePatch(wish, current);
+/** Returns the Node after the operator has applied each desired state in order. */
+function after(node: Node, ...states: readonly NodeWish[]): Node {
+  return states.reduce((current, desired) => {
+    const patch = planNodePatch(desired, current);
     return patch ? patched(current, patch) : current;
   }, node);
 }
 
-describe("nodeWish", () => {
-  it("is the spec, and a label per role but those of others", () => {
+describe("desiredNode", () => {
+  it("contains the spec and a label for each role except server", () => {
     const spec = { unschedulable: true, labels: { rack: "7" }, taints: [{ ...gpuTaint, value: "" }] };
     expect(nodeWish(spec, ["server", "worker"])).to.deep.equal({
       labels: { rack: "7", "node-role.kubernetes.io/worker": "" },
@@ -31,14 +31,19 @@ describe("nodeWish", () => {
 describe("planNodePatch", () => {
   const table: readonly {
     readonly name: string;
-    readonly wish: NodeWish;
+    readonly desired: NodeWish;
     readonly node: Node;
     readonly patch: unknown;
   }[] = [
-    { name: "nothing wished, nothing there", wish: NOTHING, node: kubernetesNode(), patch: undefined },
     {
-      name: "a cordon",
-      wish: { ...NOTHING, isCordoned: true },
+      name: "does nothing if nothing is desired",
+      desired: NOTHING,
+      node: kubernetesNode(),
+      patch: undefined,
+    },
+    {
+      name: "cordons the Node",
+      desired: { ...NOTHING, isCordoned: true },
       node: kubernetesNode(),
       patch: {
         metadata: { resourceVersion: "7", annotations: { [APPLIED_ANNOTATION]: '{"cordon":true}' } },
@@ -46,20 +51,20 @@ describe("planNodePatch", () => {
       },
     },
     {
-      name: "a cordon that somebody else made before",
-      wish: { ...NOTHING, isCordoned: true },
+      name: "does not take ownership of an existing cordon",
+      desired: { ...NOTHING, isCordoned: true },
       node: kubernetesNode({ spec: { unschedulable: true } }),
       patch: undefined,
     },
     {
-      name: "the end of somebody else's cordon is not ours to decide",
-      wish: NOTHING,
+      name: "does not remove another client's cordon",
+      desired: NOTHING,
       node: kubernetesNode({ spec: { unschedulable: true } }),
       patch: undefined,
     },
     {
-      name: "a label",
-      wish: { ...NOTHING, labels: { rack: "7" } },
+      name: "adds a label",
+      desired: { ...NOTHING, labels: { rack: "7" } },
       node: kubernetesNode(),
       patch: {
         metadata: {
@@ -70,8 +75,8 @@ describe("planNodePatch", () => {
       },
     },
     {
-      name: "a taint beside another's",
-      wish: { ...NOTHING, taints: [gpuTaint] },
+      name: "adds a taint and preserves other taints",
+      desired: { ...NOTHING, taints: [gpuTaint] },
       node: kubernetesNode({ spec: { taints: [notReady] } }),
       patch: {
         metadata: {
@@ -82,8 +87,8 @@ describe("planNodePatch", () => {
       },
     },
     {
-      name: "the last of the taints is gone",
-      wish: NOTHING,
+      name: "removes the last taint",
+      desired: NOTHING,
       node: after(kubernetesNode(), { ...NOTHING, taints: [gpuTaint] }),
       patch: {
         metadata: { resourceVersion: "8", annotations: { [APPLIED_ANNOTATION]: null } },
@@ -91,8 +96,8 @@ describe("planNodePatch", () => {
       },
     },
     {
-      name: "an annotation that somebody made unreadable owns nothing",
-      wish: NOTHING,
+      name: "owns nothing if the annotation is malformed",
+      desired: NOTHING,
       node: kubernetesNode({
         metadata: { name: "n-a", resourceVersion: "7", annotations: { [APPLIED_ANNOTATION]: "{" } },
         spec: { unschedulable: true },
@@ -100,11 +105,11 @@ describe("planNodePatch", () => {
       patch: { metadata: { resourceVersion: "7", annotations: { [APPLIED_ANNOTATION]: null } } },
     },
   ];
-  for (const { name, wish, node, patch } of table) {
-    it(name, () => expect(planNodePatch(wish, node)).to.deep.equal(patch));
+  for (const { name, desired, node, patch } of table) {
+    it(name, () => expect(planNodePatch(desired, node)).to.deep.equal(patch));
   }
 
-  it("takes back its own cordon that somebody undid, and undoes it when the wish ends", () => {
+  it("restores its own cordon after an uncordon, and removes it when it is no longer desired", () => {
     const cordoned = after(kubernetesNode(), { ...NOTHING, isCordoned: true });
     const undone = { ...cordoned, spec: {} };
     expect(planNodePatch({ ...NOTHING, isCordoned: true }, undone)?.spec).to.deep.equal({
@@ -113,7 +118,7 @@ describe("planNodePatch", () => {
     expect(after(cordoned, NOTHING).spec).to.deep.equal({});
   });
 
-  it("a label's change of value, and its end", () => {
+  it("updates and removes a label", () => {
     const node = after(kubernetesNode(), { ...NOTHING, labels: { rack: "7" } });
     expect(after(node, { ...NOTHING, labels: { rack: "8" } }).metadata.labels?.["rack"]).to.equal("8");
     expect(after(node, NOTHING).metadata).to.deep.include({ labels: { "kubernetes.io/os": "linux" } });
@@ -129,11 +134,11 @@ const taint = fc.record({
   effect: fc.constantFrom("NoSchedule" as const, "NoExecute" as const),
 });
 const taints = fc.uniqueArray(taint, { selector: ({ key, effect }) => `${key}:${effect}` });
-const wish: fc.Arbitrary<NodeWish> = fc.record({ labels, taints, isCordoned: fc.boolean() });
+const anyDesired: fc.Arbitrary<NodeWish> = fc.record({ labels, taints, isCordoned: fc.boolean() });
 const byName = (left: Taint, right: Taint): number =>
   `${left.key}${left.effect}` < `${right.key}${right.effect}` ? -1 : 1;
 
-/** What of a Node others have put there, whatever the operator did. */
+/** A Node with arbitrary labels, taints and cordon from other clients. */
 const foreignNode = fc
   .record({ labels, taints, unschedulable: fc.boolean() })
   .map(({ labels: present, taints: theirs, unschedulable }) => {
@@ -145,57 +150,57 @@ const foreignNode = fc
     return kubernetesNode({ metadata, spec });
   });
 
-describe("planNodePatch, whatever is wished", () => {
-  it("is as wished after one patch, and then there is nothing to do", () => {
+describe("planNodePatch for any desired state", () => {
+  it("converges after one patch", () => {
     fc.assert(
-      fc.property(foreignNode, fc.array(wish, { minLength: 1, maxLength: 5 }), (node, wishes) => {
-        const last = wishes.at(-1) as NodeWish;
-        const result = after(node, ...wishes);
+      fc.property(foreignNode, fc.array(anyDesired, { minLength: 1, maxLength: 5 }), (node, states) => {
+        const last = states.at(-1) as NodeWish;
+        const result = after(node, ...states);
         expect(planNodePatch(last, result)).to.equal(undefined);
         expect(result.metadata.labels ?? {}).to.include(last.labels);
-        for (const { key, effect, value: wished = "" } of last.taints) {
+        for (const { key, effect, value: desired = "" } of last.taints) {
           const found = result.spec?.taints?.find((one) => one.key === key && one.effect === effect);
-          expect(found?.value ?? "").to.equal(wished);
+          expect(found?.value ?? "").to.equal(desired);
         }
         if (last.isCordoned) expect(result.spec?.unschedulable).to.equal(true);
       }),
     );
   });
 
-  it("never touches what is not wished of it and was not wished before", () => {
+  it("never changes a label or taint that was never desired", () => {
     fc.assert(
-      fc.property(foreignNode, fc.array(wish, { maxLength: 5 }), (node, wishes) => {
-        const result = after(node, ...wishes, NOTHING);
-        const touchedLabels = new Set(wishes.flatMap(({ labels: some }) => Object.keys(some)));
+      fc.property(foreignNode, fc.array(anyDesired, { maxLength: 5 }), (node, states) => {
+        const result = after(node, ...states, NOTHING);
+        const touchedLabels = new Set(states.flatMap(({ labels: some }) => Object.keys(some)));
         for (const [label, present] of Object.entries(node.metadata.labels ?? {})) {
           if (!touchedLabels.has(label)) expect(result.metadata.labels?.[label]).to.equal(present);
         }
         const touched = new Set(
-          wishes.flatMap(({ taints: some }) => some.map((one) => `${one.key}:${one.effect}`)),
+          states.flatMap(({ taints: some }) => some.map((one) => `${one.key}:${one.effect}`)),
         );
         for (const present of node.spec?.taints ?? []) {
           if (!touched.has(`${present.key}:${present.effect}`))
             expect(result.spec?.taints).to.deep.include(present);
         }
-        // A cordon of others outlives any wish.
+        // Another client's cordon survives any sequence of desired states.
         if (node.spec?.unschedulable) expect(result.spec?.unschedulable).to.equal(true);
       }),
     );
   });
 
-  it("a wish that ends leaves the Node as it was, where nobody else wanted something different", () => {
+  it("restores the original Node when the desired state is cleared, unless values conflicted", () => {
     fc.assert(
-      fc.property(foreignNode, wish, (node, wished) => {
-        const labelsFit = Object.entries(wished.labels).every(
+      fc.property(foreignNode, anyDesired, (node, desired) => {
+        const labelsFit = Object.entries(desired.labels).every(
           ([label, text]) => (node.metadata.labels?.[label] ?? text) === text,
         );
-        const taintsFit = wished.taints.every((one) =>
+        const taintsFit = desired.taints.every((one) =>
           (node.spec?.taints ?? []).every(
             (other) => other.key !== one.key || other.effect !== one.effect || other.value === one.value,
           ),
         );
         fc.pre(labelsFit && taintsFit);
-        const result = after(node, wished, NOTHING);
+        const result = after(node, desired, NOTHING);
         const shape = ({ metadata, spec }: Node) => ({
           labels: metadata.labels ?? {},
           annotations: metadata.annotations ?? {},

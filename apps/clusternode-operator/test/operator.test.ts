@@ -56,7 +56,7 @@ describe("clusternode-operator on a real API server", function () {
       return this.skip();
     }
     api = started;
-    // The test's own hand: it stands for bootstrap, node-agent, kubelet and people.
+    // This client stands in for bootstrap, node-agent, the kubelet and administrators.
     admin = new KubeClient(await connectAs(api, "everybody"));
     const bound = await api.kubectl(
       ["create", "clusterrolebinding", "everybody", "--clusterrole=cluster-admin", "--user=everybody"],
@@ -72,7 +72,7 @@ describe("clusternode-operator on a real API server", function () {
     });
     const objects = [
       nodeIndexObject(3, NODE_ID),
-      // It names the node, too: the operator may not touch it, and must not want to.
+      // This ConfigMap also names the node. The operator may not change it, and must not try to.
       REVOCATION,
       clusterNodeObject(NAME),
       nodeLeaseObject(NAME),
@@ -115,14 +115,14 @@ describe("clusternode-operator on a real API server", function () {
     admin.patch(RESOURCES.lease, leaseRef, {
       spec: { renewTime: microTime(Date.now()), leaseDurationSeconds: 5 },
     });
-  /** As node-agent does, but quicker. */
-  const startHeart = (): void => {
+  /** Renews the Lease as node-agent does, but more often. */
+  const startHeartbeat = (): void => {
     beat = setInterval(() => void renew().catch(() => {}), 300);
   };
-  const stopHeart = (): void => clearInterval(beat);
+  const stopHeartbeat = (): void => clearInterval(beat);
 
-  it("holds a new node by its finalizer, and says that nothing is known of it", async () => {
-    await waitFor(() => conditionIs("Ready", "Unknown", "NeverReported"), within("the verdict"));
+  it("adds the finalizer to a new node, and reports NeverReported", async () => {
+    await waitFor(() => conditionIs("Ready", "Unknown", "NeverReported"), within("the Ready condition"));
     const node = await clusterNode();
     expect(node.metadata.finalizers).to.deep.equal([CLUSTER_NODE_FINALIZER]);
     expect(findCondition(node.status?.conditions, "SpecApplied")).to.deep.include({
@@ -132,7 +132,7 @@ describe("clusternode-operator on a real API server", function () {
     });
   });
 
-  it("is Ready when heartbeat, mesh and Kubernetes are in order", async () => {
+  it("is Ready when heartbeat, mesh and Kubernetes are healthy", async () => {
     const conditions = ["MeshConnected", "KubernetesReady"].map((type) => ({
       type,
       status: "True" as const,
@@ -150,7 +150,7 @@ describe("clusternode-operator on a real API server", function () {
       },
     );
     const node = { apiVersion: "v1", kind: "Node", metadata: { name: NAME, labels: { rack: "theirs" } } };
-    startHeart();
+    startHeartbeat();
     await waitFor(() => conditionIs("Ready", "False", "KubernetesNodeMissing"), within("a missing Node"));
     await admin.create(RESOURCES.node, node);
     await waitFor(() => conditionIs("Ready", "False", "KubernetesNodeNotReady"), within("a new Node"));
@@ -170,7 +170,7 @@ describe("clusternode-operator on a real API server", function () {
   });
 
   it("writes nothing while nothing changes but heartbeats", async () => {
-    // The events of what it did before are written last.
+    // Wait for the Events of earlier actions, which are written last.
     let settled = -1;
     while (settled !== writes) {
       settled = writes;
@@ -182,7 +182,7 @@ describe("clusternode-operator on a real API server", function () {
     expect(writes - settled).to.equal(0);
   });
 
-  it("labels, taints and cordon follow the spec, and what others put there stays", async () => {
+  it("applies labels, taints and cordon from the spec, and preserves those of other clients", async () => {
     await admin.patch(
       RESOURCES.node,
       { name: NAME },
@@ -204,7 +204,10 @@ describe("clusternode-operator on a real API server", function () {
       return applied?.observedGeneration === 2;
     }, within("the generation"));
     await setSpec({ unschedulable: null, labels: { rack: null }, taints: null });
-    await waitFor(async () => (await kubernetesNode()).spec?.unschedulable === undefined, within("its end"));
+    await waitFor(
+      async () => (await kubernetesNode()).spec?.unschedulable === undefined,
+      within("the uncordon"),
+    );
     const after = await kubernetesNode();
     expect(after.metadata.labels).to.include({ zone: "a" }).and.not.have.property("rack");
     expect(after.spec?.taints?.map(({ key }) => key))
@@ -215,33 +218,33 @@ describe("clusternode-operator on a real API server", function () {
     );
   });
 
-  it("a cordon of somebody else outlives one of the spec", async () => {
+  it("preserves another client's cordon when the spec's cordon is removed", async () => {
     await admin.patch(RESOURCES.node, { name: NAME }, { spec: { unschedulable: true } });
     await setSpec({ unschedulable: true });
     await waitFor(
       async () =>
         findCondition((await clusterNode()).status?.conditions, "SpecApplied")?.observedGeneration ===
         (await clusterNode()).metadata.generation,
-      within("the wish"),
+      within("the spec with a cordon"),
     );
     await setSpec({ unschedulable: null });
     await waitFor(
       async () =>
         findCondition((await clusterNode()).status?.conditions, "SpecApplied")?.observedGeneration ===
         (await clusterNode()).metadata.generation,
-      within("its end"),
+      within("the spec without a cordon"),
     );
     expect((await kubernetesNode()).spec?.unschedulable).to.equal(true);
   });
 
-  it("a heartbeat that ends makes Ready Unknown, and one that begins again True", async () => {
-    stopHeart();
+  it("sets Ready to Unknown when the heartbeat stops, and to True when it resumes", async () => {
+    stopHeartbeat();
     await waitFor(() => conditionIs("Ready", "Unknown", "HeartbeatExpired"), within("Unknown"));
-    startHeart();
+    startHeartbeat();
     await waitFor(() => conditionIs("Ready", "True", "NodeReady"), within("True again"));
   });
 
-  it("a machine that left is told apart from one that is silent", async () => {
+  it("distinguishes a node that left from an unresponsive one", async () => {
     const member = (status: "True" | "False", reason: string) =>
       admin.apply(
         NODES,
@@ -262,17 +265,17 @@ describe("clusternode-operator on a real API server", function () {
     await waitFor(() => conditionIs("Ready", "True", "NodeReady"), within("True again"));
   });
 
-  it("tells of every act by an event", async () => {
-    const told = async (): Promise<readonly string[]> => {
+  it("records an event for each action", async () => {
+    const eventReasons = async (): Promise<readonly string[]> => {
       const { items } = await admin.list(RESOURCES.event, { namespace: "default" });
       return items.filter(({ regarding }) => regarding.name === NAME).map(({ reason }) => reason);
     };
     const wanted = ["NeverReported", "NodeReady", "Cordoned", "Uncordoned", "LabelsChanged", "TaintsChanged"];
     await waitFor(async () => {
-      const reasons = await told();
+      const reasons = await eventReasons();
       return wanted.every((reason) => reasons.includes(reason));
     }, within("the events"));
-    expect(await told()).to.include.members(["HeartbeatExpired", "Left"]);
+    expect(await eventReasons()).to.include.members(["HeartbeatExpired", "Left"]);
   });
 
   const status = (conditions: readonly object[]) => ({ status: { conditions } });
@@ -283,24 +286,24 @@ describe("clusternode-operator on a real API server", function () {
     message: "",
     lastTransitionTime: "2026-01-01T00:00:00Z",
   };
-  const refusals: readonly {
+  const denials: readonly {
     readonly name: string;
-    readonly act: () => Promise<unknown>;
+    readonly write: () => Promise<unknown>;
     readonly message: string;
   }[] = [
     {
       name: "a spec",
-      act: () => operator.patch(NODES, { name: NAME }, { spec: { unschedulable: true } }),
+      write: () => operator.patch(NODES, { name: NAME }, { spec: { unschedulable: true } }),
       message: "clusternode-operator may not change a ClusterNode's spec",
     },
     {
       name: "node-agent's conditions",
-      act: () => operator.patch(NODES, { name: NAME }, status([foreign]), { subresource: "status" }),
+      write: () => operator.patch(NODES, { name: NAME }, status([foreign]), { subresource: "status" }),
       message: "may write only the conditions Ready and SpecApplied",
     },
     {
       name: "node IDs",
-      act: () =>
+      write: () =>
         operator.patch(
           NODES,
           { name: NAME },
@@ -311,12 +314,12 @@ describe("clusternode-operator on a real API server", function () {
     },
     {
       name: "other objects of the cluster",
-      act: () =>
+      write: () =>
         operator.patch(RESOURCES.configMap, { name: "others", namespace: NAMESPACE }, { data: { key: "x" } }),
       message: "may update only the ConfigMaps of node indexes",
     },
   ];
-  for (const { name, act, message } of refusals) {
+  for (const { name, write, message } of denials) {
     it(`cannot write ${name}`, async () => {
       const others = {
         apiVersion: "v1",
@@ -324,12 +327,12 @@ describe("clusternode-operator on a real API server", function () {
         metadata: { name: "others", namespace: NAMESPACE },
       };
       await admin.apply(RESOURCES.configMap, others, { fieldManager: "people" });
-      const refused = await act().then(() => "it was taken", String);
-      expect(refused).to.contain(message);
+      const outcome = await write().then(() => "the write was accepted", String);
+      expect(outcome).to.contain(message);
     });
   }
 
-  it("cannot delete rights and leases that are not a node-agent's", async () => {
+  it("cannot delete RBAC objects and Leases that are not a node-agent's", async () => {
     const admins = await operator.delete(RESOURCES.clusterRole, { name: "cluster-admin" }).catch(String);
     expect(admins).to.contain("clusternode-operator may delete only the RBAC objects of node-agents");
     const own = { name: "clusternode-operator", namespace: NAMESPACE };
@@ -357,10 +360,13 @@ describe("clusternode-operator on a real API server", function () {
     });
   }
 
-  it("a removed node takes its objects along, and its index rests", async () => {
-    stopHeart();
+  it("deletes the objects of a removed node, and quarantines its index", async () => {
+    stopHeartbeat();
     await admin.delete(NODES, { name: NAME });
-    await waitFor(async () => (await admin.find(NODES, { name: NAME })) === undefined, within("its end"));
+    await waitFor(
+      async () => (await admin.find(NODES, { name: NAME })) === undefined,
+      within("the deletion"),
+    );
     expect(await admin.find(RESOURCES.node, { name: NAME })).to.equal(undefined);
     expect(await admin.find(RESOURCES.lease, leaseRef)).to.equal(undefined);
     for (const object of agentAccessObjects(NAME)) {
@@ -392,7 +398,7 @@ describe("clusternode-operator on a real API server", function () {
     expect(await holder()).to.equal("test-1");
     stopping.abort();
     await running;
-    await waitFor(async () => (await holder()) === "test-2", within("the other one"));
+    await waitFor(async () => (await holder()) === "test-2", within("the second candidate"));
     second.abort();
     await next;
   });

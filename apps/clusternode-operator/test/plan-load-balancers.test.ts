@@ -27,7 +27,7 @@ function service(year: number, spec: Service["spec"]): Service {
   return { apiVersion: "v1", kind: "Service", metadata, spec: { type: "LoadBalancer", ...spec } };
 }
 
-/** Of each Service: its addresses, or why it has none. */
+/** Returns each Service's addresses, or the reason why it has none. */
 function outcomes(...services: readonly Service[]): readonly (string | undefined)[] {
   const plan = planLoadBalancers({ services, nodes: NODES, endpointNodes: () => ["n2", "n3"] });
   return services
@@ -38,20 +38,20 @@ function outcomes(...services: readonly Service[]): readonly (string | undefined
 describe("planLoadBalancers", () => {
   const BOTH = "192.0.2.1,192.0.2.2";
   const rows: readonly (readonly [string, Service["spec"], string | undefined])[] = [
-    ["gives out the addresses of Ready nodes", { ports: tcp(8080) }, BOTH],
+    ["assigns the addresses of Ready nodes", { ports: tcp(8080) }, BOTH],
     [
       "uses only nodes with a pod for local traffic",
       { ports: tcp(8080), externalTrafficPolicy: "Local" },
       "192.0.2.2",
     ],
-    ["refuses all ports if one is gossip's", { ports: tcp(8080, 8686) }, "PortReserved"],
-    ["refuses the SSH port of a node that is down", { ports: tcp(2223) }, "PortReserved"],
-    ["refuses a port within a reserved range", { ports: tcp(61_500) }, "PortReserved"],
-    ["refuses WireGuard's port", { ports: [{ port: 51_820, protocol: "UDP" }] }, "PortReserved"],
-    ["gives out the same number over TCP", { ports: tcp(51_820) }, BOTH],
-    ["refuses SCTP", { ports: [{ port: 9000, protocol: "SCTP" }] }, "UnsupportedProtocol"],
+    ["rejects all ports if one is the gossip port", { ports: tcp(8080, 8686) }, "PortReserved"],
+    ["rejects the SSH port of a node that is down", { ports: tcp(2223) }, "PortReserved"],
+    ["rejects a port within a reserved range", { ports: tcp(61_500) }, "PortReserved"],
+    ["rejects WireGuard's port", { ports: [{ port: 51_820, protocol: "UDP" }] }, "PortReserved"],
+    ["assigns the same port number over TCP", { ports: tcp(51_820) }, BOTH],
+    ["rejects SCTP", { ports: [{ port: 9000, protocol: "SCTP" }] }, "UnsupportedProtocol"],
     [
-      "refuses 65 ports",
+      "rejects 65 ports",
       { ports: tcp(...Array.from({ length: 65 }, (_, index) => 9000 + index)) },
       "TooManyPorts",
     ],

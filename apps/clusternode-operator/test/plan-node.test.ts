@@ -8,7 +8,7 @@ import { clusterNode, condition, kubernetesNode, NOW, patched, READY, SPEC_APPLI
 
 const deleted = { deletionTimestamp: "2026-03-01T11:59:00Z" };
 
-/** Actions in one line each: what is done, and the events that tell of it. */
+/** Summarizes each action and its events in one line. */
 function summary(actions: readonly NodeAction[]): readonly string[] {
   return actions.map((action) => {
     const events = "events" in action ? action.events : [];
@@ -26,9 +26,9 @@ describe("planNode", () => {
     readonly observed: Partial<NodeObserved>;
     readonly actions: readonly string[];
   }[] = [
-    { name: "all as wished", observed: {}, actions: [] },
+    { name: "a node in its desired state", observed: {}, actions: [] },
     {
-      name: "just admitted: no Node, no report",
+      name: "a newly admitted node without a Node or a report",
       observed: {
         clusterNode: clusterNode({ metadata: { finalizers: [] }, conditions: [] }),
         node: undefined,
@@ -40,7 +40,7 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "the first time in order",
+      name: "a node that becomes Ready for the first time",
       observed: {
         clusterNode: clusterNode({ conditions: [condition("MeshConnected"), condition("KubernetesReady")] }),
       },
@@ -49,15 +49,19 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "a machine that fell silent",
+      name: "an expired heartbeat",
       observed: { heartbeat: "expired" },
       actions: [
         "set-conditions, Ready=Unknown HeartbeatExpired, SpecApplied=True Applied, !Warning HeartbeatExpired",
       ],
     },
-    { name: "an observer that has not watched for long", observed: { heartbeat: "unjudged" }, actions: [] },
     {
-      name: "a new generation is seen, though nothing else changes",
+      name: "a heartbeat that has not been observed for long enough",
+      observed: { heartbeat: "unjudged" },
+      actions: [],
+    },
+    {
+      name: "a new generation without other changes",
       observed: { clusterNode: clusterNode({ metadata: { generation: 2 } }) },
       actions: ["set-conditions, Ready=True NodeReady, SpecApplied=True Applied"],
     },
@@ -80,7 +84,7 @@ describe("planNode", () => {
       actions: ["patch-node, !Normal LabelsChanged, !Normal TaintsChanged"],
     },
     {
-      name: "a machine that left",
+      name: "a node that left",
       observed: {
         clusterNode: clusterNode({
           conditions: [
@@ -106,7 +110,7 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "a removed worker whose Node is gone already",
+      name: "a removed worker whose Node is already deleted",
       observed: { clusterNode: clusterNode({ metadata: deleted }), node: undefined },
       actions: [
         "revoke-access, !Normal AccessRevoked",
@@ -116,7 +120,7 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "a server that is revoked by its spec while it serves",
+      name: "a running server that is revoked by its spec",
       observed: {
         clusterNode: clusterNode({
           metadata: deleted,
@@ -132,7 +136,7 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "a server that is removed while it serves",
+      name: "a running server that is removed",
       observed: {
         clusterNode: clusterNode({
           metadata: deleted,
@@ -145,7 +149,7 @@ describe("planNode", () => {
       actions: ["set-conditions, Ready=True NodeReady, SpecApplied=False StillServes, !Warning StillServes"],
     },
     {
-      name: "a server that is removed after its end",
+      name: "a server that is removed after it has shut down",
       observed: {
         clusterNode: clusterNode({ metadata: deleted, status: { roles: ["server"] } }),
         node: undefined,
@@ -159,7 +163,7 @@ describe("planNode", () => {
       ],
     },
     {
-      name: "somebody else's finalizer is all that holds it",
+      name: "a deleted node that only has another controller's finalizer",
       observed: {
         clusterNode: clusterNode({ metadata: { ...deleted, finalizers: ["other.example/hold"] } }),
       },
@@ -178,7 +182,7 @@ describe("planNode", () => {
     });
   }
 
-  /** What the API would have after the actions. */
+  /** Returns the observed state after the actions have been executed. */
   function after(observed: NodeObserved, actions: readonly NodeAction[]): NodeObserved {
     return actions.reduce<NodeObserved>((current, action) => {
       const { clusterNode: object, node } = current;
@@ -205,7 +209,7 @@ describe("planNode", () => {
   }
 
   const statuses = fc.constantFrom("True" as const, "False" as const, "Unknown" as const);
-  const anything: fc.Arbitrary<NodeObserved> = fc.record({
+  const anyObserved: fc.Arbitrary<NodeObserved> = fc.record({
     heartbeat: fc.constantFrom<Heartbeat>("fresh", "expired", "never", "unjudged"),
     node: fc.option(
       fc.boolean().map((unschedulable) => kubernetesNode({ spec: { unschedulable } })),
@@ -235,18 +239,18 @@ describe("planNode", () => {
       ),
   });
 
-  it("whatever is there: once the actions are done, nothing is left to do", () => {
+  it("converges in one pass from any state", () => {
     fc.assert(
-      fc.property(anything, (observed) => {
+      fc.property(anyObserved, (observed) => {
         const result = after(observed, planNode(observed, NOW));
         expect(summary(planNode(result, "2026-03-01T13:00:00Z"))).to.deep.equal([]);
       }),
     );
   });
 
-  it("whatever is there: it writes its own conditions only, and lets go of nothing before it is cleaned up", () => {
+  it("in any state, writes only its own conditions and removes the finalizer only after the cleanup", () => {
     fc.assert(
-      fc.property(anything, (observed) => {
+      fc.property(anyObserved, (observed) => {
         const actions = planNode(observed, NOW);
         for (const action of actions) {
           if (action.kind !== "set-conditions") continue;

@@ -9,20 +9,26 @@ const left = { type: "Member", status: "False", reason: "Left", message: "it lef
 describe("planReadiness", () => {
   const table = [
     {
-      name: "all in order",
+      name: "healthy",
       heartbeat: "fresh",
       conditions: [connected, kubelet],
       status: "True",
       reason: "NodeReady",
     },
     {
-      name: "silence",
+      name: "expired heartbeat",
       heartbeat: "expired",
       conditions: [connected, kubelet],
       status: "Unknown",
       reason: "HeartbeatExpired",
     },
-    { name: "never heard", heartbeat: "never", conditions: [], status: "Unknown", reason: "NeverReported" },
+    {
+      name: "never reported",
+      heartbeat: "never",
+      conditions: [],
+      status: "Unknown",
+      reason: "NeverReported",
+    },
     {
       name: "kubelet down",
       heartbeat: "fresh",
@@ -41,21 +47,21 @@ describe("planReadiness", () => {
       reason: "MeshConnectedMissing",
     },
     {
-      name: "said goodbye and is silent",
+      name: "left, with an expired heartbeat",
       heartbeat: "expired",
       conditions: [connected, kubelet, left],
       status: "False",
       reason: "Left",
     },
     {
-      name: "removed and still there",
+      name: "removed but still running",
       heartbeat: "fresh",
       conditions: [connected, kubelet, { ...left, reason: "Removed" }],
       status: "False",
       reason: "Removed",
     },
     {
-      name: "came back",
+      name: "rejoined",
       heartbeat: "fresh",
       conditions: [connected, kubelet, { type: "Member", status: "True" }],
       status: "True",

@@ -93,7 +93,7 @@ describe("SpecApplied and spec.roles", () => {
     });
   }
 
-  it("says how to apply a list from before the upgrade", () => {
+  it("explains how to apply a list from before the upgrade", () => {
     expect(specApplied(["worker"], ["worker"], { name: "n-a" })?.message).to.contain(
       "cluster-os.dev/apply-roles=true",
     );

@@ -60,8 +60,8 @@ async function write(
     : before.filter((condition) => condition !== previous);
   const ports = spec.ports?.map(({ port, protocol }) => ({ port, protocol }));
   const ingress = (assignment?.addresses ?? []).map((ip) => ({ ip, ipMode: "VIP", ports }));
-  const isNewVerdict = previous?.message !== assignment?.verdict.message;
-  if (!isNewVerdict && isDeepStrictEqual(ingress, present)) return;
+  const isNewResult = previous?.message !== assignment?.verdict.message;
+  if (!isNewResult && isDeepStrictEqual(ingress, present)) return;
   // The resource version makes the write fail if the ports changed after they were checked.
   const patch = {
     metadata: { resourceVersion: metadata.resourceVersion },
@@ -72,7 +72,7 @@ async function write(
     subresource: "status",
     signal,
   });
-  if (!assignment || !isNewVerdict) return;
+  if (!assignment || !isNewResult) return;
   const { reason, message: note } = assignment.verdict;
   events.record(service, {
     type: ingress.length > 0 ? "Normal" : "Warning",

@@ -10,8 +10,8 @@ const OPERATORS_MS = 10_000;
 const HUB_MS = 120_000;
 
 /**
- * Starts metrics-server after what users need first. The chart installs its Deployment paused, so that it does not compete for the
- * CPU of a slow node. During an upgrade, its old pod runs until then.
+ * Starts metrics-server after what users need first. The chart installs its Deployment paused, so that it does not compete
+ * for the CPU of a slow node. During an upgrade, its old pod runs until then.
  */
 export const metricsStart: AddonController = ({ client, nodes, watch, clock, patience }) => {
   const deployment = (namespace: string, name: string) =>

@@ -53,19 +53,19 @@ export function planLoadBalancers({
   const reserved = new Map(
     [...lans.map((lan) => lan.reservedPorts), RESERVED_PORTS].flatMap((ports) => Object.entries(ports)),
   );
-  const wanting = services
+  const candidates = services
     .filter(({ spec }) => spec.type === "LoadBalancer" && spec.loadBalancerClass === undefined)
     .toSorted(byAge);
   const owners = new Map<string, Service>();
-  for (const service of wanting) {
+  for (const service of candidates) {
     for (const port of assignedPorts(service.status))
       if (portsOf(service).includes(port) && !owners.has(port)) owners.set(port, service);
   }
   const plan = new Map<Service, Assignment>();
-  for (const service of wanting) {
-    const refusal = refusalOf(service, reserved, owners);
-    if (refusal) {
-      plan.set(service, { verdict: refusal, addresses: [] });
+  for (const service of candidates) {
+    const rejection = rejectionOf(service, reserved, owners);
+    if (rejection) {
+      plan.set(service, { verdict: rejection, addresses: [] });
       continue;
     }
     for (const port of portsOf(service)) owners.set(port, service);
@@ -74,19 +74,19 @@ export function planLoadBalancers({
       ({ node }) => isNodeReady(node) && (only?.includes(node.metadata.name) ?? true),
     );
     const addresses = [...new Set(serving.flatMap((lan) => lan.addresses))].slice(0, MAX_ADDRESSES);
-    plan.set(service, { addresses, verdict: verdictOf(service, addresses) });
+    plan.set(service, { addresses, verdict: resultOf(service, addresses) });
   }
   return plan;
 }
 
-function verdictOf(service: Service, addresses: readonly string[]): Verdict {
+function resultOf(service: Service, addresses: readonly string[]): Verdict {
   if (addresses.length > 0)
     return { status: "True", reason: "Assigned", message: `Open on the LAN: ${portsOf(service).join(", ")}` };
   const needed = service.spec.externalTrafficPolicy === "Local" ? " and a ready pod of this Service" : "";
-  return refused("NoAddress", `Waiting for a Ready node with an IPv4 address on the LAN${needed}.`);
+  return rejected("NoAddress", `Waiting for a Ready node with an IPv4 address on the LAN${needed}.`);
 }
 
-function refusalOf(
+function rejectionOf(
   service: Service,
   reserved: ReadonlyMap<string, string>,
   owners: ReadonlyMap<string, Service>,
@@ -94,28 +94,28 @@ function refusalOf(
   for (const port of service.spec.ports ?? []) {
     const text = formatServicePort(port);
     if (port.protocol === "SCTP")
-      return refused("UnsupportedProtocol", `Port ${text} cannot be opened. Use TCP or UDP.`);
+      return rejected("UnsupportedProtocol", `Port ${text} cannot be opened. Use TCP or UDP.`);
     const use = [...reserved].find(([range]) => contains(range, port))?.[1];
     if (use !== undefined)
-      return refused(
+      return rejected(
         "PortReserved",
         `Port ${text} is reserved for ${use}. Use another port, such as 8080, with the same targetPort.`,
       );
     const owner = owners.get(text) ?? service;
     if (owner !== service)
-      return refused(
+      return rejected(
         "PortInUse",
         `Port ${text} is used by the Service ${keyOf(owner.metadata)}. Choose another port.`,
       );
   }
   if (new Set([...owners.keys(), ...portsOf(service)]).size <= MAX_OPEN_PORTS) return undefined;
-  return refused(
+  return rejected(
     "TooManyPorts",
     `LoadBalancer Services can have ${MAX_OPEN_PORTS} ports in total. Remove ports that are not needed.`,
   );
 }
 
-function refused(reason: string, message: string): Verdict {
+function rejected(reason: string, message: string): Verdict {
   return { status: "False", reason, message };
 }
 

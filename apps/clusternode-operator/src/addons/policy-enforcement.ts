@@ -23,13 +23,13 @@ export const policyEnforcement: AddonController = ({ client, watch, nodes, confi
     const live = configuration();
     if (!live) return;
     const { numberAvailable = 0 } = (sets.list()[0]?.["status"] ?? {}) as { numberAvailable?: number };
-    const verdict =
+    const result =
       live.spec?.networkPolicies === "Enabled"
-        ? verdictOf(numberAvailable, nodes().filter(isNodeReady).length)
+        ? resultOf(numberAvailable, nodes().filter(isNodeReady).length)
         : DISABLED;
     const condition = {
       type: POLICIES_ENFORCED_CONDITION,
-      ...verdict,
+      ...result,
       observedGeneration: live.metadata.generation ?? 0,
     };
     await writeCondition(client, CONFIGURATIONS, live, condition, {
@@ -40,7 +40,7 @@ export const policyEnforcement: AddonController = ({ client, watch, nodes, confi
   };
 };
 
-function verdictOf(enforcing: number, nodes: number): Verdict {
+function resultOf(enforcing: number, nodes: number): Verdict {
   if (enforcing > 0 && enforcing >= nodes) return { status: "True", reason: "Enforced", message: "" };
   return {
     status: "False",

@@ -1,21 +1,21 @@
 import type { ClusterNodeSpec } from "@cluster-os/api";
 import type { Node, Taint } from "@cluster-os/kube";
 
-/** On the Kubernetes Node: what of it the operator put there, so that it takes away its own and nothing else. */
+/** The Node annotation that records what the operator has applied, so that it removes only its own changes. */
 export const APPLIED_ANNOTATION = "cluster-os.dev/applied";
 
 const ROLE_PREFIX = "node-role.kubernetes.io/";
-/** Servers have a label of kubeadm's (`control-plane`), which bootstrap takes away with the role: one writer per fact. */
-const ROLES_OF_OTHERS = ["server"];
+/** Servers have kubeadm's `control-plane` label, which bootstrap removes with the role. Each label has only one writer. */
+const ROLES_LABELED_ELSEWHERE = ["server"];
 
-/** What is wanted on a Kubernetes Node. */
+/** The desired labels, taints and cordon of a Kubernetes Node. */
 export interface NodeWish {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
   readonly isCordoned: boolean;
 }
 
-/** A JSON merge patch (RFC 7386) of a Kubernetes Node; refused by the API if the Node changed since it was read. */
+/** A JSON merge patch (RFC 7386) for a Kubernetes Node. The API rejects it if the Node has changed since it was read. */
 export interface NodePatch {
   readonly metadata: {
     readonly resourceVersion?: string;
@@ -28,17 +28,17 @@ export interface NodePatch {
   };
 }
 
-/** What of a Node is the operator's: names of labels, `key:effect` of taints, and whether it cordoned the node. */
+/** What the operator owns on a Node: label names, taints as `key:effect`, and whether it set the cordon. */
 interface Applied {
   readonly labels: readonly string[];
   readonly taints: readonly string[];
   readonly cordon: boolean;
 }
 
-/** What a ClusterNode's spec, and the roles it has, want of the Kubernetes Node. */
+/** Derives the desired state of the Kubernetes Node from a ClusterNode's spec and current roles. */
 export function nodeWish(spec: ClusterNodeSpec | undefined, roles: readonly string[]): NodeWish {
   const roleLabels = roles
-    .filter((role) => !ROLES_OF_OTHERS.includes(role))
+    .filter((role) => !ROLES_LABELED_ELSEWHERE.includes(role))
     .map((role): [string, string] => [`${ROLE_PREFIX}${role}`, ""]);
   return {
     labels: { ...spec?.labels, ...Object.fromEntries(roleLabels) },
@@ -52,14 +52,15 @@ export function nodeWish(spec: ClusterNodeSpec | undefined, roles: readonly stri
 }
 
 /**
- * The change that brings a Kubernetes Node to the wish; undefined if it is so. Labels, taints and a cordon that others
- * put there stay: what already was as wished is not taken for its own, and so is not undone later.
+ * Returns the patch that brings a Kubernetes Node to the desired state, or undefined if none is needed. It preserves labels,
+ * taints and a cordon that others have set. The operator does not take ownership of a value that already matches, so it does
+ * not remove that value later.
  */
-export function planNodePatch(wish: NodeWish, node: Node): NodePatch | undefined {
+export function planNodePatch(desired: NodeWish, node: Node): NodePatch | undefined {
   const applied = appliedOf(node);
-  const labels = planLabels(wish.labels, node.metadata.labels ?? {}, applied.labels);
-  const taints = planTaints(wish.taints, node.spec?.taints ?? [], applied.taints);
-  const cordon = planCordon(wish.isCordoned, node.spec?.unschedulable ?? false, applied.cordon);
+  const labels = planLabels(desired.labels, node.metadata.labels ?? {}, applied.labels);
+  const taints = planTaints(desired.taints, node.spec?.taints ?? [], applied.taints);
+  const cordon = planCordon(desired.isCordoned, node.spec?.unschedulable ?? false, applied.cordon);
   const annotation = annotationOf({ labels: labels.own, taints: taints.own, cordon: cordon.isOwn });
   const isAnnotated = annotation === (node.metadata.annotations?.[APPLIED_ANNOTATION] ?? null);
   const spec = {
@@ -79,19 +80,19 @@ export function planNodePatch(wish: NodeWish, node: Node): NodePatch | undefined
   };
 }
 
-/** A change of one part of the Node, undefined for none, and what of that part is the operator's afterwards. */
+/** The change of the labels or taints, if any, and the names that the operator owns afterwards. */
 interface Part<Change> {
   readonly change: Change | undefined;
   readonly own: readonly string[];
 }
 
 function planLabels(
-  wish: NodeWish["labels"],
+  desired: NodeWish["labels"],
   present: Readonly<Record<string, string>>,
   own: readonly string[],
 ): Part<Record<string, string | null>> {
-  const set = Object.entries(wish).filter(([name, value]) => present[name] !== value);
-  const removed = own.filter((name) => !(name in wish) && name in present);
+  const set = Object.entries(desired).filter(([name, value]) => present[name] !== value);
+  const removed = own.filter((name) => !(name in desired) && name in present);
   const change = Object.fromEntries([
     ...set,
     ...removed.map((name): [string, string | null] => [name, null]),
@@ -99,7 +100,7 @@ function planLabels(
   return {
     change: Object.keys(change).length > 0 ? change : undefined,
     own: ownAfter(
-      Object.keys(wish),
+      Object.keys(desired),
       own,
       set.map(([name]) => name),
     ),
@@ -107,12 +108,12 @@ function planLabels(
 }
 
 function planTaints(
-  wish: readonly Taint[],
+  desired: readonly Taint[],
   present: readonly Taint[],
   own: readonly string[],
 ): Part<readonly Taint[] | null> {
-  const wished = wish.map(nameOfTaint);
-  const changed = wish.filter(
+  const desiredNames = desired.map(nameOfTaint);
+  const changed = desired.filter(
     (taint) =>
       !present.some(
         (other) => nameOfTaint(other) === nameOfTaint(taint) && valueOf(other) === valueOf(taint),
@@ -121,32 +122,32 @@ function planTaints(
   const changedNames = changed.map(nameOfTaint);
   const kept = present.filter((taint) => {
     const name = nameOfTaint(taint);
-    return !changedNames.includes(name) && (!own.includes(name) || wished.includes(name));
+    return !changedNames.includes(name) && (!own.includes(name) || desiredNames.includes(name));
   });
   const isChanged = changed.length > 0 || kept.length < present.length;
   const after = [...kept, ...changed];
   return {
     change: isChanged ? (after.length > 0 ? after : null) : undefined,
-    own: ownAfter(wished, own, changedNames),
+    own: ownAfter(desiredNames, own, changedNames),
   };
 }
 
 function planCordon(
-  isWished: boolean,
+  isDesired: boolean,
   isCordoned: boolean,
   isOwn: boolean,
 ): { readonly change: true | null | undefined; readonly isOwn: boolean } {
-  if (isWished) return { change: isCordoned ? undefined : true, isOwn: isOwn || !isCordoned };
+  if (isDesired) return { change: isCordoned ? undefined : true, isOwn: isOwn || !isCordoned };
   return { change: isOwn && isCordoned ? null : undefined, isOwn: false };
 }
 
-/** Names that are the operator's once `changed` was written: those it had, and those it had to write, if still wished. */
+/** Returns the names that the operator owns after the patch: the desired ones that it already owned or had to write. */
 function ownAfter(
-  wished: readonly string[],
+  desiredNames: readonly string[],
   own: readonly string[],
   changed: readonly string[],
 ): readonly string[] {
-  return wished.filter((name) => own.includes(name) || changed.includes(name)).sort();
+  return desiredNames.filter((name) => own.includes(name) || changed.includes(name)).sort();
 }
 
 function nameOfTaint({ key, effect }: Taint): string {
@@ -166,7 +167,7 @@ function annotationOf({ labels, taints, cordon }: Applied): string | null {
   });
 }
 
-/** What the annotation says; nothing is the operator's where somebody made it unreadable. */
+/** Parses the annotation. If it is malformed, the operator owns nothing. */
 function appliedOf(node: Node): Applied {
   let parsed: unknown;
   try {
@@ -175,9 +176,9 @@ function appliedOf(node: Node): Applied {
     parsed = undefined;
   }
   const { labels, taints, cordon } = (parsed ?? {}) as Partial<Record<keyof Applied, unknown>>;
-  return { labels: texts(labels), taints: texts(taints), cordon: cordon === true };
+  return { labels: stringsOf(labels), taints: stringsOf(taints), cordon: cordon === true };
 }
 
-function texts(value: unknown): readonly string[] {
+function stringsOf(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((entry) => typeof entry === "string") : [];
 }

@@ -17,41 +17,41 @@ import { roleProblems } from "./roles.ts";
 import { storageLabel } from "./storage-label.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** Conditions that are the operator's alone. */
+/** The conditions that only the operator writes. */
 export const OWN_CONDITIONS: readonly string[] = ["Ready", "SpecApplied"];
 
-/** One machine as the API and its heartbeat show it. */
+/** The observed state of one node: its API objects and its heartbeat. */
 export interface NodeObserved {
   readonly clusterNode: ClusterNodeObject;
-  /** Kubernetes' own object of the same name, if there is one. */
+  /** The Kubernetes Node of the same name, if it exists. */
   readonly node: Node | undefined;
   readonly heartbeat: Heartbeat;
   /** The boot ID that node-agent reports in its Lease. */
   readonly bootId?: string | undefined;
 }
 
-/** What is to be done for one machine, in order. Nothing, if all is as wished. */
+/** Returns the actions for one node, in order. The list is empty if the node is in its desired state. */
 export function planNode(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
   const { metadata } = observed.clusterNode;
-  const isHeld = metadata.finalizers?.includes(CLUSTER_NODE_FINALIZER) ?? false;
+  const hasFinalizer = metadata.finalizers?.includes(CLUSTER_NODE_FINALIZER) ?? false;
   if (metadata.deletionTimestamp === undefined) {
-    return [...(isHeld ? [] : [{ kind: "add-finalizer" } as const]), ...planPresent(observed, nowIso)];
+    return [...(hasFinalizer ? [] : [{ kind: "add-finalizer" } as const]), ...planPresent(observed, nowIso)];
   }
-  if (!isHeld) return [];
-  return mayGo(observed) ? planRemoval(observed) : planStay(observed, nowIso);
+  if (!hasFinalizer) return [];
+  return canRemove(observed) ? planRemoval(observed) : planBlockedRemoval(observed, nowIso);
 }
 
-/** A machine that belongs to the cluster: its Node as the spec says, and its conditions as they are. */
+/** Plans for a node that is not being deleted: applies the spec to its Node and updates its conditions. */
 function planPresent(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
   const { clusterNode, node } = observed;
-  const wish = nodeWish(clusterNode.spec, clusterNode.status?.roles ?? []);
+  const desired = nodeWish(clusterNode.spec, clusterNode.status?.roles ?? []);
   const labels = {
-    ...wish.labels,
+    ...desired.labels,
     ...storageLabel(clusterNode.status?.conditions ?? [], node),
     ...environmentsLabel(clusterNode.status?.conditions),
     ...jupyterLabels(clusterNode.status?.jupyter),
   };
-  const patch = node && planNodePatch({ ...wish, labels }, node);
+  const patch = node && planNodePatch({ ...desired, labels }, node);
   const actions: NodeAction[] = patch ? [{ kind: "patch-node", patch, events: eventsOf(patch) }] : [];
   return [...actions, ...planConditions(observed, specApplied(observed), nowIso)];
 }
@@ -66,21 +66,21 @@ function specApplied({ clusterNode, node }: NodeObserved): Verdict {
 }
 
 /**
- * A serving machine that is alive does not go: its Node and its rights would be missed by the control plane that runs
- * on it. Whether it is alive shows within a lease's duration. One that is revoked serves no more, whatever it says.
+ * Blocks the removal of a live server, because the control plane on it needs its Node and its permissions. The heartbeat shows
+ * within one lease duration whether it is alive. A revoked node can always be removed, whatever roles it reports.
  */
-function mayGo({ clusterNode, heartbeat }: NodeObserved): boolean {
+function canRemove({ clusterNode, heartbeat }: NodeObserved): boolean {
   if (clusterNode.spec?.admission === "Revoked") return true;
   const isServer = clusterNode.status?.roles?.includes("server") ?? false;
   return !isServer || heartbeat === "expired" || heartbeat === "never";
 }
 
-function planStay(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
+function planBlockedRemoval(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
   const message = "cannot remove a running control-plane node: shut the machine down to remove it";
   return planConditions(observed, { status: "False", reason: "StillServes", message }, nowIso);
 }
 
-/** The agent's rights go first, so that nothing is written in the machine's name once its objects are gone. */
+/** Revokes node-agent's permissions first, so that it cannot write after the node's objects are deleted. */
 function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[] {
   const { name } = clusterNode.metadata;
   const normal = (reason: string, note: string): readonly EventText[] => [{ type: "Normal", reason, note }];
@@ -89,7 +89,7 @@ function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[]
       kind: "revoke-access",
       events: normal("AccessRevoked", "removed node-agent's RBAC permissions and Lease"),
     },
-    // Also when none was seen: a cache may lag, and nobody would look again.
+    // Delete the Node even if it is not cached: the cache may lag, and there is no later reconcile.
     {
       kind: "delete-node",
       events: node ? normal("NodeDeleted", `deleted Kubernetes Node ${name}`) : [],
@@ -102,17 +102,16 @@ function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[]
   ];
 }
 
-/** Writes the operator's conditions where they differ from what is there. */
+/** Plans a write of the operator's conditions if they have changed. */
 function planConditions(observed: NodeObserved, applied: Verdict, nowIso: string): readonly NodeAction[] {
   const { clusterNode, heartbeat, node, bootId } = observed;
   const before = clusterNode.status?.conditions ?? [];
   const ready =
     heartbeat === "unjudged" ? undefined : planReadiness({ heartbeat, conditions: before, node, bootId });
   const observedGeneration = clusterNode.metadata.generation ?? 0;
-  const verdicts = { ...(ready && { Ready: ready }), SpecApplied: applied };
-  const after = Object.entries(verdicts).reduce<readonly Condition[]>(
-    (conditions, [type, verdict]) =>
-      setCondition(conditions, { type, ...verdict, observedGeneration }, nowIso),
+  const results = { ...(ready && { Ready: ready }), SpecApplied: applied };
+  const after = Object.entries(results).reduce<readonly Condition[]>(
+    (conditions, [type, result]) => setCondition(conditions, { type, ...result, observedGeneration }, nowIso),
     before,
   );
   if (isDeepStrictEqual(before, after)) return [];
@@ -120,7 +119,7 @@ function planConditions(observed: NodeObserved, applied: Verdict, nowIso: string
   return [{ kind: "set-conditions", conditions, events: transitions(before, conditions) }];
 }
 
-/** An event for each condition whose status changed: a node that turns from True is a warning. */
+/** Returns an event for each condition whose status changed. A change from True is a warning. */
 function transitions(before: readonly Condition[], after: readonly Condition[]): readonly EventText[] {
   return after.flatMap(({ type, status, reason, message }) => {
     const previous = findCondition(before, type)?.status;
@@ -132,14 +131,15 @@ function transitions(before: readonly Condition[], after: readonly Condition[]):
 
 function eventsOf({ metadata, spec }: NodePatch): readonly EventText[] {
   const events: EventText[] = [];
-  const tell = (reason: string, note: string): void => void events.push({ type: "Normal", reason, note });
-  if (spec?.unschedulable === true) tell("Cordoned", "cordoned the node because spec.unschedulable is set");
+  const addEvent = (reason: string, note: string): void => void events.push({ type: "Normal", reason, note });
+  if (spec?.unschedulable === true)
+    addEvent("Cordoned", "cordoned the node because spec.unschedulable is set");
   if (spec?.unschedulable === null)
-    tell("Uncordoned", "uncordoned the node because spec.unschedulable is not set");
+    addEvent("Uncordoned", "uncordoned the node because spec.unschedulable is not set");
   const labels = Object.keys(metadata.labels ?? {});
   if (labels.length > 0)
-    tell("LabelsChanged", `updated labels ${labels.sort().join(", ")} of the Kubernetes Node`);
+    addEvent("LabelsChanged", `updated labels ${labels.sort().join(", ")} of the Kubernetes Node`);
   if (spec?.taints !== undefined)
-    tell("TaintsChanged", "updated the taints of the Kubernetes Node to match spec.taints");
+    addEvent("TaintsChanged", "updated the taints of the Kubernetes Node to match spec.taints");
   return events;
 }

@@ -4,27 +4,27 @@ import type { Heartbeat } from "@cluster-os/reconcile";
 import { kubernetesNodeProblem } from "./kubernetes-node.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** One condition, as far as readiness needs it. */
+/** The fields of a condition that readiness depends on. */
 export type ConditionView = Pick<Condition, "type" | "status"> &
   Partial<Pick<Condition, "reason" | "message">>;
 
 export interface ReadinessObserved {
-  /** What the Lease of the machine's node-agent says. */
+  /** The state of node-agent's Lease. */
   readonly heartbeat: Exclude<Heartbeat, "unjudged">;
-  /** The conditions that others report of the machine. */
+  /** The conditions that other components report for the node. */
   readonly conditions: readonly ConditionView[];
   readonly node: Node | undefined;
   /** The boot ID that node-agent reports in its Lease. */
   readonly bootId?: string | undefined;
 }
 
-/** Conditions that must be True before a node is Ready, in the order in which a person would look at them. */
+/** The conditions that must be True for a node to be Ready, in the order in which an administrator would check them. */
 const REQUIRED = ["MeshConnected", "KubernetesReady"];
 
 /**
- * Condition Ready of a ClusterNode. Silence is Unknown, not False: nobody can tell a dead machine from one that cannot
- * be reached (Kubernetes' own node controller draws the same line). Only of a machine that said goodbye, or whose
- * admission was revoked, more is known.
+ * Computes a ClusterNode's Ready condition. A missing heartbeat gives Unknown, not False, because a dead node cannot be
+ * distinguished from an unreachable one. Kubernetes' node controller does the same. A node that has left or was revoked is
+ * known not to be Ready.
  */
 export function planReadiness(observed: ReadinessObserved): Verdict {
   const member = observed.conditions.find(({ type }) => type === "Member");

@@ -8,7 +8,7 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 
-/** What of `spec.roles` is not in effect, and why. Others carry the roles out; this only compares them with the status. */
+/** Explains which of `spec.roles` are not in effect. Other components apply roles; this only compares spec and status. */
 export function roleProblems(node: ClusterNodeObject): readonly string[] {
   const wanted = node.spec?.roles ?? [];
   if (wanted.length === 0) return [];
