@@ -6,7 +6,7 @@ export interface CephConfInput {
   readonly node: { readonly name: string; readonly address: string };
   readonly monitorAddresses: readonly string[];
   readonly layout: CephLayout;
-  /** Multiplies the times after which a silent daemon counts as dead. */
+  /** Multiplies the times after which an unresponsive daemon counts as dead. */
   readonly patience: number;
 }
 
@@ -18,7 +18,7 @@ export function monitorHosts(addresses: readonly string[]): string {
   return [...new Set(addresses)].map((address) => `[v2:${address}:${MONITOR_PORT}]`).join(",");
 }
 
-/** ceph.conf for a small machine that also runs jobs. Every daemon listens on the mesh address only. */
+/** ceph.conf for a small node that also runs jobs. Every daemon listens on the mesh address only. */
 export function renderCephConf({ fsid, node, monitorAddresses, layout, patience }: CephConfInput): string {
   const seconds = (base: number): number => Math.ceil(base * patience);
   const sections: Record<string, Record<string, string | number | boolean>> = {
@@ -37,7 +37,7 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       ms_async_op_threads: 1,
       auth_allow_insecure_global_id_reclaim: false,
       osd_pool_default_size: 3,
-      // Changing a pool's size resets min_size to this. The leader raises it once the second copy exists.
+      // Changing a pool's size resets min_size to this. The leader raises it once the second replica exists.
       osd_pool_default_min_size: 1,
       osd_pool_default_pg_autoscale_mode: "off",
       mon_allow_pool_size_one: true,
@@ -63,7 +63,7 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       osd_heartbeat_grace: seconds(10),
       osd_mon_report_interval: 2,
       mon_osd_adjust_heartbeat_grace: false,
-      // With fewer than three OSDs there are too few peers to report a dead one, and only its beacon tells.
+      // With fewer than three OSDs there are too few peers to report a dead one, so only its missing beacon shows the failure.
       osd_beacon_report_interval: 10,
       mon_osd_report_timeout: seconds(40),
       mds_beacon_interval: 2,

@@ -15,7 +15,7 @@ export const MOUNT_ATTEMPTS = 3;
 export interface MountTrouble {
   readonly probe: Exclude<MountProbe, "ok">;
   readonly brokenForMs: number;
-  /** How much of that time, up to now, Ceph has been serving or has been refusing this node's key. */
+  /** How much of that time, up to now, Ceph has been serving or has been rejecting this node's key. */
   readonly unexplainedForMs: number;
   readonly patience: number;
 }

@@ -10,7 +10,7 @@ const MIN_RESERVE_BYTES = 4 * GIB;
 
 /** Written before the first byte of an OSD, and deleted after its last. Only what a record covers is ever erased. */
 export const OsdRecord = z.object({
-  /** Creating: the daemon has never run. Purged: Ceph has given it up. In both, the OSD holds nothing of value. */
+  /** Creating: the daemon has never run. Purged: Ceph has removed it. In both, the OSD holds nothing of value. */
   phase: z.enum(["Creating", "Ready", "Purged"]),
   uuid: z.string(),
   id: z.int(),

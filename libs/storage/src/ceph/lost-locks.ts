@@ -4,17 +4,17 @@
  */
 import { z } from "zod";
 
-/** ceph-fuse's answer to `mds_sessions`. */
+/** ceph-fuse's response to `mds_sessions`. */
 export const FuseSessions = z.object({
   inst_str: z.string(),
   sessions: z.array(z.object({ cap_renew_seq: z.number() })),
 });
 export type FuseSessions = z.infer<typeof FuseSessions>;
 
-/** ceph-fuse's answer to `status`. */
+/** ceph-fuse's response to `status`. */
 export const FuseStatus = z.object({ inode_count: z.number() });
 
-/** ceph-fuse's answer to `dump_cache`. The entries without flags are dentries. */
+/** ceph-fuse's response to `dump_cache`. The entries without flags are dentries. */
 export const FuseCache = z.object({
   cache: z.array(
     z.object({

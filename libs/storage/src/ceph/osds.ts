@@ -4,8 +4,8 @@ import type { CephSnapshot } from "./output.ts";
 
 /**
  * - keep: its node is active.
- * - replace: its node is dead or has lost it, or it has no key and cannot start again. Its copies are to be made again elsewhere.
- * - retire: its node leaves or is revoked. The cluster may keep fewer copies afterwards.
+ * - replace: its node is dead or has lost it, or it has no key and cannot start again. Its replicas are rebuilt elsewhere.
+ * - retire: its node leaves or is revoked. The cluster may keep fewer replicas afterwards.
  * - ignore: its node is not among the members.
  */
 export type OsdFate = "keep" | "replace" | "retire" | "ignore";
@@ -32,7 +32,7 @@ export function viewOsds(
       members.find((candidate) => candidate.osd?.uuid === uuid) ??
       members.find((candidate) => daemonName(candidate.name) === host);
     const up = osd.up === 1;
-    const fate = fateOf(member, uuid, up);
+    const fate = dispositionOf(member, uuid, up);
     const hasKey = auth.auth_dump.some(({ entity }) => entity === `osd.${id}`);
     return {
       id,
@@ -47,7 +47,7 @@ export function viewOsds(
   });
 }
 
-function fateOf(member: StorageMember | undefined, uuid: string, up: boolean): OsdFate {
+function dispositionOf(member: StorageMember | undefined, uuid: string, up: boolean): OsdFate {
   if (member === undefined) return "ignore";
   if (member.state === "dead") return "replace";
   if (member.state !== "active") return "retire";

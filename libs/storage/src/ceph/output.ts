@@ -104,7 +104,7 @@ export const PgDump = z.object({
 });
 export type PgDump = z.infer<typeof PgDump>;
 
-/** One look at the whole cluster. It contains keys. */
+/** One observation of the whole cluster. It contains keys. */
 export interface CephSnapshot {
   readonly status: CephStatus;
   readonly monitors: MonDump;
@@ -115,7 +115,7 @@ export interface CephSnapshot {
   readonly df: Df;
   /** The revision of the desired state that a leader last acted on; 0 if none has. */
   readonly revision: number;
-  /** Empty while no manager answers, as are the two lists of OSD IDs. */
+  /** Empty while no manager responds, as are the two lists of OSD IDs. */
   readonly pgs: PgDump["pg_stats"];
   readonly okToStop: readonly number[];
   readonly safeToDestroy: readonly number[];

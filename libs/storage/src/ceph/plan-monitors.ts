@@ -42,7 +42,7 @@ export function isTurnToJoin(desired: StorageNodeSpec, map: MonDump, waitedMs: n
 
 /**
  * Whether the local monitor's store is of no further use.
- * @param local what the monitor said before `map` was fetched. A removed monitor exits, and says nothing
+ * @param local the monitor's status from before `map` was fetched. A removed monitor exits, and has none
  * @param map the map of a quorum
  */
 export function isMonitorRemoved(

@@ -10,11 +10,11 @@ export function planOsds(
   members: readonly StorageMember[],
   osds: readonly OsdView[],
 ): CephCommand[] {
-  const hasHeir = osds.some((osd) => !isOutgoing(osd) && osd.up);
+  const hasSuccessor = osds.some((osd) => !isOutgoing(osd) && osd.up);
   return [
     ...members.flatMap((member) => register(member, osds)),
     ...osds.filter((osd) => osd.fate === "keep").flatMap(restore),
-    ...(hasHeir ? osds.filter(isOutgoing).flatMap((osd) => remove(osd, ceph)) : []),
+    ...(hasSuccessor ? osds.filter(isOutgoing).flatMap((osd) => remove(osd, ceph)) : []),
     ...members.flatMap((member) => removeHost(member, ceph)),
   ];
 }

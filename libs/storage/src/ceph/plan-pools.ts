@@ -4,10 +4,10 @@ import { filesystemOf, isClean, pgIs } from "./health.ts";
 import { isOutgoing, type OsdView } from "./osds.ts";
 import { cephCommand, type CephCommand, type CephSnapshot } from "./output.ts";
 
-const MAX_COPIES = 3;
+const MAX_REPLICAS = 3;
 const METADATA_PGS = 8;
 const MIN_DATA_PGS = 32;
-const PG_COPIES_PER_OSD = 64;
+const PG_REPLICAS_PER_OSD = 64;
 /** Ceph takes seconds to notice a full OSD, and an OSD that really fills up crashes. */
 const FULL_MARGIN_BYTES = 10 * 2 ** 30;
 
@@ -20,11 +20,14 @@ export function copiesFor(osds: readonly OsdView[], current: number): number {
   const running = countNodes(osds.filter((osd) => osd.up && !isOutgoing(osd)));
   if (running === 0) return current;
   const remaining = countNodes(osds.filter((osd) => osd.hasStarted && osd.fate !== "retire"));
-  return Math.min(MAX_COPIES, Math.max(running, Math.min(current, remaining)));
+  return Math.min(MAX_REPLICAS, Math.max(running, Math.min(current, remaining)));
 }
 
 export function dataPgsFor(osdCount: number): number {
-  return Math.max(MIN_DATA_PGS, 2 ** Math.floor(Math.log2((osdCount * PG_COPIES_PER_OSD) / MAX_COPIES / 2)));
+  return Math.max(
+    MIN_DATA_PGS,
+    2 ** Math.floor(Math.log2((osdCount * PG_REPLICAS_PER_OSD) / MAX_REPLICAS / 2)),
+  );
 }
 
 export function fullRatioFor(smallestOsdBytes: number): number {
@@ -66,18 +69,18 @@ function planPool(ceph: CephSnapshot, osds: readonly OsdView[], name: string, pg
     return [cephCommand("osd pool create", { pool: name, pg_num: pgs, pgp_num: pgs, size })];
   if (pool.size !== size) return [set("size", size, { yes_i_really_mean_it: size === 1 })];
 
-  const minSize = size === MAX_COPIES ? 2 : 1;
-  // A placement group with fewer copies than min_size stops serving until it has been copied.
-  const hasCopies =
+  const minSize = size === MAX_REPLICAS ? 2 : 1;
+  // A placement group with fewer replicas than min_size stops serving until it has recovered.
+  const hasReplicas =
     ceph.pgs.length > 0 && ceph.pgs.every((pg) => pgIs(pg.state, "active") && pg.acting.length >= minSize);
-  if (pool.min_size > minSize || (pool.min_size < minSize && hasCopies)) return [set("min_size", minSize)];
+  if (pool.min_size > minSize || (pool.min_size < minSize && hasReplicas)) return [set("min_size", minSize)];
   return pool.pg_num_target < pgs && isClean(ceph) ? [set("pg_num", pgs)] : [];
 }
 
 function planFilesystem({ filesystems, monitors }: CephSnapshot, patience: number): CephCommand[] {
   const fs_name = CEPH_FILESYSTEM_NAME;
   const filesystem = filesystemOf(filesystems);
-  // Without `force`, Ceph refuses a metadata pool that is not empty.
+  // Without `force`, Ceph rejects a metadata pool that is not empty.
   if (filesystem === undefined)
     return [cephCommand("fs new", { fs_name, metadata: METADATA_POOL, data: DATA_POOL })];
   const settings = [

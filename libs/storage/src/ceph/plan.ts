@@ -15,7 +15,7 @@ export const REVISION_KEY = "cluster-os/revision";
 /** After this long, an older revision is taken to come from an operator that has lost the newer one. */
 export const OUTDATED_LIMIT_MS = 30 * 60_000;
 
-/** A monitor that was off can take the lead before it has heard what changed, and would bring back a revoked key. */
+/** A monitor that was off can become the leader before it has the current desired state, and would restore a revoked key. */
 export function isOutdated(ceph: CephSnapshot, desired: StorageNodeSpec): boolean {
   return (desired.revision ?? 0) < ceph.revision;
 }

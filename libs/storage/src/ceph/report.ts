@@ -25,7 +25,7 @@ export function reportCluster(
   const usedBytes = ceph.df.pools.reduce((sum, { stats }) => sum + stats.stored, 0);
   const freeBytes = ceph.df.pools.find(({ name }) => name === DATA_POOL)?.stats.max_avail ?? 0;
   // The placement groups' states lag behind the OSD map by seconds.
-  const hasAllCopies = ceph.pgs.every(
+  const hasAllReplicas = ceph.pgs.every(
     ({ acting }) => acting.filter((id) => osds.some((osd) => osd.id === id && osd.up)).length >= replicas,
   );
   return {
@@ -37,7 +37,7 @@ export function reportCluster(
     capacityBytes: Math.round(usedBytes + freeBytes),
     usedBytes: Math.round(usedBytes),
     replicas,
-    redundant: replicas >= 2 && isClean(ceph) && hasAllCopies,
+    redundant: replicas >= 2 && isClean(ceph) && hasAllReplicas,
     nearFull: hasOsd("nearfull", "backfillfull", "full"),
     full: hasOsd("full"),
     quorum: ceph.status.quorum_names,

@@ -13,7 +13,7 @@ const REPORT_MS = 60_000;
 
 const SKIP_HINT = `If they will not return, delete their ClusterNodes or annotate this resource with ${STORAGE_SKIP_WAIT_ANNOTATION}=true`;
 
-/** For a cluster without a state, or with one whose founding was given up. */
+/** For a cluster without a state, or with one whose creation was abandoned. */
 export function planFounding(seen: Observations, rng: Rng): Decision {
   const { state, nodes, skipsWait } = seen;
   const recoverFrom: string[] = [];

@@ -10,7 +10,7 @@ import { compareText } from "@cluster-os/std";
 import { MIN_OSD_BYTES } from "../ceph/local-osd.ts";
 
 const GIB = 2 ** 30;
-/** Ceph takes about 1 GiB. Nodes with less memory than this store data only to reach three copies. */
+/** Ceph takes about 1 GiB. Nodes with less memory than this store data only to reach three replicas. */
 const SMALL_MEMORY_BYTES = 6 * GIB;
 
 /** What placement needs to know of a ClusterNode. */
@@ -40,7 +40,7 @@ export function storageNodeOf(
   const isServer = status?.roles?.includes("server") ?? false;
   const ready = findCondition(status?.conditions, "Ready")?.status ?? "Unknown";
   const isUp = ready !== "Unknown" && absence === undefined;
-  // The deletion of a running control-plane node is held back, and the node keeps working.
+  // The deletion of a running control-plane node is blocked, and the node keeps working.
   const isDeleted = metadata.deletionTimestamp !== undefined && !(isServer && isUp);
   const hasLabels = Object.entries(nodeSelector).every(([name, value]) => spec?.labels?.[name] === value);
   return {
@@ -79,7 +79,7 @@ export function isSmall(node: StorageNode): boolean {
   return node.memoryBytes < SMALL_MEMORY_BYTES;
 }
 
-/** Best first: small machines last, then control-plane nodes, more memory, and more disk space. */
+/** Best first: small nodes last, then control-plane nodes, more memory, and more disk space. */
 export function byPreference(left: StorageNode, right: StorageNode): number {
   const gibibytes = (bytes = 0): number => Math.round(bytes / GIB);
   return (

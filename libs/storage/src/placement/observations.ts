@@ -10,7 +10,7 @@ import type { PlacementInput } from "./placement.ts";
 import { actsAsMonitor, isStoring, type PlacementState } from "./state.ts";
 import { advanceTimers, hasHeldFor, type Timers } from "./timers.ts";
 
-/** The operator looks every few seconds. A longer gap means that it could not reach the API. */
+/** The operator reconciles every few seconds. A longer gap means that it could not reach the API. */
 const MAX_GAP_MS = 30_000;
 /** On a node that is up, a daemon gets at least this long to start. */
 const DAEMON_START_MS = 300_000;
@@ -23,7 +23,7 @@ export interface LeaderReport {
   readonly isRecent: boolean;
 }
 
-/** The input with what follows from it. */
+/** The input, and the values derived from it. */
 export interface Observations extends PlacementInput {
   readonly node: (name: string) => StorageNode | undefined;
   /** The newest report on Ceph, if it is recent. */
@@ -74,7 +74,7 @@ export function osdOf(cluster: StorageClusterReport, member: StorageMember): Sto
   return cluster.osds.find(({ uuid }) => uuid === member.osd?.uuid);
 }
 
-/** A daemon counts as down only while Ceph itself says so. Silence proves nothing. */
+/** A daemon counts as down only while Ceph reports it as down. A missing report proves nothing. */
 function factsOf(
   { nodes, state }: PlacementInput,
   known: ReadonlyMap<string, StorageNode>,

@@ -34,7 +34,7 @@ function adoptReported(members: Members, { cluster, rng }: Context): Members {
   });
 }
 
-/** A member stays listed until Ceph has nothing left of it. One that still has a client key goes on as a client. */
+/** A member stays listed until Ceph has nothing left of it. One that still has a client key remains a client. */
 function finishRemovals(members: Members, { cluster, monitors }: Context): Members {
   return members.flatMap((member): Members => {
     const { name, address, clientKey, state } = member;
@@ -55,7 +55,7 @@ function cancelRemovals(members: Members, { seen, cluster, fsid }: Context): Mem
   });
 }
 
-/** Any node is taken at once to reach three copies. Beyond that, only big nodes that have stayed up. */
+/** Any node is taken at once to reach three replicas. Beyond that, only big nodes that have stayed up. */
 function grow(members: Members, { seen, fsid, rng }: Context): Members {
   let count = members.filter((member) => isStaying(member, seen) && !hasFailed(member, seen)).length;
   const free = new Set(

@@ -14,7 +14,7 @@ export interface PlacementInput {
   readonly revoked: ReadonlySet<string>;
   /** Nodes whose deletion was observed. A node that is only missing may be newer than a restored snapshot. */
   readonly deleted: ReadonlySet<string>;
-  /** The answers of the nodes in the last placement's `recoverFrom`. */
+  /** The responses of the nodes in the last placement's `recoverFrom`. */
   readonly recoveries: ReadonlyMap<string, StorageRecovery>;
   readonly timers: Timers;
   readonly now: Instant;

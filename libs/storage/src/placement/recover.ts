@@ -5,20 +5,20 @@ import type { Observations } from "./observations.ts";
 import type { Decision } from "./placement.ts";
 import type { PlacementState } from "./state.ts";
 
-/** Adopts the file system `fsid` if one of its monitors has answered. */
+/** Adopts the file system `fsid` if one of its monitors has responded. */
 export function recoverLostState(seen: Observations, fsid: string): Decision | "other-cluster" | undefined {
-  const answers = answersFor(seen, fsid);
+  const responses = responsesFor(seen, fsid);
   // Monitors are bound to their addresses. A node that has a new one came from another cluster, by a merge.
-  const [usable] = answers.filter(
+  const [usable] = responses.filter(
     ({ node, answer }) => !answer.desired || answer.desired.node.address === node.address,
   );
-  if (!usable) return answers.length > 0 ? "other-cluster" : undefined;
+  if (!usable) return responses.length > 0 ? "other-cluster" : undefined;
   return adopt(seen, usable.node, usable.answer);
 }
 
 /** Adopts a newer revision of the same file system, from a node that proves with the monitors' key that it is one. */
 export function recoverNewerState(state: PlacementState, seen: Observations): Decision | undefined {
-  const newer = answersFor(seen, state.fsid).find(
+  const newer = responsesFor(seen, state.fsid).find(
     ({ answer }) => answer.monitorKey === state.monitorKey && revisionOf(answer) > state.revision,
   );
   return newer?.answer.desired?.members && adopt(seen, newer.node, newer.answer);
@@ -31,7 +31,7 @@ export function nodesAhead(state: PlacementState, nodes: readonly StorageNode[])
   );
 }
 
-function answersFor(
+function responsesFor(
   seen: Observations,
   fsid: string,
 ): readonly { node: StorageNode; answer: StorageRecovery }[] {
@@ -57,7 +57,7 @@ function adopt(seen: Observations, node: StorageNode, answer: StorageRecovery): 
   const monitors = desired?.monitors ?? reported;
   if (monitors.length === 0) return undefined;
   const informed = seen.nodes.filter(({ storage }) => storage?.desired?.fsid === fsid);
-  // A monitor that still has the members' keys is about to answer.
+  // A monitor that still has the members' keys is about to respond.
   if (!desired && informed.some(({ isUp, storage }) => isUp && storage?.monitor !== undefined))
     return undefined;
   const nextRevision = Math.max(0, ...informed.map(({ storage }) => storage?.desired?.revision ?? 0)) + 1;

@@ -16,7 +16,7 @@ export const PlacementState = z.object({
 });
 export type PlacementState = z.infer<typeof PlacementState>;
 
-/** Whether the node is trusted with the keys of all members, and its reports on Ceph are believed. */
+/** Whether the node is trusted with the keys of all members, and its reports on Ceph are accepted. */
 export function actsAsMonitor(state: PlacementState, name: string): boolean {
   return state.monitors.some((monitor) => monitor.name === name) || state.formerMonitors.includes(name);
 }

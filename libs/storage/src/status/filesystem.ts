@@ -25,9 +25,9 @@ export interface FilesystemObserved {
   readonly wallTime: number;
 }
 
-type Verdict = Pick<ObservedCondition, "status" | "reason" | "message">;
+type ConditionState = Pick<ObservedCondition, "status" | "reason" | "message">;
 
-const NO_REPORT: Verdict = {
+const NO_REPORT: ConditionState = {
   status: "Unknown",
   reason: "NoReport",
   message: "there is no recent report from Ceph",
@@ -42,16 +42,16 @@ export function planFilesystemStatus(observed: FilesystemObserved): {
   const report = state && newestReport(state, nodes, wallTime);
   const isUsable = report?.isRecent && report.cluster.created && !spec.disabled && !observed.wait;
   const cluster = isUsable ? report.cluster : undefined;
-  const verdicts = {
+  const states = {
     Ready: ready(observed, cluster),
     Redundant: state && cluster ? redundant(state, cluster) : NO_REPORT,
     NearFull: cluster ? nearFull(cluster) : NO_REPORT,
   };
-  const conditions = Object.entries(verdicts).reduce<Condition[]>(
-    (all, [type, verdict]) =>
+  const conditions = Object.entries(states).reduce<Condition[]>(
+    (all, [type, conditionState]) =>
       setCondition(
         all,
-        { type, ...verdict, observedGeneration: generation },
+        { type, ...conditionState, observedGeneration: generation },
         new Date(wallTime).toISOString(),
       ),
     previous?.conditions ?? [],
@@ -109,7 +109,7 @@ function userFiles(
 function ready(
   { spec, state, wait, nodes }: FilesystemObserved,
   cluster: StorageClusterReport | undefined,
-): Verdict {
+): ConditionState {
   if (spec.disabled)
     return { status: "False", reason: "Disabled", message: "spec.disabled is set; the data is kept" };
   if (wait) return { status: "False", ...wait };
@@ -119,7 +119,7 @@ function ready(
     const message = `creating the file system on ${state?.founder ?? "a node"}${problem ? `: ${problem}` : ""}`;
     return { status: "False", reason: "Creating", message };
   }
-  if (!cluster) return silent(state, nodes);
+  if (!cluster) return withoutReport(state, nodes);
   const down = downMembers(state, cluster);
   const cause = down.length > 0 ? `; down: ${listNames(down)}` : "";
   if (cluster.available)
@@ -129,7 +129,7 @@ function ready(
 }
 
 /** Only Ceph's leader reports, so a leader that runs without a working ClusterNode hides the whole file system. */
-function silent({ monitors }: PlacementState, nodes: readonly StorageNode[]): Verdict {
+function withoutReport({ monitors }: PlacementState, nodes: readonly StorageNode[]): ConditionState {
   const lost = monitors.filter(
     ({ name }) => !nodes.some((node) => node.name === name && node.isUp && !node.storage?.stale),
   );
@@ -138,7 +138,7 @@ function silent({ monitors }: PlacementState, nodes: readonly StorageNode[]): Ve
   return { ...NO_REPORT, message };
 }
 
-function redundant(state: PlacementState, cluster: StorageClusterReport): Verdict {
+function redundant(state: PlacementState, cluster: StorageClusterReport): ConditionState {
   const { replicas } = cluster;
   if (replicas < 2)
     return {
@@ -161,7 +161,7 @@ function downMembers({ members }: PlacementState, cluster: StorageClusterReport)
   return members.filter((member) => osdOf(cluster, member)?.up === false);
 }
 
-function nearFull({ full, nearFull }: StorageClusterReport): Verdict {
+function nearFull({ full, nearFull }: StorageClusterReport): ConditionState {
   const remedy = "delete files or add storage nodes";
   if (full) return { status: "True", reason: "Full", message: `writes fail for lack of space; ${remedy}` };
   if (nearFull) return { status: "True", reason: "NearFull", message: `space is running out; ${remedy}` };

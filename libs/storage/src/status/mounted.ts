@@ -10,7 +10,7 @@ export interface MountObserved {
   readonly hasSwitched: boolean;
 }
 
-const SILENT = "storage-agent is not reporting; see `journalctl -u cluster-os-storage`";
+const NOT_REPORTING = "storage-agent is not reporting; see `journalctl -u cluster-os-storage`";
 
 /** The condition StorageMounted of a node on which storage is not disabled. */
 export function mountedCondition({ report, isStale, hasSwitched }: MountObserved): MountedCondition {
@@ -21,12 +21,12 @@ export function mountedCondition({ report, isStale, hasSwitched }: MountObserved
     reason,
     message,
   });
-  if (!report) return no(hasSwitched ? "MountFailed" : "Starting", SILENT);
+  if (!report) return no(hasSwitched ? "MountFailed" : "Starting", NOT_REPORTING);
   const { mount, home } = report;
   if (mount.state === "Mounted" && home?.state === "Shared") {
-    // Mounts outlive storage-agent, so its silence alone takes no node out of service.
+    // Mounts outlive storage-agent, so a missing report alone takes no node out of service.
     return isStale
-      ? { type, status: "Unknown", reason: "NotReporting", message: SILENT }
+      ? { type, status: "Unknown", reason: "NotReporting", message: NOT_REPORTING }
       : {
           type,
           status: "True",
@@ -35,7 +35,7 @@ export function mountedCondition({ report, isStale, hasSwitched }: MountObserved
         };
   }
   const detail = isStale
-    ? SILENT
+    ? NOT_REPORTING
     : ((mount.state === "Mounted" ? undefined : mount.message) ?? home?.message);
   if (mount.state === "MountFailed")
     return no("MountFailed", detail ?? "cannot mount the shared file system");

@@ -48,8 +48,8 @@ function safetyOf(
   const osd = osdOf(cluster, member);
   if (!osd || osd.safeToDestroy) return { okToStop: keepsQuorum, holdsLastCopy: !keepsQuorum };
   const isDispensable = !osd.up || osd.okToStop;
-  const hasOtherCopies = cluster.available && cluster.replicas >= 2 && (cluster.redundant || isDispensable);
-  return { okToStop: keepsQuorum && isDispensable, holdsLastCopy: !(keepsQuorum && hasOtherCopies) };
+  const hasOtherReplicas = cluster.available && cluster.replicas >= 2 && (cluster.redundant || isDispensable);
+  return { okToStop: keepsQuorum && isDispensable, holdsLastCopy: !(keepsQuorum && hasOtherReplicas) };
 }
 
 function messageOf(

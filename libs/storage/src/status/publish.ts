@@ -29,7 +29,7 @@ export function nextPublished(
     last &&
     now - last.at < refreshMs &&
     observationGapMs(last.status, status) < OBSERVATION_GAP_MS &&
-    essenceOf(last.status) === essenceOf(status);
+    significantPartOf(last.status) === significantPartOf(status);
   return isCurrent ? last : { status, at: now };
 }
 
@@ -38,6 +38,6 @@ function observationGapMs({ cluster: before }: StorageNodeStatus, { cluster }: S
   return before && cluster ? Math.abs(Date.parse(cluster.observedAt) - Date.parse(before.observedAt)) : 0;
 }
 
-function essenceOf(status: StorageNodeStatus): string {
+function significantPartOf(status: StorageNodeStatus): string {
   return JSON.stringify(status, (key, value: unknown) => (DRIFTING.has(key) ? value !== undefined : value));
 }

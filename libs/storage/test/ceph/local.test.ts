@@ -58,14 +58,14 @@ describe("a node's own decisions", () => {
     expect(sizes).to.deep.equal([0, 0, 2, 3, 3]);
   });
 
-  it("joins the monitors in turn, but does not wait for ever", () => {
+  it("joins the monitors one at a time, but does not wait forever", () => {
     const map = healthy().monitors;
     const as = (n: number) => ({ ...desired(undefined, [1, 4, 5]), node: peer(n) });
     expect([4, 5].map((n) => ceph.isTurnToJoin(as(n), map, 0))).to.deep.equal([true, false]);
     expect(ceph.isTurnToJoin(as(5), map, ceph.JOIN_TURN_MS)).to.equal(true);
   });
 
-  it("tells a removed monitor from one that is joining", () => {
+  it("distinguishes a removed monitor from one that is joining", () => {
     const monmap = healthy().monitors;
     const without = { ...monmap, mons: monmap.mons.slice(1) };
     const joining = { state: "synchronizing", rank: -1, monmap: without };
@@ -77,19 +77,19 @@ describe("a node's own decisions", () => {
   });
 
   it("replaces a broken mount only when Ceph does not explain it", () => {
-    const judge = (
+    const evaluate = (
       probe: "hanging" | "error" | "disconnected",
       brokenForMs: number,
       unexplainedForMs: number,
     ): unknown[] =>
       Object.values(ceph.judgeBrokenMount({ probe, brokenForMs, unexplainedForMs, patience: 1 }));
-    expect(judge("hanging", 5_000, 5_000)).to.deep.equal([undefined, false]);
-    expect(judge("hanging", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);
-    expect(judge("error", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);
-    expect(judge("hanging", 50_000, 50_000)).to.deep.equal(["MountFailed", false]);
-    expect(judge("hanging", 120_000, 120_000)).to.deep.equal(["MountFailed", true]);
-    expect(judge("error", 50_000, 50_000)).to.deep.equal(["MountFailed", true]);
-    expect(judge("disconnected", 0, 0)).to.deep.equal(["MountFailed", true]);
+    expect(evaluate("hanging", 5_000, 5_000)).to.deep.equal([undefined, false]);
+    expect(evaluate("hanging", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);
+    expect(evaluate("error", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);
+    expect(evaluate("hanging", 50_000, 50_000)).to.deep.equal(["MountFailed", false]);
+    expect(evaluate("hanging", 120_000, 120_000)).to.deep.equal(["MountFailed", true]);
+    expect(evaluate("error", 50_000, 50_000)).to.deep.equal(["MountFailed", true]);
+    expect(evaluate("disconnected", 0, 0)).to.deep.equal(["MountFailed", true]);
   });
 
   it("finds the topmost mount", () => {

@@ -20,7 +20,7 @@ describe("lost locks", () => {
       expect(mayHaveLostSession(before, now)).to.equal(expected);
     });
 
-  it("tells marked files that are open from those that can leave the cache", () => {
+  it("distinguishes marked files that are open from those that can leave the cache", () => {
     const others = [{}, { flags: 19 }];
     const open = { flags: 48, open_by_mode: [{ refs: 1 }, { refs: 0 }] };
     expect(lostLocksIn({ cache: others })).to.equal("none");

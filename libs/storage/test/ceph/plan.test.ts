@@ -146,7 +146,7 @@ describe("the leader's plan", () => {
       expect(plan(single, desired(), /data/)).to.deep.equal(["osd pool set home.data size 3 false"]);
     });
 
-    it("require two copies only once every placement group has them", () => {
+    it("require two replicas only once every placement group has them", () => {
       const ceph = withPools(healthy(), { min_size: 1 });
       expect(plan(ceph, desired(), /data/)).to.deep.equal(["osd pool set home.data min_size 2"]);
       expect(plan({ ...ceph, pgs: [...ceph.pgs, { state: "active+remapped", acting: [0] }] })).to.deep.equal(

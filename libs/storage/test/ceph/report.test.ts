@@ -27,7 +27,7 @@ describe("the cluster report", () => {
     ]);
   });
 
-  it("is not redundant with one copy, a dead OSD, or no figures", () => {
+  it("is not redundant with one replica, a dead OSD, or no figures", () => {
     for (const ceph of [
       withPools(healthy(), { size: 1 }),
       withOsd(healthy(), 3, { up: 0 }),

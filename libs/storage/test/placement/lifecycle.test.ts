@@ -13,8 +13,8 @@ const leave = (model: Model, name: string) => mayLeave({ status: model.status! }
 describe("storage placement", function () {
   this.timeout(120_000);
 
-  describe("founding and growth", () => {
-    it("founds on the best node at once, with a client key for every node", () => {
+  describe("creation and growth", () => {
+    it("creates the file system on the best node at once, with a client key for every node", () => {
       const model = new Model("ab").add("c", { isServer: true }).run(5);
       const specs = nodeSpecsOf(model.state!, model.spec);
       expect(specs.map(({ node, founder, osd }) => [node.name, founder, osd !== undefined])).to.deep.equal([
@@ -59,7 +59,7 @@ describe("storage placement", function () {
       expect(model.at("d").desired).not.to.have.any.keys("members", "monitorKey");
     });
 
-    it("takes small machines only to reach three copies", () => {
+    it("uses small nodes only to reach three replicas", () => {
       const model = new Model()
         .add("a", { ...SMALL, isServer: true })
         .add("b", SMALL)
@@ -76,13 +76,13 @@ describe("storage placement", function () {
       expect(model.entry("c")?.message).to.include("too little free disk space");
     });
 
-    it("says why when no node can store", () => {
+    it("reports why no node can store data", () => {
       expect(new Model().add("a", { isSelected: false }).run(10).condition("Ready")?.reason).to.equal(
         "NoStorageNode",
       );
     });
 
-    it("founds elsewhere when the founder died before it wrote anything", () => {
+    it("creates it on another node if the first one died before it wrote anything", () => {
       const model = new Model("ab").run(5).power("a", false).run(500);
       expect(model.ceph).to.equal(undefined);
       expect([model.run(200).storing, model.foundings]).to.deep.equal(["b", 1]);
@@ -111,7 +111,7 @@ describe("storage placement", function () {
   });
 
   describe("failures", () => {
-    it("replaces a dead node's share and monitor after the grace time, and takes the node back anew", () => {
+    it("replaces a dead node's share and monitor after the grace time, and adds the node again as a new member", () => {
       const model = grown("abc").add("d", SMALL);
       const { uuid } = model.ceph!.osds.get("a")!;
       expect([model.power("a", false).run(590).storing, model.monitors]).to.deep.equal(["abc", "abc"]);
@@ -206,7 +206,7 @@ describe("storage placement", function () {
         expect(model.state?.members.map(({ name }) => name)).not.to.include("a");
       });
 
-    it("says what to do when Ceph's leader keeps running without its ClusterNode", () => {
+    it("reports what to do when Ceph's leader keeps running without its ClusterNode", () => {
       const model = grown("abcd").remove("a", "deleted").run(60);
       expect(model.condition("Ready")?.message).to.include("not reporting: a.").and.include("shut down");
       expect(model.power("a", false).run(120).storing).to.equal("bcd");
@@ -226,8 +226,8 @@ describe("storage placement", function () {
     });
   });
 
-  describe("verdicts for drain and leave", () => {
-    it("asks for confirmation with one or two nodes, and keeps the last copy and the only monitor", () => {
+  describe("decisions for drain and leave", () => {
+    it("asks for confirmation with one or two nodes, and keeps the last replica and the only monitor", () => {
       const model = grown("a");
       expect([stop(model, "a"), leave(model, "a")]).to.deep.equal(["confirm", "refuse"]);
       model.add("b").run(60);
@@ -246,7 +246,7 @@ describe("storage placement", function () {
       expect([stop(model, "b"), stop(model, "d"), leave(model, "d")]).to.deep.equal(["yes", "yes", "yes"]);
     });
 
-    it("never says yes on an old report or an old status", () => {
+    it("never approves on the basis of an old report or an old status", () => {
       const model = grown("abc");
       model.isApiUp = false;
       expect([stop(model.run(65), "c"), leave(model, "c")]).to.deep.equal(["wait", "wait"]);
@@ -283,7 +283,7 @@ describe("storage placement", function () {
       expect(model.power("abc", true).run(60).state?.fsid).to.equal(before.fsid);
     });
 
-    it("creates a new one only when told to, if a node remembers one whose monitors are gone", () => {
+    it("creates a new one only on request, if a node remembers one whose monitors are gone", () => {
       const { model, restore, before } = withSnapshotBeforePackage();
       restore().at("d").availableBytes = 100 * GIB;
       for (const name of "abc") model.power(name, false).remove(name, "deleted");
@@ -314,7 +314,7 @@ describe("storage placement", function () {
         expect(model.state).to.deep.equal(before);
       });
 
-    it("gives up a new file system when its founder turns out to hold one", () => {
+    it("abandons a new file system if its first node already has one", () => {
       const model = new Model("abc");
       model.spec = { ...model.spec, disabled: true };
       const restore = model.run(10).snapshot();
@@ -337,7 +337,7 @@ describe("storage placement", function () {
     });
   });
 
-  it("founds once and ends fully redundant after random faults", () => {
+  it("creates one file system and ends fully redundant after random faults", () => {
     for (let seed = 0; seed < 12; seed += 1) {
       const rng = seededRng(seed);
       const model = new Model("abcde");

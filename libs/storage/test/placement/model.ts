@@ -25,7 +25,7 @@ const STEP_MS = 5000;
 const COPY_MS = 30_000;
 
 export interface Machine {
-  /** What the API shows. It changes only while the machine and the API are up. */
+  /** What the API shows. It changes only while the node and the API are up. */
   node: StorageNode;
   isOn: boolean;
   isListed: boolean;
@@ -205,8 +205,10 @@ export class Model {
 
   #isSafeToDestroy(name: string): boolean {
     const { osds } = this.ceph!;
-    const heirs = [...osds].filter(([other, { outSince }]) => outSince === undefined && this.#isOsdUp(other));
-    return heirs.length > 0 && this.now - (osds.get(name)?.outSince ?? Infinity) >= COPY_MS;
+    const successors = [...osds].filter(
+      ([other, { outSince }]) => outSince === undefined && this.#isOsdUp(other),
+    );
+    return successors.length > 0 && this.now - (osds.get(name)?.outSince ?? Infinity) >= COPY_MS;
   }
 
   #lead(desired: StorageNodeSpec | undefined): void {
