@@ -1,7 +1,7 @@
 import type { SlurmNodeSettings } from "@cluster-os/api";
 import { z } from "zod";
 
-/** SLURM answered in a way that is not understood. Never to be taken for any state of a node or a job. */
+/** The output of a SLURM command is malformed or reports an error. Callers must not infer any node or job state from it. */
 export class SlurmAnswerError extends Error {
   override readonly name = "SlurmAnswerError";
 }
@@ -11,15 +11,15 @@ export interface NodeView {
   readonly name: string;
   /** For example IDLE and DRAIN. */
   readonly states: readonly string[];
-  /** Empty where there is none. */
+  /** Empty if no reason is set. */
   readonly reason: string;
-  /** Whose reason it is: a user's name, or that of SLURM's own account. */
+  /** The user who set the reason, which can be SLURM's own account. */
   readonly reasonBy: string;
-  /** What somebody noted of it; empty where there is nothing. */
+  /** The node's Comment field. Empty if none is set. */
   readonly comment: string;
 }
 
-/** With what it is to slurmctld, as it registered. */
+/** A node with the resources and features that slurmctld recorded when it registered. */
 export interface RegisteredNode extends NodeView {
   readonly settings: SlurmNodeSettings;
 }
@@ -29,7 +29,7 @@ export interface JobCounts {
   readonly pending: number;
 }
 
-/** A job that runs, and since when, in Unix seconds. */
+/** A running job and its start time in Unix seconds. */
 export interface RunningJob {
   readonly id: number;
   readonly startedAt: number;
@@ -38,17 +38,17 @@ export interface RunningJob {
 export interface Queue {
   readonly counts: JobCounts;
   readonly running: readonly RunningJob[];
-  /** Jobs that are held because a node would not begin them. */
+  /** Jobs that are held because they failed to launch on a node. */
   readonly launchFailed: readonly number[];
 }
 
-/** slurmctld's own words. */
+/** slurmctld's reason for such a job. */
 const LAUNCH_FAILED = "launch failed requeued held";
 
 const Problem = z.object({ description: z.string().optional(), error: z.string().optional() });
-const Answer = { errors: z.array(Problem).default([]) };
+const CommonFields = { errors: z.array(Problem).default([]) };
 const Nodes = z.object({
-  ...Answer,
+  ...CommonFields,
   nodes: z.array(
     z.object({
       name: z.string(),
@@ -68,8 +68,8 @@ const Nodes = z.object({
   ),
 });
 /**
- * What to ask squeue so that {@link parseJobs} can read it, and with what in its environment: one short line for each job, for of a
- * thousand jobs `--json` is eight megabytes. Nothing in it was written by a user.
+ * The arguments and environment of squeue for {@link parseJobs}. The output has one short line per job, because `--json` takes
+ * eight megabytes for a thousand jobs. None of the fields contains user-supplied text.
  */
 export const QUEUE_QUESTION = {
   args: ["--format=%A|%T|%S|%r"],
@@ -77,10 +77,10 @@ export const QUEUE_QUESTION = {
 } as const;
 const QUEUE_HEADER = "JOBID|STATE|START_TIME|REASON";
 
-/** Reads `scontrol show nodes --json`. Throws a {@link SlurmAnswerError} unless it is a whole answer without an error. */
+/** Parses `scontrol show nodes --json`. Throws a {@link SlurmAnswerError} if the output is incomplete or reports an error. */
 export function parseNodes(text: string): readonly RegisteredNode[] {
   return read(Nodes, text, "scontrol show nodes").nodes.map((node) => {
-    // Sockets may be told with them: gpu:2(S:0-1).
+    // Strip the socket affinity, as in gpu:2(S:0-1).
     const gres = node.gres.replaceAll(/\([^)]*\)/g, "");
     // A node that registers only its number of CPUs gets a socket for each.
     const hasTopology = node.cores * node.threads > 1 || node.specialized_cores > 0;
@@ -108,7 +108,7 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
   });
 }
 
-/** Reads what squeue says to {@link QUEUE_QUESTION}. Throws a {@link SlurmAnswerError} unless it is a whole answer. */
+/** Parses the output of {@link SQUEUE_QUERY}. Throws a {@link SlurmAnswerError} if it is malformed. */
 export function parseJobs(text: string): Queue {
   const [header, ...lines] = text.trimEnd().split("\n");
   if (header !== QUEUE_HEADER) throw new SlurmAnswerError("cannot parse the output of squeue");
@@ -141,7 +141,7 @@ function parseJob(line: string): QueuedJob {
 
 const DOWN = ["DOWN", "FAIL", "NOT_RESPONDING", "ERROR", "UNKNOWN", "FUTURE"];
 
-/** How many there are, and of these, how many take jobs, are down, or are drained. Each counts once. */
+/** Counts the nodes that are available, down and drained. Each node is in exactly one of these categories. */
 export function summarise(nodes: readonly NodeView[]): {
   readonly total: number;
   readonly available: number;

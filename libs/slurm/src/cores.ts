@@ -10,21 +10,21 @@ export interface CoreShare {
 }
 
 /**
- * The whole cores that fit into `most` logical CPUs, and at least one. SLURM withholds the last cores of each socket.
+ * Selects the whole cores that fit into `maxCpus` logical CPUs, and at least one. SLURM withholds the last cores of each socket.
  *
- * SLURM knows one thread count per node. On a hybrid processor, whose first cores have a second thread and whose last ones do
- * not, it uses one thread of each core.
+ * SLURM supports one thread count per node. On a hybrid CPU, whose first cores have a second thread and whose last ones do not,
+ * it uses one thread of each core.
  */
 export function wholeCores(
   cpus: number,
   topology: NonNullable<SlurmNode["topology"]>,
-  most: number,
+  maxCpus: number,
 ): CoreShare {
   const cores = Math.min(topology.cores, cpus);
   const sockets = cores % topology.sockets === 0 ? topology.sockets : 1;
   const threads = Math.floor(cpus / cores);
   const wider = cpus % cores;
-  const count = Math.max(1, Math.floor(most / (threads + 1)), Math.floor((most - wider) / threads));
+  const count = Math.max(1, Math.floor(maxCpus / (threads + 1)), Math.floor((maxCpus - wider) / threads));
   return {
     layout: { sockets, perSocket: cores / sockets, threads, withheld: cores - count },
     cpus: count * threads,

@@ -2,10 +2,10 @@ import type { DatabaseLogin, SlurmClusterSpec, SlurmConfig, SlurmDatabase } from
 import { AUTH, ConfigurationError, fill } from "./render.ts";
 import { SLURMDBD_CONF } from "./templates/slurm-conf.ts";
 
-/** What a value of slurmdbd.conf may have in it: a space or # would end it, and quotes and backslashes mean something else there. */
+/** A valid value in slurmdbd.conf. A space or # would terminate it, and quotes and backslashes have special meanings. */
 const VALUE = /^[A-Za-z0-9%$&!{}=,;.:/+@()[\]*_~^|<>?-]{1,128}$/;
 
-/** slurmdbd.conf. Throws a {@link ConfigurationError} that does not show the password, if a login cannot be written there. */
+/** Renders slurmdbd.conf. Throws a {@link ConfigurationError}, without the password, if the login cannot be represented. */
 export function renderDatabaseConfig(
   auth: SlurmClusterSpec["auth"],
   database: SlurmDatabase,
@@ -20,7 +20,7 @@ export function renderDatabaseConfig(
   return fill(SLURMDBD_CONF, { auth: AUTH[auth], database, login });
 }
 
-/** Whether a SLURM with these files asks slurmdbd. */
+/** Returns whether this configuration uses slurmdbd for accounting. */
 export function hasDatabase(files: SlurmConfig["files"]): boolean {
   return /^AccountingStorageType=accounting_storage\/slurmdbd$/m.test(files["slurm.conf"] ?? "");
 }

@@ -1,4 +1,4 @@
-/** A node on which no new job is to begin, and why: the reason begins with its owner. */
+/** A node on which no new job should start. The reason starts with a prefix that identifies its owner. */
 export interface WishedDrain {
   readonly node: string;
   readonly reason: string;

@@ -20,8 +20,9 @@ export function drainOwner(
 ): DrainOwner | undefined {
   const isOwn = reason.startsWith(SLURM_REASON_OWNER);
   if (!states.includes("DRAIN")) {
-    const isByPerson = reason !== "" && !isOwn && (reasonBy !== "slurm" || reason !== firstReason(reason));
-    const isDown = states.includes("DOWN") && isByPerson && firstReason(reason) !== "Not responding";
+    const isByAdministrator =
+      reason !== "" && !isOwn && (reasonBy !== "slurm" || reason !== firstReason(reason));
+    const isDown = states.includes("DOWN") && isByAdministrator && firstReason(reason) !== "Not responding";
     return isDown || states.includes("FAIL") ? "site" : undefined;
   }
   if (isOwn) return "cluster-os";

@@ -6,11 +6,11 @@ import { isRefusal, planRepeats, type RepeatAction } from "./repeats.ts";
 
 /** Long enough for the node's health check to report the cause. The wait doubles with each retry. */
 const RETRY_MS = 30_000;
-const LONGEST_RETRY_MS = 3_600_000;
+const MAX_RETRY_MS = 3_600_000;
 /** A node or job that has not failed for this long starts with the shortest wait again. */
-const FORGET_MS = 2 * LONGEST_RETRY_MS;
+const FORGET_MS = 2 * MAX_RETRY_MS;
 /** A job that keeps failing to launch may be the cause itself, and stays held. */
-const MOST_RELEASES = 4;
+const MAX_RELEASES = 4;
 /** In these states the failure persists. */
 const STILL_FAILING = ["COMPLETING", "INVALID_REG", "NOT_RESPONDING", "DOWN"];
 const OUT_OF_SERVICE = ["DRAIN", "DOWN", "FAIL"];
@@ -54,11 +54,11 @@ export class DrainRecovery {
       ...planDrains(desired, nodes, hasScripts),
       ...retried.map((node) => ({ kind: "resume", node }) as const),
     ];
-    // SLURM does not say which node refused a job, and a site's Prolog may have done so on purpose.
-    const isRefusedBySite = hasScripts && nodes.some(({ reason }) => isScriptFailure(reason));
-    const released = this.#jobs.due(isRefusedBySite ? [] : queue.launchFailed, now, {
+    // SLURM does not report which node rejected a job, and a site's Prolog may have done so on purpose.
+    const isRejectedBySite = hasScripts && nodes.some(({ reason }) => isScriptFailure(reason));
+    const released = this.#jobs.due(isRejectedBySite ? [] : queue.launchFailed, now, {
       isUrgent: changes.some(({ kind }) => kind === "resume"),
-      limit: MOST_RELEASES,
+      limit: MAX_RELEASES,
     });
     const stillHeld = queue.launchFailed.filter((job) => !released.includes(job));
     return [
@@ -113,7 +113,7 @@ class Backoff<Key> {
     }
     return failing.filter((key) => {
       const { tries = 0, since = now } = this.#entries.get(key) ?? {};
-      const waitMs = isUrgent ? 0 : Math.min(LONGEST_RETRY_MS, RETRY_MS * 2 ** tries);
+      const waitMs = isUrgent ? 0 : Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** tries);
       const isDue = tries < limit && now - since >= waitMs;
       this.#entries.set(key, { tries: tries + Number(isDue), since: isDue ? now : since, seenAt: now });
       return isDue;

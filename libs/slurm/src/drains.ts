@@ -11,18 +11,18 @@ export type DrainAction =
  * A node that an administrator took out of service is left alone.
  */
 export function planDrains(
-  wished: readonly WishedDrain[],
+  desired: readonly WishedDrain[],
   nodes: readonly NodeView[],
   hasSiteScripts = true,
 ): readonly DrainAction[] {
   return nodes.flatMap((node): readonly DrainAction[] => {
-    const wish = wished.find((drain) => drain.node === node.name);
+    const desiredDrain = desired.find((drain) => drain.node === node.name);
     const owner = drainOwner(node, hasSiteScripts);
     const isOwn = owner === "cluster-os";
     // slurmctld refuses to resume a node with an invalid registration.
     const canResume = isOwn && !node.states.includes("INVALID_REG");
-    if (wish === undefined) return canResume ? [{ kind: "resume", node: node.name }] : [];
-    if (owner === "site" || (isOwn && node.reason === wish.reason)) return [];
-    return [{ kind: "drain", node: node.name, reason: wish.reason }];
+    if (desiredDrain === undefined) return canResume ? [{ kind: "resume", node: node.name }] : [];
+    if (owner === "site" || (isOwn && node.reason === desiredDrain.reason)) return [];
+    return [{ kind: "drain", node: node.name, reason: desiredDrain.reason }];
   });
 }

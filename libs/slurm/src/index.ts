@@ -1,6 +1,6 @@
 /**
- * From a SlurmCluster and the nodes that take part to SLURM's files, byte for byte the same each time; and from what
- * SLURM says in JSON to what it means. Nothing here runs SLURM.
+ * Renders SLURM's configuration files deterministically from a SlurmCluster and its nodes, and parses the output of SLURM's
+ * commands. This package never runs SLURM.
  */
 export { planDrains, type DrainAction } from "./drains.ts";
 export type { WishedDrain } from "./desired-drain.ts";

@@ -1,17 +1,17 @@
 import { signingKeyAt, type SlurmKeys } from "@cluster-os/api";
 import { toBase64 } from "@cluster-os/std";
 
-/** HS256 takes as many; the rest of a secret is munge's alone. */
+/** The key length for HS256. Only munge uses the rest of a secret. */
 const KEY_BYTES = 32;
 
 /**
- * slurm.jwks of `auth: slurm` at `wallTimeMs` (Unix milliseconds): all keys are believed, and the one marked as default signs -
- * `next` from the instant of the switch on. Nodes that read it some seconds apart still understand each other, which is the
- * point of it. A secret.
+ * Renders slurm.jwks for `auth: slurm` at `wallTimeMs` (Unix milliseconds). SLURM accepts all listed keys and signs with the
+ * default one, which is `next` from the switch time on. Nodes that reload the file a few seconds apart can therefore still
+ * authenticate each other. The result contains secrets.
  */
-export function renderJwks(wished: SlurmKeys, wallTimeMs: number): string {
-  const { current, next } = wished;
-  const signing = signingKeyAt(wished, wallTimeMs);
+export function renderJwks(slurmKeys: SlurmKeys, wallTimeMs: number): string {
+  const { current, next } = slurmKeys;
+  const signing = signingKeyAt(slurmKeys, wallTimeMs);
   const keys = [current, ...(next ? [next] : [])].map((key) => ({
     alg: "HS256",
     kty: "oct",

@@ -7,8 +7,8 @@ const FIELDS = ["JobArrayID", "State", "StartTime", "EndTime", "BatchFlag", "Req
 const LINE = /^(\d+(?:[_+]\d+)?)\|([A-Z_]+)\|(\S+)\|(\S+)\|(\d+)\|(\d+)\|$/;
 
 const UNFINISHED = ["RUNNING", "SUSPENDED", "STOPPED"];
-/** A job that was cancelled or ran out of time does not pass for a good one, and its user does not want it to start again. */
-const ENDED_BY_ITSELF = ["COMPLETED", "FAILED"];
+/** Excludes cancelled and timed-out jobs: they cannot be mistaken for successful ones, and their users want no restart. */
+const EXITED = ["COMPLETED", "FAILED"];
 
 export interface LostFilesAction {
   readonly job: string;
@@ -41,8 +41,7 @@ export function planLostFiles(
   if (jobs.some(({ state }) => state === "COMPLETING")) return undefined;
   return jobs
     .filter(
-      ({ state, endedAt }) =>
-        UNFINISHED.includes(state) || (ENDED_BY_ITSELF.includes(state) && endedAt >= workedAt),
+      ({ state, endedAt }) => UNFINISHED.includes(state) || (EXITED.includes(state) && endedAt >= workedAt),
     )
     .map(({ job, requeue }) => ({
       job,

@@ -34,14 +34,14 @@ export function withMail(
   config: SlurmConfig,
   { mail, extraConfiguration }: Pick<SlurmClusterSpec, "mail" | "extraConfiguration">,
 ): SlurmConfig {
-  const given = new Set(extraConfiguration.map(({ name }) => name.toLowerCase()));
-  if (given.has("mailprog")) return config;
+  const configured = new Set(extraConfiguration.map(({ name }) => name.toLowerCase()));
+  if (configured.has("mailprog")) return config;
   const hasRelay = mail !== undefined;
   const sending = hasRelay
     ? extendConfig(config, ["MailProg=/usr/lib/cluster-os/libexec/slurm-mail"])
     : config;
-  const reachesAll = hasRelay && (mail.domain !== undefined || given.has("maildomain"));
-  if (reachesAll || given.has("jobsubmitplugins")) return sending;
+  const reachesAll = hasRelay && (mail.domain !== undefined || configured.has("maildomain"));
+  if (reachesAll || configured.has("jobsubmitplugins")) return sending;
   return extendConfig(sending, ["JobSubmitPlugins=lua"], {
     "job_submit.lua": fill(JOB_SUBMIT, { hasRelay }),
   });

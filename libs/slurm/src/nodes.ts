@@ -1,11 +1,11 @@
 import { GPU_FILE, type ClusterNodeObject, type SlurmClusterSpec } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 
-/** A graphics processor as ClusterNodes report it. */
+/** A GPU as a ClusterNode reports it. */
 export interface SlurmGpu {
   /** PCI address. */
   readonly address: string;
-  /** Device by which jobs compute on it; undefined while there is none. */
+  /** The device file that jobs use, or undefined if there is none yet. */
   readonly file?: string;
   readonly vendor?: "NVIDIA" | "AMD" | "Intel";
   /** PCI device ID. */
@@ -14,7 +14,7 @@ export interface SlurmGpu {
   readonly integrated?: boolean | undefined;
 }
 
-/** What of a machine SLURM is told. */
+/** The properties of a node that SLURM's configuration depends on. */
 export interface SlurmNode {
   readonly name: string;
   /** From the spec of its ClusterNode. */
@@ -30,7 +30,7 @@ export interface SlurmNode {
 
 const KIB: Readonly<Record<string, number>> = { "": 1 / 1024, Ki: 1, Mi: 1024, Gi: 1024 ** 2, Ti: 1024 ** 3 };
 
-/** The part of a ClusterNode that matters here; undefined until its machine has reported what it has. */
+/** Extracts the SlurmNode from a ClusterNode. Returns undefined until the node has reported its capabilities. */
 export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): SlurmNode | undefined {
   const capabilities = status?.capabilities;
   if (capabilities === undefined || capabilities.cpu < 1) return undefined;
@@ -43,23 +43,24 @@ export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): Slur
     memoryMib: Math.floor((Number(amount) * (KIB[unit] ?? 0)) / 1024),
     gpus: (capabilities.gpuDevices ?? []).map(({ file, driver: _, ...gpu }) => ({
       ...gpu,
-      // The API server refuses others as well.
+      // The API server also rejects other paths.
       ...(file !== undefined && GPU_FILE.test(file) && { file }),
     })),
     ...(status?.storage && { hasStorage: true }),
   };
 }
 
-/** Those that have all of the labels, sorted by name; all, where none are asked for. */
+/** Returns the nodes that have all of the labels, sorted by name. The node `alwaysIncluded` is selected regardless. */
 export function selectNodes(
   nodes: readonly SlurmNode[],
   labels: SlurmClusterSpec["nodeLabels"] = {},
-  staying?: string,
+  alwaysIncluded?: string,
 ): readonly SlurmNode[] {
   return nodes
     .filter(
       (node) =>
-        node.name === staying || Object.entries(labels).every(([name, value]) => node.labels[name] === value),
+        node.name === alwaysIncluded ||
+        Object.entries(labels).every(([name, value]) => node.labels[name] === value),
     )
     .toSorted((one, other) => compareText(one.name, other.name));
 }

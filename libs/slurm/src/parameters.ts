@@ -12,7 +12,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   JobAcctGatherType: "jobacct_gather/linux",
   MpiDefault: "pmix",
   ProctrackType: "proctrack/linuxproc",
-  // MPI pins memory; slurmd's unit says how much.
+  // MPI pins memory, and slurmd's unit sets the limit for that.
   PropagateResourceLimitsExcept: "MEMLOCK",
   ReturnToService: "2",
   SchedulerParameters: "batch_sched_delay=0,sched_min_interval=0,bf_interval=1",
@@ -21,7 +21,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   SlurmctldDebug: "info",
   SlurmctldTimeout: "10",
   SlurmdDebug: "info",
-  // Jobs survive a network outage of two minutes. slurm-operator drains a silent node much sooner.
+  // Jobs survive a network outage of two minutes. slurm-operator drains an unresponsive node much sooner.
   SlurmdTimeout: "300",
   TaskPlugin: "task/none",
 };
@@ -46,30 +46,31 @@ function withoutOverMemoryKill({ name, value }: Parameter): readonly Parameter[]
   return rest.length === 0 ? [] : [{ name, value: rest.join() }];
 }
 
-/** Either says what memory a job has that asks for none: SLURM takes one of them. */
-const MEMORY_OF_JOBS = ["defmempercpu", "defmempernode"];
+/** Either one sets the memory of a job that requests none. SLURM accepts only one of them. */
+const DEFAULT_MEMORY_PARAMETERS = ["defmempercpu", "defmempernode"];
 
 /**
- * All of them, sorted without regard to capitals, each name once: SLURM does not tell capitals. `memoryPerCpu` is in MiB: what a job has
- * for each processor if it does not say.
+ * Merges the defaults with the spec's parameters and sorts them. Names are compared case-insensitively, as in SLURM.
+ * `memoryPerCpu` is the default memory per CPU in MiB, for jobs that request none.
  */
 export function parametersOf(
   extra: SlurmClusterSpec["extraConfiguration"],
   memoryPerCpu: number | undefined,
   { hasStorage, isConfined }: Readonly<Record<"hasStorage" | "isConfined", boolean>>,
 ): readonly Parameter[] {
-  const given = new Set(extra.map(({ name }) => name.toLowerCase()));
-  const isOurs = memoryPerCpu !== undefined && !MEMORY_OF_JOBS.some((name) => given.has(name));
+  const configured = new Set(extra.map(({ name }) => name.toLowerCase()));
+  const setsDefaultMemory =
+    memoryPerCpu !== undefined && !DEFAULT_MEMORY_PARAMETERS.some((name) => configured.has(name));
   const defaults = {
     ...DEFAULTS,
     ...(isConfined && CONFINED),
     ...(hasStorage && WITH_STORAGE),
-    ...(isOurs && { DefMemPerCPU: String(memoryPerCpu) }),
+    ...(setsDefaultMemory && { DefMemPerCPU: String(memoryPerCpu) }),
   };
-  const kept = Object.entries(defaults)
-    .filter(([name]) => !given.has(name.toLowerCase()))
+  const remaining = Object.entries(defaults)
+    .filter(([name]) => !configured.has(name.toLowerCase()))
     .map(([name, value]) => ({ name, value }));
-  return [...kept, ...(isConfined ? extra.flatMap(withoutOverMemoryKill) : extra)].toSorted((one, other) =>
-    compareText(one.name.toLowerCase(), other.name.toLowerCase()),
+  return [...remaining, ...(isConfined ? extra.flatMap(withoutOverMemoryKill) : extra)].toSorted(
+    (one, other) => compareText(one.name.toLowerCase(), other.name.toLowerCase()),
   );
 }

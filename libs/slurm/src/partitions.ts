@@ -2,22 +2,22 @@ import type { Partition, SlurmClusterSpec } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 import { selectNodes, type SlurmNode } from "./nodes.ts";
 
-/** The feature by which a partition of some nodes knows them: nodes that come later bring it along. */
+/** Returns the feature by which a partition selects its nodes. Nodes that join later register with it. */
 function featureOf({ name }: Partition): string {
   return `partition_${name}`;
 }
 
-function isOfAll({ nodes, nodeLabels }: Partition): boolean {
+function hasAllNodes({ nodes, nodeLabels }: Partition): boolean {
   return nodes === undefined && nodeLabels === undefined;
 }
 
-/** Features of a node: one for each partition of some nodes that it is in; sorted. */
+/** Returns a node's sorted features: one for each of its partitions that does not simply contain all nodes. */
 export function featuresOf(
   node: SlurmNode,
   { partitions }: Pick<SlurmClusterSpec, "partitions">,
 ): readonly string[] {
   return partitions
-    .filter((partition) => !isOfAll(partition) && isIn(node, partition))
+    .filter((partition) => !hasAllNodes(partition) && isIn(node, partition))
     .map(featureOf)
     .toSorted(compareText);
 }
@@ -28,11 +28,11 @@ function isIn(node: SlurmNode, { nodes, nodeLabels }: Partition): boolean {
 
 export function nodeSetsOf(partitions: readonly Partition[]): readonly { name: string; feature: string }[] {
   return partitions
-    .filter((partition) => !isOfAll(partition))
+    .filter((partition) => !hasAllNodes(partition))
     .map((partition) => ({ name: `nodes_of_${partition.name}`, feature: featureOf(partition) }));
 }
 
-/** Lines of slurm.conf, in the order of the spec. The first is the default where none is marked. */
+/** Returns the partition lines of slurm.conf, in spec order. The first partition is the default unless one is marked. */
 export function partitionLines(partitions: readonly Partition[]): readonly string[] {
   const isMarked = partitions.some((partition) => partition.default);
   return partitions.map((partition, index) => {
@@ -40,7 +40,7 @@ export function partitionLines(partitions: readonly Partition[]): readonly strin
     const isDefault = isMarked ? partition.default : index === 0;
     return [
       `PartitionName=${name}`,
-      `Nodes=${isOfAll(partition) ? "ALL" : `nodes_of_${name}`}`,
+      `Nodes=${hasAllNodes(partition) ? "ALL" : `nodes_of_${name}`}`,
       `Default=${isDefault ? "YES" : "NO"}`,
       `MaxTime=${maxTime}`,
       ...(defaultTime === undefined ? [] : [`DefaultTime=${defaultTime}`]),

@@ -6,11 +6,11 @@ import type { WishedDrain } from "./desired-drain.ts";
 
 export type RegisteredAction =
   | { readonly kind: "set-features"; readonly node: string; readonly features: readonly string[] }
-  /** It registers again by itself if it is wished, with what it has then. */
+  /** Deletes the node from slurmctld. If it is still desired, it registers again with its current settings. */
   | { readonly kind: "forget"; readonly node: string };
 
 export interface RegisteredPlan {
-  /** Nodes that have to be free first. */
+  /** Nodes that must finish their jobs first. */
   readonly drains: readonly WishedDrain[];
   readonly actions: readonly RegisteredAction[];
 }
@@ -21,29 +21,31 @@ const MISMATCH = /^(CoreSpec differ|gres\/\w+ |Low socket\*core)/;
 const BUSY = ["ALLOCATED", "MIXED", "COMPLETING"];
 
 /**
- * slurmctld keeps what a node was when it registered first, whatever slurmd says at its later starts (seen with 24.11.5). Features, by which
- * partitions know their nodes, can be told at any time. Another share of the machine takes that the node is forgotten and registers anew, and
- * so does one that is no part of SLURM any more; neither while jobs run there. A node that is drained for another reason is left until that
- * is over: the drain would be forgotten with it.
+ * Plans how to bring slurmctld's node records to the desired settings. slurmctld retains a node's first registration and ignores
+ * what slurmd reports on later starts (seen with 24.11.5).
+ *
+ * Features, which select a node's partitions, can be updated at any time. A node whose share has changed must be deleted and
+ * register again, and a node that has left SLURM must be deleted. Neither happens while jobs run on it. A share change also waits
+ * while the node is drained for another reason, because deleting the node would lose that drain.
  */
 export function planRegistered(
-  wished: Readonly<Record<string, SlurmNodeSettings>>,
+  desiredNodes: Readonly<Record<string, SlurmNodeSettings>>,
   nodes: readonly RegisteredNode[],
 ): RegisteredPlan {
   const drains: WishedDrain[] = [];
   const actions: RegisteredAction[] = [];
-  // Only those that came by themselves can be forgotten.
+  // Only dynamically registered nodes can be deleted.
   for (const node of nodes.filter(({ states }) => states.includes("DYNAMIC_NORM"))) {
     const { name } = node;
-    const wish = wished[name];
-    if (wish && hasShare(node, wish) && !isRejected(node)) {
-      if (!hasFeatures(node, wish))
-        actions.push({ kind: "set-features", node: name, features: wish.features });
-    } else if (!wish || !hasOtherDrain(node)) {
+    const target = desiredNodes[name];
+    if (target && hasShare(node, target) && !isRejected(node)) {
+      if (!hasFeatures(node, target))
+        actions.push({ kind: "set-features", node: name, features: target.features });
+    } else if (!target || !hasOtherDrain(node)) {
       const isBusy = node.states.some((state) => BUSY.includes(state));
       if (!isBusy) actions.push({ kind: "forget", node: name });
-      // A drained node stays drained while it waits for its turn.
-      if (wish && (isBusy || node.states.includes("DRAIN"))) drains.push({ node: name, reason: REASON });
+      // A drained node stays drained until it has registered again.
+      if (target && (isBusy || node.states.includes("DRAIN"))) drains.push({ node: name, reason: REASON });
     }
   }
   return { drains, actions };
@@ -61,9 +63,11 @@ function hasOtherDrain(node: RegisteredNode): boolean {
   );
 }
 
-function hasShare({ settings }: RegisteredNode, wish: SlurmNodeSettings): boolean {
-  const isSame = settings.cpus === wish.cpus && settings.memoryMib === wish.memoryMib;
-  return isSame && isDeepStrictEqual(coresOf(settings), coresOf(wish)) && hasGres(settings.gres, wish.gres);
+function hasShare({ settings }: RegisteredNode, target: SlurmNodeSettings): boolean {
+  const isSame = settings.cpus === target.cpus && settings.memoryMib === target.memoryMib;
+  return (
+    isSame && isDeepStrictEqual(coresOf(settings), coresOf(target)) && hasGres(settings.gres, target.gres)
+  );
 }
 
 function coresOf({ cores, cpus }: SlurmNodeSettings): SlurmNodeSettings["cores"] {
@@ -75,7 +79,7 @@ function hasGres(registered = "", desired = ""): boolean {
   return gpusIn(registered) === gpusIn(desired) && exact.every((one) => registered.split(",").includes(one));
 }
 
-/** slurmctld may add their type: gpu:2, or gpu:a100:2. */
+/** Counts the GPUs in a GRES string. slurmctld may add their type: gpu:2 or gpu:a100:2. */
 function gpusIn(gres = ""): number {
   const counts = gres.split(",").map((one) => Number(/^gpu(?::[^:]+)?:(\d+)$/.exec(one)?.[1] ?? 0));
   return counts.reduce((sum, count) => sum + count, 0);

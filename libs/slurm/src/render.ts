@@ -17,33 +17,33 @@ import { memoryPerCpu, shareOf, type Share } from "./share.ts";
 import { CGROUP_CONF, GRES_CONF, PLUGSTACK_CONF, SLURM_CONF, TOPOLOGY_CONF } from "./templates/slurm-conf.ts";
 import { switchesOf } from "./topology.ts";
 
-/** As many as there are indexes: SLURM makes room for them at its start. */
+/** The number of possible node indexes. SLURM allocates its node table at startup. */
 const MAX_NODES = 4096;
 
 export const AUTH = {
   munge: { type: "auth/munge", credentials: "cred/munge", info: undefined },
-  // sackd signs for programs, not slurmd: as that reloads it waits for their messages, and signs none (docs/adr/0041).
+  // sackd signs for clients instead of slurmd, which waits for their messages during a reload but signs none (docs/adr/0041).
   slurm: { type: "auth/slurm", credentials: "auth/slurm", info: "use_client_ids,disable_sack" },
 } as const;
 
-/** A spec that cannot become a configuration. The API server refuses such specs; this is the second gate. */
+/** A spec cannot be rendered. The API server rejects such specs too, so this is a second line of defense. */
 export class ConfigurationError extends Error {
   override readonly name = "ConfigurationError";
 }
 
 /**
- * The files of a SLURM cluster, and how its nodes register. The same for the same spec and nodes, in whatever order they
- * come. Throws a {@link ConfigurationError} that names the field, if a spec got past the API server that is not valid.
+ * Renders the configuration files of a SLURM cluster and each node's registration settings. The result does not depend on the
+ * order of the nodes. Throws a {@link ConfigurationError} that names the field if the spec is invalid.
  *
- * `controller` is the node that runs slurmctld: it takes part whatever its labels are, until it has handed over.
+ * `controller` is the node that runs slurmctld. It is included regardless of its labels until it has handed over.
  */
 export function renderConfig(
   cluster: string,
-  written: unknown,
+  rawSpec: unknown,
   known: readonly SlurmNode[],
   controller?: string,
 ): SlurmConfig {
-  const spec = checked(written);
+  const spec = parseSpec(rawSpec);
   const nodes = selectNodes(known, spec.nodeLabels, controller);
   for (const { name } of nodes) checkWord(name, "a node name");
   const files = filesOf(cluster, spec, nodes);
@@ -102,14 +102,14 @@ function settingsOf(node: SlurmNode, spec: SlurmClusterSpec): SlurmNodeSettings 
   };
 }
 
-function checked(written: unknown): SlurmClusterSpec {
-  const { data, error } = SlurmClusterSpecSchema.safeParse(written ?? {});
+function parseSpec(rawSpec: unknown): SlurmClusterSpec {
+  const { data, error } = SlurmClusterSpecSchema.safeParse(rawSpec ?? {});
   if (data) return data;
   const [issue] = error.issues;
   throw new ConfigurationError(`spec.${(issue?.path ?? []).join(".")}: ${issue?.message ?? "is not valid"}`);
 }
 
-/** Not of the spec, so no schema of ours has looked at it. */
+/** Validates a value that is not part of the spec, and so is not covered by its schema. */
 function checkWord(text: string, what: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(text))
     throw new ConfigurationError(
@@ -117,12 +117,12 @@ function checkWord(text: string, what: string): void {
     );
 }
 
-/** Nothing is escaped as in HTML: what is put in was checked. */
+/** Renders a template without HTML escaping. The values must have been validated. */
 export function fill(template: string, values: object): string {
   return ejs.render(template, values, { escape: String, cache: true, filename: template });
 }
 
-/** Of the files only: a node that comes registers by itself, and slurmctld need not read them again for it. */
+/** Hashes the files only. A new node registers dynamically, so slurmctld need not reload its configuration for it. */
 export function hashOfFiles(files: Readonly<Record<string, string>>): string {
   const hash = createHash("sha256");
   for (const [name, text] of Object.entries(files).toSorted(([one], [other]) => compareText(one, other)))

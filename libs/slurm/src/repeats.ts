@@ -1,34 +1,36 @@
 import type { NodeView, Queue } from "./answers.ts";
 import type { WishedDrain } from "./desired-drain.ts";
 
-/** As slurmctld notes it on a node that refused a job because it runs it already. */
+/** slurmctld's drain reason for a node that rejected a job because it was already running it. */
 const DUPLICATE = "Duplicate jobid";
 
 export type RepeatAction =
   { readonly kind: "release"; readonly job: number } | { readonly kind: "resume"; readonly node: string };
 
 /**
- * What to tell SLURM about jobs that were started twice. A slurmctld that goes on from what the one before it had saved may start
- * a job anew that runs already: that one is ended and begins again, which is what is promised of it, but the node is drained and the
- * job held until a person comes (seen with 24.11.5). The jobs first: the nodes tell, until they are resumed, that there was such a
- * thing. Jobs are held for other reasons as well, and nothing tells which, so they are released once for each such node. One that
- * is wished to be drained stays so, and `planDrains` takes it over.
+ * Plans the recovery from jobs that were started twice. A slurmctld that resumes from saved state may start a job that is already
+ * running. The job is then killed and requeued, as intended, but SLURM also drains the node and holds the job until an
+ * administrator intervenes (seen with 24.11.5).
+ *
+ * Jobs are released before nodes are resumed, because the drain is the only record of the incident. Jobs held after other launch
+ * failures are indistinguishable, so they are released too, once for each such node. A node that has a desired drain stays
+ * drained, and `planDrains` takes it over.
  */
 export function planRepeats(
   nodes: readonly NodeView[],
   { launchFailed }: Queue,
-  wished: readonly WishedDrain[],
+  desired: readonly WishedDrain[],
 ): readonly RepeatAction[] {
-  const ended = nodes.filter((node) => isRefusal(node) && !node.states.includes("COMPLETING"));
-  if (ended.length === 0) return [];
-  const resumed = ended.filter(({ name }) => !wished.some(({ node }) => node === name));
+  const drained = nodes.filter((node) => isRefusal(node) && !node.states.includes("COMPLETING"));
+  if (drained.length === 0) return [];
+  const resumed = drained.filter(({ name }) => !desired.some(({ node }) => node === name));
   return [
     ...launchFailed.map((job) => ({ kind: "release", job }) as const),
     ...resumed.map(({ name: node }) => ({ kind: "resume", node }) as const),
   ];
 }
 
-/** Whether slurmctld itself drained a node because that refused a job which it runs already. */
+/** Returns whether slurmctld drained the node for rejecting a job that it was already running. */
 export function isRefusal({ states, reason, reasonBy }: NodeView): boolean {
   return states.includes("DRAIN") && reason === DUPLICATE && reasonBy === "slurm";
 }

@@ -7,7 +7,7 @@ export interface Share {
   readonly jobs: { readonly cpus: number; readonly memoryMib: number };
   /** Everything that is not the jobs'. */
   readonly pods: { readonly cpus: number; readonly memoryMib: number };
-  /** Absent if the node's topology is not given. */
+  /** Absent if the node's topology is unknown. */
   readonly cores?: CoreShare["layout"];
   /** What the kubelet withholds from pods. If absent, the jobs' share. */
   readonly reserved?: NonNullable<SlurmNodeSettings["reserved"]>;
@@ -21,7 +21,7 @@ interface Split {
 
 /*
  * Every node budgets for every role. Any node can become a server or store data at any time, and a share that shrank then would
- * end running jobs. The control plane runs in pods, so other pods can use its budget on a worker.
+ * kill running jobs. The control plane runs in pods, so other pods can use its budget on a worker.
  */
 /** The kernel, our host daemons, the kubelet, containerd and SLURM's daemons. */
 const SYSTEM = { milliCpus: 200, memoryMib: 768 };
@@ -30,19 +30,20 @@ const STORAGE = { milliCpus: 200, memoryMib: 704 };
 /** The requests of the static pods, CoreDNS and the operators, and the kubelet's eviction threshold. */
 const CONTROL_PLANE = { milliCpus: 800, memoryMib: 1024 };
 
-/** The most that jobs get of what those leave. */
+/** The largest fraction of the remainder that jobs get. */
 const JOBS_FRACTION = 0.75;
 /** Room for a notebook and its hub, which pods get first. Of memory, they get at most half of what is left this way. */
 const USER_PODS = { milliCpus: 800, memoryMib: 2048 };
 /** What jobs, and pods beside the control plane, still get on a node that is too small for all budgets. */
-const LEAST_MEMORY_MIB = 512;
+const MIN_MEMORY_MIB = 512;
 
 /** What pods keep under an explicit percentage. Of memory, three quarters of a small node at most. */
 const PODS_KEEP = { cpus: 1, memoryMib: 2048, memoryPercent: 75 };
 
 /**
- * Divides a node by its hardware alone. An explicit percentage is one of the whole node. Without one, the budgets of the system,
- * the control plane and storage come off first. Jobs get whole CPUs, or whole cores if the topology is given, and at least one.
+ * Divides a node based only on its hardware. An explicit percentage refers to the whole node. Without one, the budgets of the
+ * system, the control plane and storage are subtracted first. Jobs get whole CPUs, or whole cores if the topology is known, and
+ * at least one.
  */
 export function shareOf(
   { cpus, memoryMib, topology }: Pick<SlurmNode, "cpus" | "memoryMib" | "topology">,
@@ -76,13 +77,16 @@ function reservedMilliCpus(cpus: number, ofJobs: number, isExplicit: boolean): n
   return Math.max(0, Math.min(ofJobs * 1000 + SYSTEM.milliCpus + STORAGE.milliCpus, spare));
 }
 
-/** In MiB. On a small node the host's budget gives way, because the kubelet refuses a control plane that does not fit. */
+/**
+ * Splits memory, in MiB. On a small node the host's budget shrinks, because the kubelet rejects a control plane that does not
+ * fit.
+ */
 function automaticMemory(memoryMib: number): Split {
   const host = SYSTEM.memoryMib + STORAGE.memoryMib;
   const left = memoryMib - host - CONTROL_PLANE.memoryMib;
   const most = Math.min(left * JOBS_FRACTION, left - Math.min(USER_PODS.memoryMib, left / 2));
-  const jobs = atLeastOne(Math.floor(Math.max(most, Math.min(LEAST_MEMORY_MIB, memoryMib / 4))));
-  const spare = memoryMib - CONTROL_PLANE.memoryMib - LEAST_MEMORY_MIB;
+  const jobs = atLeastOne(Math.floor(Math.max(most, Math.min(MIN_MEMORY_MIB, memoryMib / 4))));
+  const spare = memoryMib - CONTROL_PLANE.memoryMib - MIN_MEMORY_MIB;
   return { jobs, reserved: Math.max(jobs, Math.min(jobs + host, spare)) };
 }
 
@@ -97,13 +101,13 @@ function explicitMemory(memoryMib: number, percent: number): Split {
 }
 
 /**
- * MiB that a job has for each of its processors if it does not say: so much that jobs on all processors of any machine fit into its
- * memory. Undefined where there are no machines. To an eighth: machines of one kind differ by a few MiB, and each other value has
- * slurmctld read its configuration again.
+ * Returns the default memory per CPU in MiB, such that jobs on all CPUs of any node fit into its memory. Undefined if there are
+ * no nodes. Rounded down by at most an eighth, because identical nodes differ by a few MiB and each new value makes slurmctld
+ * reload its configuration.
  */
-export function memoryPerCpu(machines: readonly Share["jobs"][]): number | undefined {
-  if (machines.length === 0) return undefined;
-  const least = Math.min(...machines.map(({ cpus, memoryMib }) => atLeastOne(memoryMib / cpus)));
+export function memoryPerCpu(nodes: readonly Share["jobs"][]): number | undefined {
+  if (nodes.length === 0) return undefined;
+  const least = Math.min(...nodes.map(({ cpus, memoryMib }) => atLeastOne(memoryMib / cpus)));
   const step = 2 ** Math.max(0, Math.floor(Math.log2(least)) - 3);
   return Math.floor(least / step) * step;
 }

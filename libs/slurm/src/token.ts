@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 
-/** What a token says. Times are in Unix seconds. */
+/** The claims of a token. Times are in Unix seconds. */
 export interface TokenClaims {
   readonly user: string;
   readonly issuedAt: number;
@@ -8,8 +8,8 @@ export interface TokenClaims {
 }
 
 /**
- * A token that slurmctld's auth/jwt takes for the user's own word: a JSON Web Token (RFC 7519) under HMAC-SHA256 (RFC 7518, section 3.2),
- * with the user in claim `sun` (SLURM's page "JSON Web Tokens (JWT) Authentication"). The same claims and key give the same token.
+ * Creates a token for slurmctld's auth/jwt: a JSON Web Token (RFC 7519) signed with HMAC-SHA256 (RFC 7518, section 3.2), with the
+ * user in the `sun` claim (see SLURM's "JSON Web Tokens (JWT) Authentication"). The same claims and key yield the same token.
  */
 export function signToken({ user, issuedAt, expiresAt }: TokenClaims, key: Uint8Array): string {
   const signed = [

@@ -3,11 +3,11 @@ import type { SlurmNode } from "./nodes.ts";
 
 export interface Switch {
   readonly name: string;
-  /** Names of nodes, separated by commas, sorted. */
+  /** Sorted, comma-separated node names. */
   readonly nodes: string;
 }
 
-/** Switches by the values of a label, sorted; nodes without it are at one of their own. */
+/** Groups nodes into sorted switches by the value of a label. Nodes without the label share a separate switch. */
 export function switchesOf(nodes: readonly SlurmNode[], label: string): readonly Switch[] {
   const groups = Map.groupBy(nodes, (node) => `switch_${wordOf(node.labels[label] ?? "")}`);
   return [...groups]
@@ -21,7 +21,7 @@ export function switchesOf(nodes: readonly SlurmNode[], label: string): readonly
     .toSorted((one, other) => compareText(one.name, other.name));
 }
 
-/** A label's value has letters, digits and -_. only; whatever else there is becomes _. */
+/** Turns a label value into part of a switch name. Characters that are not valid in a label value become _. */
 function wordOf(value: string): string {
   return value === "" ? "none" : `at_${value.replaceAll(/[^A-Za-z0-9.-]/g, "_")}`;
 }

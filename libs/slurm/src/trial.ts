@@ -1,20 +1,20 @@
 import type { SlurmConfig } from "@cluster-os/api";
 
-const LONGEST = 2048;
+const MAX_MESSAGE_LENGTH = 2048;
 
 /**
- * The files with which a slurmctld is tried that reaches no other machine: it would wait for its database for ever. What else of a database is in
- * a configuration is read all the same.
+ * Returns the files for a trial run of slurmctld without network access. The database connection is removed, because slurmctld
+ * would wait for it forever. Other accounting parameters are still checked.
  */
 export function trialFiles(files: SlurmConfig["files"]): SlurmConfig["files"] {
   const slurmConf = (files["slurm.conf"] ?? "").replace(/^AccountingStorage(Type|Host)=.*\n/gm, "");
   return { ...files, "slurm.conf": slurmConf };
 }
 
-/** Why slurmctld ended, out of what it said: the errors at its end. Those before are of what it can do without. */
+/** Extracts why slurmctld exited: the errors at the end of its log. Earlier errors are not fatal. */
 export function refusalOf(log: string): string {
   const lines = log.trim().split("\n");
   const errors = lines.map((line) => /^slurmctld: ((?:error|fatal): .*)$/.exec(line)?.[1]);
-  const words = errors.slice(errors.lastIndexOf(undefined) + 1).join("; ");
-  return (words === "" ? `slurmctld exited: ${lines.at(-1) ?? ""}` : words).slice(-LONGEST);
+  const message = errors.slice(errors.lastIndexOf(undefined) + 1).join("; ");
+  return (message === "" ? `slurmctld exited: ${lines.at(-1) ?? ""}` : message).slice(-MAX_MESSAGE_LENGTH);
 }

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { parseJobs, parseNodes, SlurmAnswerError, summarise, type NodeView } from "@cluster-os/slurm";
 import { expect } from "chai";
 
-/** As SLURM 24.11.5 said it; test/slurmctld.sh has it said anew. */
-const answer = (name: string): string => readFileSync(join(import.meta.dirname, "answers", name), "utf8");
+/** Reads output recorded from SLURM 24.11.5. test/slurmctld.sh produces the same kind of output. */
+const recorded = (name: string): string => readFileSync(join(import.meta.dirname, "answers", name), "utf8");
 
-describe("what SLURM says", () => {
-  it("a node that is drained while a job runs", () => {
-    expect(parseNodes(answer("nodes.json"))).to.deep.equal([
+describe("the parsers of SLURM's output", () => {
+  it("parse a drained node that runs a job", () => {
+    expect(parseNodes(recorded("nodes.json"))).to.deep.equal([
       {
         name: "n-a",
         states: ["MIXED", "DRAIN", "DYNAMIC_NORM"],
@@ -20,15 +20,15 @@ describe("what SLURM says", () => {
     ]);
   });
 
-  it("a job that runs and one that is held", () => {
-    expect(parseJobs(answer("jobs.txt"))).to.deep.equal({
+  it("parse a running and a held job", () => {
+    expect(parseJobs(recorded("jobs.txt"))).to.deep.equal({
       counts: { running: 1, pending: 1 },
       running: [{ id: 2, startedAt: 1_795_300_884 }],
       launchFailed: [],
     });
   });
 
-  it("jobs that wait, begin, end, or were refused", () => {
+  it("count pending, starting and completing jobs, and find failed launches", () => {
     const lines = [
       "JOBID|STATE|START_TIME|REASON",
       "3|CONFIGURING|1795300884|None",
@@ -45,36 +45,36 @@ describe("what SLURM says", () => {
     expect(parseJobs(`${lines[0]}\n`).counts).to.deep.equal({ running: 0, pending: 0 });
   });
 
-  const noQueue = [
-    { name: "nothing", text: "" },
-    { name: "an error in words", text: "slurm_load_jobs error: Unable to contact slurm controller" },
+  const invalidQueues = [
+    { name: "empty output", text: "" },
+    { name: "a plain-text error", text: "slurm_load_jobs error: Unable to contact slurm controller" },
     { name: "jobs without a header", text: "2|RUNNING|1795300884|None" },
-    { name: "half a line", text: `${answer("jobs.txt")}4|PEND` },
+    { name: "a truncated line", text: `${recorded("jobs.txt")}4|PEND` },
   ];
-  for (const { name, text } of noQueue) {
-    it(`${name} is no queue`, () => {
+  for (const { name, text } of invalidQueues) {
+    it(`parseJobs rejects ${name}`, () => {
       expect(() => parseJobs(text)).to.throw(SlurmAnswerError);
     });
   }
 
-  const unknown = [
-    { name: "nothing", text: "" },
-    { name: "an error in words", text: "slurm_load_node error: Unable to contact slurm controller" },
-    { name: "half an answer", text: answer("nodes.json").slice(0, 900) },
-    { name: "an answer without nodes", text: "{}" },
+  const invalidNodes = [
+    { name: "empty output", text: "" },
+    { name: "a plain-text error", text: "slurm_load_node error: Unable to contact slurm controller" },
+    { name: "truncated JSON", text: recorded("nodes.json").slice(0, 900) },
+    { name: "JSON without nodes", text: "{}" },
     { name: "a node without a state", text: '{"nodes":[{"name":"n-a","state":[]}]}' },
     {
-      name: "an error beside no nodes",
+      name: "an error with an empty node list",
       text: '{"nodes":[],"errors":[{"error":"Unable to contact slurm controller"}]}',
     },
   ];
-  for (const { name, text } of unknown) {
-    it(`${name} is no state of any node`, () => {
+  for (const { name, text } of invalidNodes) {
+    it(`parseNodes rejects ${name}`, () => {
       expect(() => parseNodes(text)).to.throw(SlurmAnswerError);
     });
   }
 
-  it("each node counts once", () => {
+  it("summarise counts each node once", () => {
     const node = (...states: string[]): NodeView => ({
       name: states.join(),
       states,

@@ -1,6 +1,6 @@
 #!/bin/bash
-# auth.sh TREE FOLDER: runs SLURM with auth/slurm, see sandbox.sh. FOLDER/slurm is its configuration, FOLDER/munge the same with munge;
-# FOLDER/keys/1 to 4 are slurm.jwks as they follow each other when keys are exchanged. What was seen is in FOLDER/seen.
+# auth.sh TREE DIR: runs SLURM with auth/slurm (see sandbox.sh). DIR/slurm is the configuration, and DIR/munge the same with
+# munge. DIR/keys/1 to 4 are slurm.jwks at each step of a key rotation. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 jwks=/etc/slurm/slurm.jwks controller=/var/lib/slurm/controller
@@ -11,7 +11,7 @@ take() { install --owner="$(inside id -u slurm)" --mode=0400 "$folder/keys/$1" "
 export SLURM_CONF=$controller/slurm.conf
 controller() { inside setpriv --reuid=slurm --regid=slurm --clear-groups env SLURM_SACK_JWKS=$jwks slurmctld -D -f $controller/slurm.conf; }
 
-# Told where keys of auth/slurm are, SLURM signs with them whatever its configuration says.
+# If SLURM_SACK_JWKS is set, SLURM signs with those keys regardless of its configuration.
 take 1 && cp "$folder/munge"/*.conf "$root$controller/"
 controller >"$seen/mixed" 2>&1 && echo accepted >>"$seen/mixed"
 rm -rf "$root/var/lib/slurm/slurmctld/"*
@@ -22,7 +22,7 @@ install "$(dirname "$0")/../../../infra/systemd/libexec/try-slurmctld" "$root/us
 inside env SLURM_SACK_JWKS=$jwks timeout --signal=KILL 60 try-slurmctld $controller >"$seen/tried" 2>&1 && echo accepted >>"$seen/tried"
 controller >"$seen/slurmctld.log" 2>&1 &
 patiently answers
-# As under systemd: it takes over from itself in another process when it reloads. Nobody hears what it notifies.
+# As under systemd, slurmd replaces itself with a new process on reload. Nothing listens on the notification socket.
 env -u SLURM_CONF SLURM_SACK_JWKS=$jwks NOTIFY_SOCKET=/run/nobody chroot "$root" slurmd -v --systemd -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 unset SLURM_CONF
 patiently idle
@@ -33,7 +33,7 @@ runs() { inside squeue --noheader --states=R | grep -q .; }
 patiently runs
 takeovers() { grep --count "Relinquishing control to new" "$seen/$1.log" || true; }
 has_reloaded() { [ "$(takeovers "$1")" -gt "$2" ]; }
-# Of these namespaces' processes, by what their own /proc says.
+# Looks up the PID in the sandbox's own /proc.
 reload() { kill -HUP "$(inside pidof -s "$1")"; }
 for step in 2 3 4; do
   take $step
@@ -49,11 +49,11 @@ ended() { ! runs; }
 patiently ended
 inside scontrol show job 2 >"$seen/job"
 
-# As srun does, somebody has connected to slurmd and has yet to have its message signed. Just then slurmd reloads, and waits for that message.
+# Like srun, a client has connected to slurmd but its message is not signed yet. slurmd then reloads and waits for that message.
 patiently idle
 of_slurmd=$(takeovers slurmd) lines=$(wc -l <"$seen/slurmd.log")
 exec 3<>/dev/tcp/10.99.0.1/6818
-# Connections are accepted in their order: when this is answered, slurmd has the one before.
+# Connections are accepted in order, so once this command returns, slurmd has accepted the previous one.
 inside scontrol show slurmd >/dev/null
 reload slurmd
 waits() { tail -n "+$((lines + 1))" "$seen/slurmd.log" | grep "waiting on .* active threads"; }

@@ -17,7 +17,7 @@ const key = (generation: number) => ({
   madeAt: AT,
 });
 const rest = { jwt: new Uint8Array(32), askedBy: "", revocations: "" };
-/** As slurm-operator exchanges them. */
+/** The steps of a key rotation by slurm-operator. */
 const STEPS: readonly SlurmKeys[] = [
   { current: key(1), ...rest },
   { current: key(1), next: key(2), ...rest },
@@ -27,8 +27,8 @@ const STEPS: readonly SlurmKeys[] = [
 
 describe("the real SLURM with auth/slurm", function () {
   this.timeout(120_000);
-  let folder: string | undefined;
-  const seen = (name: string): Promise<string> => readFile(join(folder ?? "", "seen", name), "utf8");
+  let directory: string | undefined;
+  const result = (name: string): Promise<string> => readFile(join(directory ?? "", "seen", name), "utf8");
 
   before(async function () {
     const found = await findTree();
@@ -36,47 +36,47 @@ describe("the real SLURM with auth/slurm", function () {
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "slurm-auth-"));
+    directory = await mkdtemp(join(tmpdir(), "slurm-auth-"));
     for (const auth of ["munge", "slurm"] as const) {
-      await mkdir(join(folder, auth));
+      await mkdir(join(directory, auth));
       for (const [file, text] of Object.entries(renderConfig("default", { auth }, THREE).files))
-        await writeFile(join(folder, auth, file), text);
+        await writeFile(join(directory, auth, file), text);
     }
-    await mkdir(join(folder, "keys"));
+    await mkdir(join(directory, "keys"));
     for (const [at, keys] of STEPS.entries())
-      await writeFile(join(folder, "keys", String(at + 1)), renderJwks(keys, Date.parse(AT)));
-    // As the first process of its namespace it would not hear anything softer.
-    await execa(SCRIPT, [found.tree, folder], { timeout: 100_000, killSignal: "SIGKILL" });
+      await writeFile(join(directory, "keys", String(at + 1)), renderJwks(keys, Date.parse(AT)));
+    // The script is PID 1 of its namespace, so it ignores any signal weaker than SIGKILL.
+    await execa(SCRIPT, [found.tree, directory], { timeout: 100_000, killSignal: "SIGKILL" });
   });
 
   after(async () => {
-    if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+    if (directory !== undefined) await rm(directory, { recursive: true, force: true });
   });
 
-  it("runs in a trial", async () => {
-    expect(await seen("tried")).to.match(/accepted\n$/);
+  it("passes a trial run", async () => {
+    expect(await result("tried")).to.match(/accepted\n$/);
   });
 
-  it("takes a user's word from the user's own machine, without munge", async () => {
-    expect((await seen("user")).trim()).to.equal("ada");
+  it("authenticates a user on the user's node, without munge", async () => {
+    expect((await result("user")).trim()).to.equal("ada");
   });
 
-  it("reads each step of an exchange while it runs, in other processes of slurmd and sackd", async () => {
-    expect((await seen("steps")).trim().split("\n")).to.deep.equal(["2", "3", "4"]);
+  it("loads each step of a key rotation by reloading slurmd and sackd", async () => {
+    expect((await result("steps")).trim().split("\n")).to.deep.equal(["2", "3", "4"]);
   });
 
-  it("understands a job that began with the old key, and its steps", async () => {
-    expect(await seen("job"))
+  it("completes a job that started under the old key, including its steps", async () => {
+    expect(await result("job"))
       .to.contain("JobState=COMPLETED")
       .and.contain("ExitCode=0:0");
   });
 
-  it("signs for a program while a slurmd that reloads waits for a message", async () => {
-    expect((await seen("signed")).trim()).to.equal("meanwhile");
+  it("signs for a client while a reloading slurmd waits for a message", async () => {
+    expect((await result("signed")).trim()).to.equal("meanwhile");
   });
 
-  it("with munge in its configuration must not hear of keys of auth/slurm", async () => {
-    expect(await seen("mixed"))
+  it("fails if munge is configured but the auth/slurm keys are in its environment", async () => {
+    expect(await result("mixed"))
       .to.contain("AuthType change requires restart")
       .and.not.contain("accepted");
   });

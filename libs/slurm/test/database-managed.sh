@@ -1,6 +1,7 @@
 #!/bin/bash
-# database-managed.sh TREE FOLDER: runs SLURM with the managed database through its failures, see sandbox.sh. FOLDER/first has the
-# configuration, FOLDER/state slurmctld's initial state, and FOLDER/database what node-agent writes. The results are in FOLDER/seen.
+# database-managed.sh TREE DIR: runs SLURM with the managed database through its failures (see sandbox.sh). DIR/first is the
+# configuration, DIR/state slurmctld's initial state, and DIR/database the files that node-agent writes. The results are written
+# to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 infra=$(dirname "$0")/../../../infra
@@ -53,7 +54,8 @@ flock --nonblock "$root$data/lock" echo free >"$seen/lock" || echo held >"$seen/
 knows() { inside sshare --all | grep "$1"; }
 slowly knows ada
 
-# An idle slurm-accounting commits nothing and starts nothing for three rounds. The page faults of its children show any process.
+# An idle slurm-accounting commits nothing and starts nothing for three iterations. The page faults of its children show any
+# process.
 cost() {
   local supervisor
   read -r _ _ _ supervisor _ <"$root/proc/$(cat "$root/run/slurmdbd/slurmdbd.pid")/stat"
@@ -74,7 +76,7 @@ slowly knows bob
 run_job bob 4 2>"$seen/without-mail"
 slowly has_record 4
 
-# MariaDB hangs. A reconfiguration restarts slurmctld, which then needs an answer from slurmdbd or a refused connection.
+# MariaDB hangs. A reconfiguration restarts slurmctld, which then needs a response from slurmdbd or a refused connection.
 signal_mariadb STOP
 run_job ada 5
 inside scontrol reconfigure || true
@@ -97,7 +99,7 @@ inside sacctmgr --immediate rollup "$(inside date --date='-3 hours' +%FT%H:00)" 
 as bob sreport --noheader --parsable2 cluster UserUtilizationByAccount start=now-4hours end=now format=login,used >"$seen/sreport"
 
 # A user is added while slurmctld restarts: slurmdbd waits to send it the user, and it waits to register with slurmdbd.
-# A FIFO in place of a state file holds slurmctld while it is still registered, but no longer answers.
+# A FIFO in place of a state file holds slurmctld while it is still registered, but no longer responds.
 state=$root/var/lib/slurm/slurmctld/assoc_usage.new
 mkfifo --mode=0666 "$state"
 logged=$(wc -l <"$seen/slurmctld.log")

@@ -23,64 +23,65 @@ const INPUTS: Record<string, Readonly<Record<string, string | Uint8Array>>> = {
 
 describe("the managed database, with the real SLURM and MariaDB", function () {
   this.timeout(500_000);
-  let folder: string;
-  const seen = (name: string): Promise<string> => readFile(join(folder, "seen", name), "utf8");
+  let directory: string;
+  const result = (name: string): Promise<string> => readFile(join(directory, "seen", name), "utf8");
 
   before(async function () {
-    folder = await mkdtemp(join(tmpdir(), "managed-database-"));
+    directory = await mkdtemp(join(tmpdir(), "managed-database-"));
     const found = await findTree();
     if ("missing" in found) {
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
     for (const [name, files] of Object.entries(INPUTS)) {
-      await mkdir(join(folder, name));
-      for (const [file, content] of Object.entries(files)) await writeFile(join(folder, name, file), content);
+      await mkdir(join(directory, name));
+      for (const [file, content] of Object.entries(files))
+        await writeFile(join(directory, name, file), content);
     }
-    await execa(SCRIPT, [found.tree, folder], { timeout: 490_000, killSignal: "SIGKILL" });
+    await execa(SCRIPT, [found.tree, directory], { timeout: 490_000, killSignal: "SIGKILL" });
   });
 
-  after(() => rm(folder, { recursive: true, force: true }));
+  after(() => rm(directory, { recursive: true, force: true }));
 
   it("records a job that ran before the database existed, despite two interrupted setups", async () => {
-    expect(await seen("records")).to.match(/^ada\|\w*\|FAILED\|3:0\n/);
+    expect(await result("records")).to.match(/^ada\|\w*\|FAILED\|3:0\n/);
   });
 
   it("changes nothing without the lock, and holds it while MariaDB runs", async () => {
-    expect(await seen("locked")).to.equal("data.new\nlock\n");
-    expect(await seen("lock")).to.equal("held\n");
+    expect(await result("locked")).to.equal("data.new\nlock\n");
+    expect(await result("lock")).to.equal("held\n");
   });
 
-  it("starts no process and commits nothing in most rounds while idle", async () => {
-    expect(await seen("cost-after"))
-      .to.equal(await seen("cost-before"))
+  it("starts no process and commits nothing in most iterations while idle", async () => {
+    expect(await result("cost-after"))
+      .to.equal(await result("cost-before"))
       .and.match(/^\d+\ntime\n\d{4}-/);
   });
 
   it("gives a new user an account", async () => {
-    expect(await seen("records")).to.include("bob|users|FAILED|4:0\n");
+    expect(await result("records")).to.include("bob|users|FAILED|4:0\n");
   });
 
   it("runs jobs and restarts slurmctld while MariaDB hangs, and records the jobs afterwards", async () => {
-    expect(await seen("records")).to.include("ada|users|FAILED|5:0\nada|users|FAILED|6:0\n");
+    expect(await result("records")).to.include("ada|users|FAILED|5:0\nada|users|FAILED|6:0\n");
   });
 
   it("recovers when a user is added while slurmctld restarts", async () => {
-    expect(await seen("added-during-restart")).to.match(/users +nobody/);
+    expect(await result("added-during-restart")).to.match(/users +nobody/);
   });
 
   it("reports each user's CPU minutes", async () => {
-    expect(await seen("sreport")).to.equal("ada|2\nbob|1\n");
+    expect(await result("sreport")).to.equal("ada|2\nbob|1\n");
   });
 
-  it("answers seff", async () => {
-    expect(await seen("seff"))
+  it("supports seff", async () => {
+    expect(await result("seff"))
       .to.include("User/Group: bob/bob\nState: FAILED (exit code 4)\n")
       .and.match(/Memory Efficiency: [\d.]+% of 100\.00 MB/);
   });
 
   it("warns about the missing relay only if a job asks for mail", async () => {
-    expect(await seen("with-mail")).to.include("sbatch: no mail will be sent");
-    expect(await seen("without-mail")).to.equal("");
+    expect(await result("with-mail")).to.include("sbatch: no mail will be sent");
+    expect(await result("without-mail")).to.equal("");
   });
 });

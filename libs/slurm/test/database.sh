@@ -1,6 +1,7 @@
 #!/bin/bash
-# database.sh TREE FOLDER: runs SLURM with MariaDB, see sandbox.sh. SLURM begins with FOLDER/plain and goes on with FOLDER/conf; FOLDER/slurmdbd.conf and FOLDER/keys
-# what slurmdbd and those who ask it sign with, FOLDER/login.sql who slurmdbd is there. What was seen is in FOLDER/seen.
+# database.sh TREE DIR: runs SLURM with MariaDB (see sandbox.sh). SLURM starts with DIR/plain and is reconfigured to DIR/conf.
+# DIR/slurmdbd.conf configures slurmdbd, DIR/keys is the authentication key, and DIR/login.sql creates slurmdbd's database user.
+# The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 mkdir -p "$root/etc/slurm" "$root/run/"{munge,slurmctld,slurmdbd,slurm,mysqld} "$root/var/lib/munge" "$root/var/log/munge" "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd,database}
@@ -23,8 +24,8 @@ inside mariadbd --user=mysql --bind-address=10.99.0.1 >"$seen/mariadb.log" 2>&1 
 takes_login() { inside mariadb <"$folder/login.sql"; }
 patiently takes_login
 as_slurm() { inside setpriv --reuid=slurm --regid=slurm --clear-groups "$@"; }
-begin_slurmdbd() { as_slurm env SLURM_CONF=/var/lib/slurm/database/slurm.conf slurmdbd -D >>"$seen/slurmdbd.log" 2>&1 & }
-begin_slurmdbd
+start_slurmdbd() { as_slurm env SLURM_CONF=/var/lib/slurm/database/slurm.conf slurmdbd -D >>"$seen/slurmdbd.log" 2>&1 & }
+start_slurmdbd
 start() { as_slurm start-slurmctld -D >>"$seen/slurmctld.log" 2>&1 & }
 start
 patiently answers
@@ -40,14 +41,14 @@ patiently idle
 inside sbatch --chdir=/tmp --wrap "exit 3" >/dev/null
 ended() { inside sacct --noheader --parsable2 --allocations --format=JobID,State,ExitCode | grep FAILED; }
 patiently ended
-# What ends while nobody keeps accounts is told later.
+# A job that finishes while slurmdbd is down is recorded later.
 last=$(cat "$root/run/slurmdbd/slurmdbd.pid") && kill -9 "$last"
 inside sbatch --wait --chdir=/tmp --wrap "exit 4" >/dev/null || true
-begin_slurmdbd
+start_slurmdbd
 both_ended() { ended && [ "$(ended | wc -l)" = 2 ]; }
 patiently both_ended
 ended >"$seen/ended"
-# Another database, or this one made anew, has another number for the cluster.
+# A different or recreated database has another ID for the cluster.
 last=$(cat "$root/run/slurmctld/slurmctld.pid") && kill "$last"
 while kill -0 "$last" 2>/dev/null; do sleep 0.1; done
 inside mariadb --execute="UPDATE slurm_acct_db.cluster_table SET id = id + 1"

@@ -9,7 +9,7 @@ import { findTree } from "./tree.ts";
 
 const SCRIPT = join(import.meta.dirname, "database.sh");
 
-/** All that a login may have in it besides letters and digits. */
+/** The password has every allowed character other than letters and digits. */
 const LOGIN = { user: "slurm", password: "%$&!{}=,;.:/+@()[]*_~^|<>?-" };
 const LOGIN_SQL = `CREATE DATABASE IF NOT EXISTS slurm_acct_db;
 CREATE OR REPLACE USER '${LOGIN.user}' IDENTIFIED BY '${LOGIN.password}';
@@ -32,31 +32,31 @@ const KEYS = {
 
 describe("the real slurmdbd", function () {
   this.timeout(90_000);
-  const folders: string[] = [];
+  const directories: string[] = [];
 
-  after(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true }))));
+  after(() => Promise.all(directories.map((directory) => rm(directory, { recursive: true, force: true }))));
 
   for (const auth of ["munge", "slurm"] as const)
-    it(`keeps jobs in a database, where ${auth} signs`, async function () {
+    it(`records jobs in a database with auth/${auth}`, async function () {
       const found = await findTree();
       if ("missing" in found) {
         console.log(`      skipped: ${found.missing}`);
         return this.skip();
       }
-      const folder = await mkdtemp(join(tmpdir(), "slurmdbd-"));
-      folders.push(folder);
+      const directory = await mkdtemp(join(tmpdir(), "slurmdbd-"));
+      directories.push(directory);
       const spec = SlurmClusterSpecSchema.parse({ auth, database: { host: "slurmctl" } });
-      for (const [name, wished] of Object.entries({ plain: { auth }, conf: spec })) {
-        await mkdir(join(folder, name));
-        for (const [file, text] of Object.entries(renderConfig("default", wished, []).files))
-          await writeFile(join(folder, name, file), text);
+      for (const [name, desired] of Object.entries({ plain: { auth }, conf: spec })) {
+        await mkdir(join(directory, name));
+        for (const [file, text] of Object.entries(renderConfig("default", desired, []).files))
+          await writeFile(join(directory, name, file), text);
       }
       const conf = renderDatabaseConfig(auth, spec.database ?? expect.fail("no database"), LOGIN);
-      await writeFile(join(folder, "slurmdbd.conf"), conf);
-      await writeFile(join(folder, "keys"), KEYS[auth]);
-      await writeFile(join(folder, "login.sql"), LOGIN_SQL);
-      // As the first process of its namespace it would not hear anything softer.
-      await execa(SCRIPT, [found.tree, folder], { timeout: 80_000, killSignal: "SIGKILL" });
-      expect(await readFile(join(folder, "seen/ended"), "utf8")).to.equal("1|FAILED|3:0\n2|FAILED|4:0\n");
+      await writeFile(join(directory, "slurmdbd.conf"), conf);
+      await writeFile(join(directory, "keys"), KEYS[auth]);
+      await writeFile(join(directory, "login.sql"), LOGIN_SQL);
+      // The script is PID 1 of its namespace, so it ignores any signal weaker than SIGKILL.
+      await execa(SCRIPT, [found.tree, directory], { timeout: 80_000, killSignal: "SIGKILL" });
+      expect(await readFile(join(directory, "seen/ended"), "utf8")).to.equal("1|FAILED|3:0\n2|FAILED|4:0\n");
     });
 });

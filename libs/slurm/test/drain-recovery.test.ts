@@ -8,13 +8,13 @@ function node(reason: string, states = ["IDLE", "DRAIN"], reasonBy = "root"): No
   return { name: "n-a", states, reason, reasonBy, comment: "" };
 }
 
-function facts(view: NodeView, change: Partial<DrainFacts> = {}, launchFailed: number[] = []): DrainFacts {
+function inputs(view: NodeView, change: Partial<DrainFacts> = {}, launchFailed: number[] = []): DrainFacts {
   const queue = { counts: { running: 0, pending: 0 }, running: [], launchFailed };
   return { nodes: [view], desired: [], queue, slurmConf: "", now: 0, ...change };
 }
 
-/** The seconds at which anything is done, while the facts stay the same. */
-function actsAt(unchanged: DrainFacts, seconds = 300): number[] {
+/** Returns the seconds at which any action is planned, while the inputs stay the same. */
+function actionTimes(unchanged: DrainFacts, seconds = 300): number[] {
   const recovery = new DrainRecovery();
   return [...Array(seconds).keys()].filter(
     (at) => recovery.plan({ ...unchanged, now: at * 1000 }).length > 0,
@@ -31,23 +31,23 @@ describe("DrainRecovery", () => {
     "gres/gpu count reported lower than configured (0 < 1)",
   ])
     it(`names the cause of "${reason}", or retries with backoff`, () => {
-      const actions = new DrainRecovery().plan(facts(node(reason), { desired: [FULL] }));
+      const actions = new DrainRecovery().plan(inputs(node(reason), { desired: [FULL] }));
       expect(actions).to.deep.equal([{ kind: "drain", ...FULL }]);
-      expect(actsAt(facts(node(reason)))).to.deep.equal([30, 90, 210]);
+      expect(actionTimes(inputs(node(reason)))).to.deep.equal([30, 90, 210]);
     });
 
   it("releases held jobs when it resumes a node", () => {
-    const actions = new DrainRecovery().plan(facts(node(FULL.reason), {}, [7]));
+    const actions = new DrainRecovery().plan(inputs(node(FULL.reason), {}, [7]));
     expect(actions).to.deep.equal([RESUME, { kind: "release", job: 7 }]);
   });
 
   it("gives up on a job that never launches", () => {
-    expect(actsAt(facts(node("", ["IDLE"]), {}, [7]), 20_000)).to.deep.equal([30, 90, 210, 450]);
+    expect(actionTimes(inputs(node("", ["IDLE"]), {}, [7]), 20_000)).to.deep.equal([30, 90, 210, 450]);
   });
 
   it("waits while the failure persists", () => {
-    expect(actsAt(facts(node("Kill task failed", ["DRAIN", "COMPLETING"])))).to.deep.equal([]);
-    expect(actsAt(facts(node(FULL.reason, ["DRAIN", "INVALID_REG"])))).to.deep.equal([]);
+    expect(actionTimes(inputs(node("Kill task failed", ["DRAIN", "COMPLETING"])))).to.deep.equal([]);
+    expect(actionTimes(inputs(node(FULL.reason, ["DRAIN", "INVALID_REG"])))).to.deep.equal([]);
   });
 
   for (const view of [
@@ -59,29 +59,29 @@ describe("DrainRecovery", () => {
     node("new fan", ["IDLE", "FAIL"]),
   ])
     it(`leaves an administrator's ${view.states.join("+")} "${view.reason}"`, () => {
-      for (const desired of [[], [FULL]]) expect(actsAt(facts(view, { desired }))).to.deep.equal([]);
+      for (const desired of [[], [FULL]]) expect(actionTimes(inputs(view, { desired }))).to.deep.equal([]);
     });
 
-  it("leaves the node and the job that a site's Prolog refused", () => {
-    expect(actsAt(facts(node("Prolog error"), { slurmConf: "prolog=/x\n" }, [7]))).to.deep.equal([]);
+  it("leaves the node and the job that a site's Prolog rejected", () => {
+    expect(actionTimes(inputs(node("Prolog error"), { slurmConf: "prolog=/x\n" }, [7]))).to.deep.equal([]);
   });
 
   it("ignores the reason that an earlier drain left behind", () => {
     for (const stale of ["new fan", FULL.reason]) {
       const recovery = new DrainRecovery();
       const failed = node(`${stale} : batch job complete failure`, undefined, "slurm");
-      recovery.plan(facts(node(stale, ["IDLE"])));
-      expect(recovery.plan(facts(failed))).to.deep.equal([]);
-      expect(recovery.plan(facts(failed, { now: 30_000 }))).to.deep.equal([RESUME]);
+      recovery.plan(inputs(node(stale, ["IDLE"])));
+      expect(recovery.plan(inputs(failed))).to.deep.equal([]);
+      expect(recovery.plan(inputs(failed, { now: 30_000 }))).to.deep.equal([RESUME]);
     }
   });
 
   it("restores an administrator's reason that slurmd overwrote, unless the node was resumed", () => {
     const recovery = new DrainRecovery();
-    const overwritten = facts(node("SlurmdSpoolDir is full"), { desired: [FULL] });
-    recovery.plan(facts(node("new fan")));
+    const overwritten = inputs(node("SlurmdSpoolDir is full"), { desired: [FULL] });
+    recovery.plan(inputs(node("new fan")));
     expect(recovery.plan(overwritten)).to.deep.equal([{ kind: "drain", node: "n-a", reason: "new fan" }]);
-    recovery.plan(facts(node("", ["IDLE"])));
+    recovery.plan(inputs(node("", ["IDLE"])));
     expect(recovery.plan(overwritten)).to.deep.equal([{ kind: "drain", ...FULL }]);
   });
 });

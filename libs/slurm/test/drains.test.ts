@@ -12,63 +12,68 @@ const view = (name: string, states: readonly string[], reason = ""): NodeView =>
 });
 
 describe("planDrains", () => {
-  const wish = [{ node: "n-a", reason: OWN }];
+  const drainA = [{ node: "n-a", reason: OWN }];
   const cases: readonly {
     readonly name: string;
-    readonly wished: typeof wish;
+    readonly desired: typeof drainA;
     readonly nodes: readonly NodeView[];
     readonly expected: readonly DrainAction[];
   }[] = [
     {
-      name: "drains what is wished",
-      wished: wish,
+      name: "drains a desired node",
+      desired: drainA,
       nodes: [view("n-a", ["IDLE"]), view("n-b", ["IDLE"])],
       expected: [{ kind: "drain", node: "n-a", reason: OWN }],
     },
-    { name: "drains once", wished: wish, nodes: [view("n-a", ["MIXED", "DRAIN"], OWN)], expected: [] },
     {
-      name: "tells a new reason",
-      wished: wish,
+      name: "does not repeat a drain",
+      desired: drainA,
+      nodes: [view("n-a", ["MIXED", "DRAIN"], OWN)],
+      expected: [],
+    },
+    {
+      name: "updates the reason",
+      desired: drainA,
       nodes: [view("n-a", ["IDLE", "DRAIN"], "cluster-os: old")],
       expected: [{ kind: "drain", node: "n-a", reason: OWN }],
     },
     {
-      name: "takes over what slurmctld drained for a job that was started twice",
-      wished: wish,
+      name: "takes over slurmctld's drain for a duplicate job",
+      desired: drainA,
       nodes: [{ ...view("n-a", ["IDLE", "DRAIN"], "Duplicate jobid"), reasonBy: "slurm" }],
       expected: [{ kind: "drain", node: "n-a", reason: OWN }],
     },
     {
-      name: "leaves a drain of somebody else when it is wished, too",
-      wished: wish,
+      name: "leaves an administrator's drain of a desired node unchanged",
+      desired: drainA,
       nodes: [view("n-a", ["IDLE", "DRAIN"], "bad disk")],
       expected: [],
     },
     {
-      name: "undoes its own",
-      wished: [],
+      name: "resumes a node that it drained",
+      desired: [],
       nodes: [view("n-a", ["IDLE", "DRAIN"], OWN)],
       expected: [{ kind: "resume", node: "n-a" }],
     },
     {
-      name: "never undoes somebody else's",
-      wished: [],
+      name: "never resumes a node that an administrator drained",
+      desired: [],
       nodes: [view("n-a", ["IDLE", "DRAIN"], "bad disk")],
       expected: [],
     },
     {
-      name: "leaves a node that is down, whatever its old reason says",
-      wished: [],
+      name: "leaves a down node alone, regardless of its old reason",
+      desired: [],
       nodes: [view("n-a", ["DOWN"], OWN)],
       expected: [],
     },
-    { name: "waits for a node that SLURM does not know", wished: wish, nodes: [], expected: [] },
+    { name: "waits for a node that SLURM does not know", desired: drainA, nodes: [], expected: [] },
   ];
-  for (const { name, wished, nodes, expected } of cases) {
-    it(name, () => expect(planDrains(wished, nodes)).to.deep.equal(expected));
+  for (const { name, desired, nodes, expected } of cases) {
+    it(name, () => expect(planDrains(desired, nodes)).to.deep.equal(expected));
   }
 
-  it("settles, and on what was wished", () => {
+  it("converges on the desired drains", () => {
     const node = fc.record({
       name: fc.constantFrom("n-a", "n-b", "n-c"),
       states: fc.constantFrom<string[]>(["IDLE"], ["IDLE", "DRAIN"], ["DOWN"], ["ALLOCATED"]),
@@ -79,8 +84,8 @@ describe("planDrains", () => {
     const nodes = fc.uniqueArray(node, { selector: ({ name }) => name });
     fc.assert(
       fc.property(nodes, fc.subarray(["n-a", "n-b", "n-c"]), (before, names) => {
-        const wished = names.map((name) => ({ node: name, reason: OWN }));
-        const actions = planDrains(wished, before);
+        const desired = names.map((name) => ({ node: name, reason: OWN }));
+        const actions = planDrains(desired, before);
         const after = before.map((one): NodeView => {
           const action = actions.find((other) => other.node === one.name);
           if (action === undefined) return one;
@@ -89,7 +94,7 @@ describe("planDrains", () => {
             ? { ...one, states: [...states, "DRAIN"], reason: action.reason }
             : { ...one, states, reason: "" };
         });
-        expect(planDrains(wished, after)).to.deep.equal([]);
+        expect(planDrains(desired, after)).to.deep.equal([]);
         for (const one of after) {
           const isForeign = before.some(
             (other) =>

@@ -1,13 +1,13 @@
 import type { SlurmNode } from "@cluster-os/slurm";
 
-/** A machine of 4 processors and 8 GiB, unless told otherwise. */
+/** Returns a node with 4 CPUs and 8 GiB by default. */
 export function node(name: string, change: Partial<SlurmNode> = {}): SlurmNode {
   return { name, labels: {}, cpus: 4, memoryMib: 8192, gpus: [], ...change };
 }
 
 export const THREE: readonly SlurmNode[] = [node("n-a"), node("n-b"), node("n-c")];
 
-/** Two racks, three GPUs of which one has no device, and a machine at no rack. */
+/** Two racks, three GPUs of which one has no device file, and a node without a rack. */
 export const MIXED: readonly SlurmNode[] = [
   node("n-gpu", {
     labels: { rack: "7", class: "gpu" },
@@ -22,7 +22,7 @@ export const MIXED: readonly SlurmNode[] = [
   node("n-loose"),
 ];
 
-/** Everything that can be written in a spec. */
+/** A spec that sets most fields. */
 export const RICH = {
   clusterName: "hall2",
   partitions: [

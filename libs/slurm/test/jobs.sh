@@ -1,6 +1,6 @@
 #!/bin/bash
-# jobs.sh TREE FOLDER: runs jobs on one node with the plugin job-setup. See sandbox.sh. FOLDER/first is the configuration,
-# FOLDER/package the files of cluster-os-slurm, and FOLDER/seen receives the output of each check.
+# jobs.sh TREE DIR: runs jobs on one node with the plugin job-setup. See sandbox.sh. DIR/first is the configuration,
+# DIR/package the files of cluster-os-slurm, and DIR/seen receives the output of each check.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 sources=$(dirname "$0")/../../../infra/deb/cluster-os-slurm

@@ -18,7 +18,7 @@ const SITE = {
 
 describe("real SLURM: the jobs' TMPDIR and /home", function () {
   this.timeout(600_000);
-  let folder: string | undefined;
+  let directory: string | undefined;
 
   before(async function () {
     const found = await findTree();
@@ -26,16 +26,16 @@ describe("real SLURM: the jobs' TMPDIR and /home", function () {
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "slurm-jobs-"));
-    await mkdir(join(folder, "first"));
+    directory = await mkdtemp(join(tmpdir(), "slurm-jobs-"));
+    await mkdir(join(directory, "first"));
     const nodes = [node("n-a", { cpus: 2, memoryMib: 1000, hasStorage: true })];
     for (const [name, text] of Object.entries(renderConfig("default", SITE, nodes).files))
-      await writeFile(join(folder, "first", name), text);
-    await execa(process.execPath, [STAGE, join(folder, "package")]);
-    await execa(join(import.meta.dirname, "jobs.sh"), [found.tree, folder]);
+      await writeFile(join(directory, "first", name), text);
+    await execa(process.execPath, [STAGE, join(directory, "package")]);
+    await execa(join(import.meta.dirname, "jobs.sh"), [found.tree, directory]);
   });
 
-  after(() => folder && rm(folder, { recursive: true, force: true }));
+  after(() => directory && rm(directory, { recursive: true, force: true }));
 
   const table = [
     [
@@ -66,7 +66,9 @@ describe("real SLURM: the jobs' TMPDIR and /home", function () {
     ["none of this drains the node", "state", "idle\n"],
   ] as const;
   for (const [title, name, output] of table)
-    it(title, async () => expect(await readFile(join(folder ?? "", "seen", name), "utf8")).to.equal(output));
+    it(title, async () =>
+      expect(await readFile(join(directory ?? "", "seen", name), "utf8")).to.equal(output),
+    );
 });
 
 describe("wait-for-homes", () => {

@@ -11,21 +11,21 @@ const AT = "2026-01-01T01:00:00Z";
 
 describe("renderJwks", () => {
   const cases = [
-    { name: "one key signs", keys: { current: key(1), ...rest }, offsetMs: 0, ids: ["1*"] },
+    { name: "signs with the only key", keys: { current: key(1), ...rest }, offsetMs: 0, ids: ["1*"] },
     {
-      name: "a new key is believed first",
+      name: "accepts a staged key before signing with it",
       keys: { current: key(1), next: key(2), ...rest },
       offsetMs: 0,
       ids: ["1*", "2"],
     },
     {
-      name: "before the instant the old one signs",
+      name: "signs with the old key before the switch time",
       keys: { current: key(1), next: key(2), switchAt: AT, ...rest },
       offsetMs: -1,
       ids: ["1*", "2"],
     },
     {
-      name: "from the instant on the new one signs, and the old one is believed",
+      name: "signs with the new key from the switch time on, and still accepts the old one",
       keys: { current: key(1), next: key(2), switchAt: AT, ...rest },
       offsetMs: 0,
       ids: ["1", "2*"],

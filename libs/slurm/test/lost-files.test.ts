@@ -30,7 +30,7 @@ describe("jobs on a node that lost its open files", () => {
     ]);
   });
 
-  it("refuses output that it does not understand", () => {
+  it("rejects malformed output", () => {
     expect(() => plan("slurm_load_jobs error")).to.throw("cannot read this line of squeue");
   });
 });

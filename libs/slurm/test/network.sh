@@ -1,7 +1,7 @@
 #!/bin/bash
-# network.sh TREE FOLDER: runs MPI jobs on two nodes, n-a and n-b, that share a LAN which rejects TCP and a point-to-point
-# mesh interface. See sandbox.sh. FOLDER/first is the configuration, FOLDER/package the files of cluster-os-slurm, and
-# FOLDER/seen receives the output of each check.
+# network.sh TREE DIR: runs MPI jobs on two nodes, n-a and n-b, that share a LAN which rejects TCP and a point-to-point
+# mesh interface. See sandbox.sh. DIR/first is the configuration, DIR/package the files of cluster-os-slurm, and
+# DIR/seen receives the output of each check.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 here=$(dirname "$0")

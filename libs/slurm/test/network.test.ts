@@ -11,7 +11,7 @@ const STAGE = join(import.meta.dirname, "../../../tools/deb/network-defaults.ts"
 
 describe("real SLURM and Open MPI on two nodes whose LAN rejects TCP", function () {
   this.timeout(600_000);
-  let folder: string | undefined;
+  let directory: string | undefined;
 
   before(async function () {
     const found = await findTree();
@@ -19,18 +19,18 @@ describe("real SLURM and Open MPI on two nodes whose LAN rejects TCP", function 
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "slurm-network-"));
-    await mkdir(join(folder, "first"));
+    directory = await mkdtemp(join(tmpdir(), "slurm-network-"));
+    await mkdir(join(directory, "first"));
     const nodes = ["n-a", "n-b"].map((name) => node(name, { cpus: 2, memoryMib: 1000 }));
     for (const [name, text] of Object.entries(renderConfig("default", {}, nodes).files))
-      await writeFile(join(folder, "first", name), text);
-    await execa(process.execPath, [STAGE, join(folder, "package")]);
-    await execa(join(import.meta.dirname, "network.sh"), [found.tree, folder]);
+      await writeFile(join(directory, "first", name), text);
+    await execa(process.execPath, [STAGE, join(directory, "package")]);
+    await execa(join(import.meta.dirname, "network.sh"), [found.tree, directory]);
   });
 
-  after(() => folder && rm(folder, { recursive: true, force: true }));
+  after(() => directory && rm(directory, { recursive: true, force: true }));
 
-  const seen = (name: string) => readFile(join(folder ?? "", "seen", name), "utf8");
+  const result = (name: string) => readFile(join(directory ?? "", "seen", name), "utf8");
   const table = [
     ["a node without the plugin runs jobs without a warning", "without-plugin", ""],
     [
@@ -55,14 +55,14 @@ describe("real SLURM and Open MPI on two nodes whose LAN rejects TCP", function 
     ["the plugin runs its program as the job's user", "user", "65534:65534\n"],
   ] as const;
   for (const [title, name, output] of table)
-    it(title, async () => expect(await seen(name)).to.equal(`${output}exit 0\n`));
+    it(title, async () => expect(await result(name)).to.equal(`${output}exit 0\n`));
 
   it("MPI fails without the defaults", async () => {
-    expect(await seen("no-defaults")).to.include("Unable to connect to the peer 10.99.0.");
+    expect(await result("no-defaults")).to.include("Unable to connect to the peer 10.99.0.");
   });
 
   it("a task runs although the defaults cannot be determined", async () => {
-    expect(await seen("broken"))
+    expect(await result("broken"))
       .to.match(/^ran$/m)
       .and.include("Reinstall cluster-os-slurm")
       .and.include("exit 0");

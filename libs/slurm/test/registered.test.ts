@@ -35,46 +35,51 @@ describe("planRegistered", () => {
   const renew: RegisteredPlan = { ...forget, drains: drain.drains };
   const cores = { sockets: 1, perSocket: 2, threads: 2, withheld: 1 };
   const cases: readonly [string, RegisteredNode, SlurmNodeSettings | undefined, RegisteredPlan][] = [
-    ["leaves one that is as it is wished", node({}, ["MIXED"]), SHARE, nothing],
+    ["leaves a node that has the desired settings", node({}, ["MIXED"]), SHARE, nothing],
     [
-      "tells of other partitions while jobs run",
+      "updates the features while jobs run",
       node({ features: [] }, ["MIXED"]),
       SHARE,
       { drains: [], actions: [{ kind: "set-features", node: "n-a", features: ["partition_gpu"] }] },
     ],
     [
-      "tells of none, too",
+      "clears the features",
       node({}, ["IDLE"]),
       { ...SHARE, features: [] },
       { drains: [], actions: [{ kind: "set-features", node: "n-a", features: [] }] },
     ],
-    ["forgets one whose share is another", node({ memoryMib: 7000 }, ["IDLE"]), SHARE, forget],
-    ["forgets one with more GPUs than before", node({}, ["IDLE"]), { ...SHARE, gres: "gpu:2" }, forget],
+    ["deletes a node whose share has changed", node({ memoryMib: 7000 }, ["IDLE"]), SHARE, forget],
     [
-      "knows GPUs whose type slurmctld found",
+      "deletes a node that has more GPUs than before",
+      node({}, ["IDLE"]),
+      { ...SHARE, gres: "gpu:2" },
+      forget,
+    ],
+    [
+      "accepts GPUs whose type slurmctld detected",
       node({ gres: "gpu:a100:2" }, ["IDLE"]),
       { ...SHARE, gres: "gpu:2" },
       nothing,
     ],
-    ["waits for its jobs", node({ cpus: 1 }, ["MIXED"]), SHARE, drain],
-    ["and for what ends", node({ cpus: 1 }, ["IDLE", "COMPLETING", "DRAIN"], REASON), SHARE, drain],
-    ["then forgets it", node({ cpus: 1 }, ["IDLE", "DRAIN"], REASON), SHARE, renew],
+    ["drains a busy node first", node({ cpus: 1 }, ["MIXED"]), SHARE, drain],
+    ["waits for completing jobs", node({ cpus: 1 }, ["IDLE", "COMPLETING", "DRAIN"], REASON), SHARE, drain],
+    ["deletes the node once it is idle", node({ cpus: 1 }, ["IDLE", "DRAIN"], REASON), SHARE, renew],
     [
-      "renews one without its topology",
+      "re-registers a node that lacks its topology",
       node({}, ["IDLE", "DRAIN"], CONFINEMENT_DRAIN),
       { ...SHARE, cores },
       renew,
     ],
-    ["keeps one with its topology", node({ cores }, ["IDLE"]), { ...SHARE, cores }, nothing],
-    ["forgets the topology without confinement", node({ cores }, ["IDLE"]), SHARE, forget],
+    ["leaves a node that has its topology", node({ cores }, ["IDLE"]), { ...SHARE, cores }, nothing],
+    ["deletes a node that has a topology when confinement is off", node({ cores }, ["IDLE"]), SHARE, forget],
     [
-      "forgets GPUs without their type",
+      "deletes a node whose GPUs lack their type",
       node({ gres: "gpu:1" }, ["IDLE"]),
       { ...SHARE, gres: "gpu:t4:1" },
       forget,
     ],
     [
-      "renews one that slurmctld rejected",
+      "re-registers a node that slurmctld rejected",
       { ...node({}, ["IDLE", "DRAIN"], "CoreSpec differ"), reasonBy: "slurm" },
       SHARE,
       renew,
@@ -85,21 +90,26 @@ describe("planRegistered", () => {
       SHARE,
       nothing,
     ],
-    ["forgets nobody's drain", node({ cpus: 1 }, ["IDLE", "DRAIN"], "bad disk"), SHARE, nothing],
-    ["forgets one that is gone", node({}, ["DOWN", "DRAIN"], "bad disk"), undefined, forget],
-    ["but not its jobs", node({}, ["ALLOCATED"]), undefined, nothing],
+    [
+      "does not delete a node that an administrator drained",
+      node({ cpus: 1 }, ["IDLE", "DRAIN"], "bad disk"),
+      SHARE,
+      nothing,
+    ],
+    ["deletes a node that has left", node({}, ["DOWN", "DRAIN"], "bad disk"), undefined, forget],
+    ["does not delete a node that has left while it runs jobs", node({}, ["ALLOCATED"]), undefined, nothing],
   ];
-  for (const [name, seen, wish, expected] of cases)
-    it(name, () => expect(planRegistered(wish ? { "n-a": wish } : {}, [seen])).to.deep.equal(expected));
+  for (const [name, seen, desired, expected] of cases)
+    it(name, () => expect(planRegistered(desired ? { "n-a": desired } : {}, [seen])).to.deep.equal(expected));
 
-  it("leaves a node that has a line of its own in slurm.conf", () => {
+  it("leaves a node that is defined statically in slurm.conf", () => {
     expect(planRegistered({}, [{ ...node({}, []), states: ["IDLE"] }])).to.deep.equal(nothing);
   });
 });
 
 describe("a node that registered with the real slurmctld", function () {
   this.timeout(120_000);
-  let folder = "";
+  let directory = "";
 
   before(async function () {
     const found = await findTree();
@@ -107,32 +117,36 @@ describe("a node that registered with the real slurmctld", function () {
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "slurm-registered-"));
-    await mkdir(join(folder, "first"));
+    directory = await mkdtemp(join(tmpdir(), "slurm-registered-"));
+    await mkdir(join(directory, "first"));
     const partitions = [{ name: "all" }, { name: "gpu", nodes: ["n-a"] }];
     for (const [file, text] of Object.entries(renderConfig("default", { partitions }, []).files))
-      await writeFile(join(folder, "first", file), text);
+      await writeFile(join(directory, "first", file), text);
     const script = join(import.meta.dirname, "registered.sh");
-    await execa(script, [found.tree, folder], { timeout: 100_000, killSignal: "SIGKILL" });
+    await execa(script, [found.tree, directory], { timeout: 100_000, killSignal: "SIGKILL" });
   });
-  after(() => (folder === "" ? undefined : rm(folder, { recursive: true, force: true })));
+  after(() => (directory === "" ? undefined : rm(directory, { recursive: true, force: true })));
 
   const seen = async (name: string) =>
-    parseNodes(await readFile(join(folder, "seen", name), "utf8"))[0]?.settings;
-  const partitions = (name: string): Promise<string> => readFile(join(folder, "seen", name), "utf8");
+    parseNodes(await readFile(join(directory, "seen", name), "utf8"))[0]?.settings;
+  const partitions = (name: string): Promise<string> => readFile(join(directory, "seen", name), "utf8");
 
-  it("stays what it was, whatever its slurmd says at another start", async () => {
-    const asItCame = { cpus: 2, memoryMib: 8000, features: [] };
-    expect(await seen("first.json")).to.deep.equal(asItCame);
-    expect(await seen("restarted.json")).to.deep.equal(asItCame);
+  it("retains its settings when slurmd restarts with different ones", async () => {
+    const original = { cpus: 2, memoryMib: 8000, features: [] };
+    expect(await seen("first.json")).to.deep.equal(original);
+    expect(await seen("restarted.json")).to.deep.equal(original);
   });
 
-  it("is of a partition once slurmctld was told so and has read its configuration, while a job runs", async () => {
+  it("joins a partition after a feature update and a reconfiguration, while a job runs", async () => {
     expect(await partitions("before")).not.to.match(/PartitionName=gpu .*Nodes=n-a /);
-    expect(await partitions("told")).to.match(/PartitionName=gpu .*Nodes=n-a /);
+    expect(await partitions("updated")).to.match(/PartitionName=gpu .*Nodes=n-a /);
   });
 
-  it("has its other share once it was forgotten", async () => {
-    expect(await seen("anew.json")).to.deep.equal({ cpus: 1, memoryMib: 7000, features: ["partition_gpu"] });
+  it("has its new share after it was deleted", async () => {
+    expect(await seen("reregistered.json")).to.deep.equal({
+      cpus: 1,
+      memoryMib: 7000,
+      features: ["partition_gpu"],
+    });
   });
 });

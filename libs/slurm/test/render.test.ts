@@ -5,13 +5,13 @@ import fc from "fast-check";
 import { MIXED, node, RICH, THREE } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
-/** All files after another, as a person reads them. */
+/** Concatenates all files into one readable text. */
 function asText({ files, nodes }: ReturnType<typeof renderConfig>): string {
   const parts = Object.entries(files).map(([name, text]) => `--- ${name}\n${text}`);
   return [...parts, `--- nodes\n${JSON.stringify(nodes, undefined, 2)}\n`].join("");
 }
 
-/** What SLURM reads as the beginning of each parameter, wherever it stands. */
+/** Returns the name of every parameter that SLURM would read, at any position in a line. */
 function words(text: string): readonly string[] {
   return text
     .split("\n")
@@ -22,15 +22,15 @@ function words(text: string): readonly string[] {
 }
 
 describe("renderConfig", () => {
-  it("nothing asked for, three machines", () => {
+  it("renders the default spec for three nodes", () => {
     expectGolden("default.txt", asText(renderConfig("default", undefined, THREE)));
   });
 
-  it("everything asked for, machines of all kinds", () => {
+  it("renders a full spec for mixed nodes", () => {
     expectGolden("rich.txt", asText(renderConfig("default", RICH, MIXED)));
   });
 
-  it("GPUs by NVIDIA's library", () => {
+  it("enables GPU detection with NVML", () => {
     const { files } = renderConfig("default", { gpuDetection: "NVML" }, MIXED);
     expect(files["gres.conf"]?.split("\n").slice(1, -1)).to.deep.equal([
       "NodeName=n-gpu AutoDetect=nvml Name=gpu File=/dev/nvidia0",
@@ -45,18 +45,18 @@ describe("renderConfig", () => {
     [1, "gpu:1"],
     [0, undefined],
   ] as const)
-    it(`jobs have ${gres ?? "none"} of two GPUs, where ${gpuPercent} % are theirs`, () => {
+    it(`gives jobs ${gres ?? "none"} of two GPUs at ${gpuPercent} %`, () => {
       const { files, nodes } = renderConfig("default", { resources: { gpuPercent } }, MIXED);
       expect(nodes["n-gpu"]?.gres).to.equal(gres);
       expect(files["gres.conf"]?.match(/File=/g)?.length).to.equal(gres && Number(gres.slice(-1)));
     });
 
-  it("only nodes with the labels take part", () => {
+  it("includes only nodes with the labels", () => {
     const { nodes } = renderConfig("default", { nodeLabels: { rack: "7" } }, MIXED);
     expect(Object.keys(nodes)).to.deep.equal(["n-big", "n-gpu"]);
   });
 
-  it("a machine that comes does not change what slurmctld reads; a GPU does", () => {
+  it("changes the hash for a new GPU, but not for a new node", () => {
     const hash = (...more: Parameters<typeof node>[]) =>
       renderConfig("default", {}, [...THREE, ...more.map((one) => node(...one))]).hash;
     expect(hash(["n-d"])).to.equal(hash());
@@ -64,7 +64,7 @@ describe("renderConfig", () => {
     expect(hash(["n-d", { gpus }])).not.to.equal(hash());
   });
 
-  it("the order of the machines makes no difference", () => {
+  it("does not depend on the order of the nodes", () => {
     const expected = renderConfig("default", RICH, MIXED);
     fc.assert(
       fc.property(fc.shuffledSubarray([...MIXED], { minLength: MIXED.length }), (nodes) => {
@@ -75,20 +75,20 @@ describe("renderConfig", () => {
   });
 
   for (const { name, spec } of INVALID_SPECS) {
-    it(`is a second gate for ${name}`, () => {
+    it(`rejects ${name}, as the API server does`, () => {
       expect(() => renderConfig("default", spec, THREE)).to.throw(ConfigurationError, /^spec\./);
     });
   }
 
-  it("a node whose name is no word is refused", () => {
+  it("rejects a node name that is not a single word", () => {
     expect(() => renderConfig("default", {}, [node("n-a State=DOWN")])).to.throw(
       ConfigurationError,
       "a node name must",
     );
   });
 
-  /** Each puts a text where a user may write one. */
-  const places: readonly ((text: string) => Record<string, unknown>)[] = [
+  /** Each function puts a text into one user-controlled field. */
+  const fields: readonly ((text: string) => Record<string, unknown>)[] = [
     (clusterName) => ({ clusterName }),
     (name) => ({ partitions: [{ name }] }),
     (maxTime) => ({ partitions: [{ name: "p", maxTime }] }),
@@ -131,10 +131,10 @@ describe("renderConfig", () => {
       words(files["slurm.conf"] ?? ""),
     ),
   );
-  it("no text of a user begins a parameter, a line or a comment", () => {
+  it("lets no user text start a parameter, a line or a comment", () => {
     fc.assert(
-      fc.property(fc.nat(places.length - 1), nasty, (index, text) => {
-        const spec = places[index]?.(text) ?? {};
+      fc.property(fc.nat(fields.length - 1), nasty, (index, text) => {
+        const spec = fields[index]?.(text) ?? {};
         const labelled = [node("n-a", { labels: { rack: text } }), node("n-b")];
         let files: Readonly<Record<string, string>>;
         try {
@@ -143,9 +143,9 @@ describe("renderConfig", () => {
           expect(error).to.be.instanceOf(ConfigurationError);
           return;
         }
-        const given = spec["extraConfiguration"] as readonly { name: string }[] | undefined;
+        const configured = spec["extraConfiguration"] as readonly { name: string }[] | undefined;
         const unknown = words(files["slurm.conf"] ?? "").filter(
-          (word) => !usual.has(word) && word !== given?.[0]?.name,
+          (word) => !usual.has(word) && word !== configured?.[0]?.name,
         );
         expect(unknown).to.deep.equal([]);
         expect(files["slurm.conf"]).not.to.match(/[^\x20-\x7e\n]/);
@@ -156,7 +156,7 @@ describe("renderConfig", () => {
     );
   });
 
-  it("a topology's switches are words, whatever the labels are", () => {
+  it("renders switch names as single words for any label value", () => {
     fc.assert(
       fc.property(nasty, (text) => {
         const { files } = renderConfig("default", { topology: { label: "rack" } }, [
@@ -172,7 +172,7 @@ describe("renderConfig", () => {
 });
 
 describe("shareOf", () => {
-  it("jobs and pods never have more than there is, and both have something", () => {
+  it("divides a node exactly, and leaves something to both jobs and pods", () => {
     const percent = fc.integer({ min: 1, max: 100 });
     fc.assert(
       fc.property(
@@ -195,7 +195,7 @@ describe("shareOf", () => {
 });
 
 describe("shareOf: what pods keep", () => {
-  // [processors, MiB] of the machine, per cent of both, [processors, MiB] of the jobs
+  // [CPUs, MiB] of the node, the percentage of both, [CPUs, MiB] of the jobs
   const cases = [
     [[64, 262_144], 75, [48, 196_608]],
     [[2, 24_000], 75, [1, 18_000]],
@@ -205,41 +205,41 @@ describe("shareOf: what pods keep", () => {
     [[1, 1024], 75, [1, 256]],
   ] as const;
   for (const [[cpus, memoryMib], percent, expected] of cases)
-    it(`jobs have ${expected.join(" processors and ")} MiB of ${cpus} and ${memoryMib}, where ${percent} % are theirs`, () => {
+    it(`gives jobs ${expected.join(" CPUs and ")} MiB of ${cpus} and ${memoryMib} at ${percent} %`, () => {
       const { jobs } = shareOf({ cpus, memoryMib }, { cpuPercent: percent, memoryPercent: percent });
       expect([jobs.cpus, jobs.memoryMib]).to.deep.equal(expected);
     });
 });
 
-describe("the memory of jobs that ask for none", () => {
+describe("the default memory of jobs", () => {
   const memoryOf = (spec: object, nodes = MIXED): readonly string[] =>
     (renderConfig("default", spec, nodes).files["slurm.conf"] ?? "")
       .split("\n")
       .filter((line) => line.startsWith("DefMem"));
 
-  it("lets jobs on all processors of any machine fit, and loses an eighth at most", () => {
-    const machine = fc.record({
+  it("fits jobs on all CPUs of any node, and wastes at most an eighth", () => {
+    const share = fc.record({
       cpus: fc.integer({ min: 1, max: 512 }),
       memoryMib: fc.integer({ min: 1, max: 4e6 }),
     });
     fc.assert(
-      fc.property(fc.array(machine, { minLength: 1, maxLength: 9 }), (machines) => {
-        const each = memoryPerCpu(machines) ?? 0;
-        const most = Math.min(...machines.map(({ cpus, memoryMib }) => Math.max(1, memoryMib / cpus)));
+      fc.property(fc.array(share, { minLength: 1, maxLength: 9 }), (shares) => {
+        const each = memoryPerCpu(shares) ?? 0;
+        const most = Math.min(...shares.map(({ cpus, memoryMib }) => Math.max(1, memoryMib / cpus)));
         expect(each).to.be.at.least(1).and.at.most(most);
         expect(each).to.be.above(Math.floor(most) * 0.875 - 1);
       }),
     );
   });
 
-  it("is the same for machines that differ by a little", () => {
+  it("is the same for nodes that differ slightly", () => {
     const nodes = [64_319, 64_301, 64_322].map((memoryMib, index) =>
       node(`n-${index}`, { cpus: 16, memoryMib }),
     );
     expect(memoryOf({}, nodes)).to.deep.equal(memoryOf({}, nodes.slice(0, 1)));
   });
 
-  it("is as a site says, by processor or by machine, and SLURM's own where there is no machine", () => {
+  it("follows the site's setting per CPU or per node, and is unset without nodes", () => {
     for (const name of ["DefMemPerCPU", "DefMemPerNode"])
       expect(memoryOf({ extraConfiguration: [{ name, value: "100" }] })).to.deep.equal([`${name}=100`]);
     expect(memoryOf({}, [])).to.deep.equal([]);
@@ -260,7 +260,7 @@ describe("slurmNodeOf", () => {
       expect(slurmNodeOf({ ...object, status })?.memoryMib).to.equal(memoryMib);
     });
   }
-  it("a machine says nothing in the configuration by the name of its GPU's device", () => {
+  it("drops a GPU device path that could inject configuration", () => {
     const filesOf = (file: string) => {
       const gpu = { address: "0000:01:00.0", vendor: "NVIDIA", device: "0x2330", file } as const;
       const status = { capabilities: { cpu: 2, memory: "2Gi", gpus: 1, gpuDevices: [gpu] } };
@@ -271,7 +271,7 @@ describe("slurmNodeOf", () => {
       expect(filesOf(wrong), wrong).to.deep.equal([]);
   });
 
-  it("a machine that has not reported is none", () => {
+  it("returns undefined for a node that has not reported", () => {
     expect(slurmNodeOf(object)).to.equal(undefined);
   });
 });

@@ -1,7 +1,7 @@
 import { planRepeats, type NodeView, type RepeatAction } from "@cluster-os/slurm";
 import { expect } from "chai";
 
-const refused = (name: string, states = ["IDLE", "DRAIN"], reasonBy = "slurm"): NodeView => ({
+const duplicateJobNode = (name: string, states = ["IDLE", "DRAIN"], reasonBy = "slurm"): NodeView => ({
   name,
   states,
   reason: "Duplicate jobid",
@@ -9,17 +9,17 @@ const refused = (name: string, states = ["IDLE", "DRAIN"], reasonBy = "slurm"): 
   comment: "",
 });
 
-describe("planRepeats", () => {
+describe("planDuplicateJobs", () => {
   const cases: readonly {
     readonly name: string;
     readonly nodes: readonly NodeView[];
     readonly held: readonly number[];
     readonly expected: readonly RepeatAction[];
   }[] = [
-    { name: "nothing where nothing was refused", nodes: [], held: [7], expected: [] },
+    { name: "does nothing without a duplicate job", nodes: [], held: [7], expected: [] },
     {
-      name: "the jobs first, then the nodes",
-      nodes: [refused("n-a"), refused("n-b")],
+      name: "releases the jobs before it resumes the nodes",
+      nodes: [duplicateJobNode("n-a"), duplicateJobNode("n-b")],
       held: [7, 8],
       expected: [
         { kind: "release", job: 7 },
@@ -29,14 +29,14 @@ describe("planRepeats", () => {
       ],
     },
     {
-      name: "nothing while its node still ends the job",
-      nodes: [refused("n-a", ["IDLE", "DRAIN", "COMPLETING"])],
+      name: "waits while the node is still completing the job",
+      nodes: [duplicateJobNode("n-a", ["IDLE", "DRAIN", "COMPLETING"])],
       held: [7],
       expected: [],
     },
     {
-      name: "a node at once that runs other jobs",
-      nodes: [refused("n-a", ["MIXED", "DRAIN"])],
+      name: "resumes a node that runs other jobs immediately",
+      nodes: [duplicateJobNode("n-a", ["MIXED", "DRAIN"])],
       held: [7],
       expected: [
         { kind: "release", job: 7 },
@@ -44,15 +44,23 @@ describe("planRepeats", () => {
       ],
     },
     {
-      name: "no node that is wished to be drained",
-      nodes: [refused("n-cordoned")],
+      name: "does not resume a node that has a desired drain",
+      nodes: [duplicateJobNode("n-cordoned")],
       held: [7],
       expected: [{ kind: "release", job: 7 }],
     },
-    { name: "a node once", nodes: [refused("n-a", ["IDLE"])], held: [7], expected: [] },
     {
-      name: "no drain of a person",
-      nodes: [refused("n-a", undefined, "root"), { ...refused("n-b"), reason: "Prolog error" }],
+      name: "does not resume a node twice",
+      nodes: [duplicateJobNode("n-a", ["IDLE"])],
+      held: [7],
+      expected: [],
+    },
+    {
+      name: "ignores an administrator's drain and other reasons",
+      nodes: [
+        duplicateJobNode("n-a", undefined, "root"),
+        { ...duplicateJobNode("n-b"), reason: "Prolog error" },
+      ],
       held: [7],
       expected: [],
     },

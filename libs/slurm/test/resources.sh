@@ -1,24 +1,24 @@
 #!/bin/bash
-# resources.sh TREE FOLDER: what jobs have of a machine with three GPUs, see sandbox.sh. FOLDER/first is the configuration that gives them two of
-# those, and holds each job to its memory; FOLDER/nvml the same where NVIDIA's library is asked. What was seen is in FOLDER/seen.
+# resources.sh TREE DIR: checks the resources that jobs get on a node with three GPUs (see sandbox.sh). DIR/first gives jobs two
+# of the GPUs and enforces their memory limits. DIR/nvml is the same with NVML detection. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 begin_slurmctld
-# Devices by name only: SLURM looks at no more.
+# Placeholder devices are enough, because SLURM only checks that they exist.
 for number in 0 1 2; do touch "$root/dev/nvidia$number" && mount --bind /dev/null "$root/dev/nvidia$number"; done
-machine=(-Z -N n-gpu --conf "CPUs=2 RealMemory=8000 Gres=gpu:2")
+node=(-Z -N n-gpu --conf "CPUs=2 RealMemory=8000 Gres=gpu:2")
 
 take nvml
-inside slurmd -G "${machine[@]}" >"$seen/no-library" 2>&1
-# SLURM's own stand-in for the library: type, processors, those beside it, links, device.
+inside slurmd -G "${node[@]}" >"$seen/no-library" 2>&1
+# SLURM's built-in fake of NVML: type, CPU count, CPU affinity, links, device.
 printf 'a100|2|%s|%s|/dev/nvidia%s\n' 0 -1,4,0 0 1 4,-1,0 1 1 0,0,-1 2 >"$root/etc/slurm/fake_gpus.conf"
-inside slurmd -G "${machine[@]}" >"$seen/library" 2>&1
+inside slurmd -G "${node[@]}" >"$seen/library" 2>&1
 rm "$root/etc/slurm/fake_gpus.conf"
 
 take first
-inside slurmd -D "${machine[@]}" --conf-server slurmctl >"$seen/slurmd.log" 2>&1 &
+inside slurmd -D "${node[@]}" --conf-server slurmctl >"$seen/slurmd.log" 2>&1 &
 patiently idle
-# Two at a time, each of which waits for the other.
+# Two concurrent jobs, each of which waits for the other.
 for me in 1 2; do
   inside sbatch --chdir=/tmp --output="/tmp/of-$me" --gres=gpu:1 --mem=1G \
     --wrap "echo \$CUDA_VISIBLE_DEVICES; touch /tmp/$me; until [ -e /tmp/$((3 - me)) ]; do sleep 0.1; done" >/dev/null

@@ -1,5 +1,5 @@
-# Sourced by a script that was given TREE and FOLDER: goes on with it in namespaces of its own, with a copy of the Debian tree TREE at
-# $root that is gone in the end; the tree stays as it is. What was seen is in $seen. Needs root. Everything ends with this process.
+# Sourced by a script with the arguments TREE and DIR. Re-executes that script in new namespaces, with a temporary overlay of the
+# Debian tree TREE at $root, so the tree is not modified. Results go to $seen. Needs root. All processes exit with this one.
 tree=$1 folder=$2
 if [ "${3:-}" != inside ]; then
   exec unshare --mount --propagation private --net --uts --ipc --pid --fork --kill-child "$0" "$tree" "$folder" inside
@@ -11,7 +11,7 @@ mount -t overlay overlay -o "lowerdir=$tree,upperdir=$folder/rw/upper,workdir=$f
 mount -t proc proc "$root/proc"
 mount -t tmpfs tmpfs "$root/run" && mount -t tmpfs tmpfs "$root/dev" && mkdir "$root/dev/shm"
 for device in null zero random urandom; do touch "$root/dev/$device" && mount --bind "/dev/$device" "$root/dev/$device"; done
-# Names are resolved only where there is an address of more than this machine.
+# Name resolution works only if there is a non-loopback address.
 ip link set lo up
 ip link add eth0 type veth peer name eth1
 ip address add 10.99.0.1/24 dev eth0
@@ -23,7 +23,7 @@ patiently() { for _ in $(seq 100); do if "$@" >"$seen/last" 2>&1; then return; f
 answers() { inside scontrol ping | grep -q "is UP"; }
 idle() { inside sinfo --noheader --Format=StateLong | grep -q idle; }
 take() { cp "$folder/$1"/*.conf "$root/etc/slurm/"; }
-# munged and slurmctld, with the configuration in $folder/first.
+# Starts munged and slurmctld, with the configuration in $folder/first.
 begin_slurmctld() {
   mkdir -p "$root/etc/slurm" "$root/etc/munge" "$root/run/"{munge,slurmctld,slurm} "$root/var/lib/munge" "$root/var/log/munge" "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd}
   head -c 128 /dev/urandom >"$root/etc/munge/munge.key"
@@ -36,7 +36,8 @@ begin_slurmctld() {
   inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >"$seen/slurmctld.log" 2>&1 &
   patiently answers
 }
-# sackd as under systemd, with the package's configuration and the keys in /etc/slurm. Nobody hears what it notifies.
+# Starts sackd as systemd would, with the package's configuration and the keys in /etc/slurm. Nothing listens for its
+# notifications.
 begin_sackd() {
   cp "$(dirname "${BASH_SOURCE[0]}")/../../../infra/deb/cluster-os-slurm/sackd.conf" "$root/etc/"
   inside chown slurm:slurm /run/slurm

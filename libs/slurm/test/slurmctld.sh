@@ -1,6 +1,6 @@
 #!/bin/bash
-# slurmctld.sh TREE FOLDER: runs SLURM with the configurations in FOLDER, see sandbox.sh. FOLDER/first is what slurmctld begins with; then
-# come FOLDER/second, by `scontrol reconfigure`, and FOLDER/bad and FOLDER/database, by a trial. What was seen is in FOLDER/seen.
+# slurmctld.sh TREE DIR: runs SLURM with the configurations in DIR (see sandbox.sh). slurmctld starts with DIR/first and is
+# reconfigured to DIR/second. DIR/bad and DIR/database get trial runs. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 programs=$(dirname "$0")/../../../infra/systemd/libexec
@@ -15,12 +15,12 @@ inside sbatch --hold --wrap true >/dev/null
 inside sbatch --wrap "sleep 60" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
 patiently runs
-# Once the save of its submission is over, its start is not saved by itself, and is by an update that changes nothing.
+# After the submission is saved, the job's start is not saved automatically. A no-op update triggers the save.
 saved() { stat -c %y "$root/var/lib/slurm/slurmctld/job_state"; }
 sleep 6 && pending=$(saved)
 inside scontrol update JobId=2 JobName=wrap
-anew() { [ "$(saved)" != "$pending" ]; }
-patiently anew
+has_saved() { [ "$(saved)" != "$pending" ]; }
+patiently has_saved
 inside scontrol update nodename=n-a state=drain reason="cluster-os: cordoned in Kubernetes"
 inside scontrol show nodes --json >"$seen/nodes.json"
 inside env SLURM_TIME_FORMAT=%s squeue --format="%A|%T|%S|%r" >"$seen/jobs.txt"
@@ -35,7 +35,7 @@ inside scontrol reconfigure >"$seen/reconfigured" 2>&1
 patiently answers
 inside scontrol show partitions --oneliner >"$seen/partitions-after"
 inside squeue --noheader --states=all --Format=State >"$seen/states-after"
-# Beside the first one, which does not notice. What is tried for node-agent is tried by the same program.
+# The trials run beside the first slurmctld without affecting it, using the same script as node-agent.
 install "$programs/try-slurmctld" "$root/usr/bin/"
 for name in bad database; do
   cp -r "$folder/$name" "$root/var/lib/slurm/tried"
@@ -45,8 +45,8 @@ for name in bad database; do
 done
 if [ "$before" = "$(controller)" ] && kill -0 "$before"; then echo same; else echo other; fi >"$seen/process"
 
-# A slurmctld that goes on from before a start begins that job twice: it begins while the partition is down, is saved as waiting, and
-# starts within the seconds before the next save.
+# A slurmctld that resumes from before a job's start starts that job twice. The job is submitted while the partition is down, is
+# saved as pending, and starts in the seconds before the next save.
 take first
 inside scontrol reconfigure && patiently answers
 inside scancel --state=PENDING --user=root && inside scancel --state=RUNNING --user=root
@@ -56,10 +56,10 @@ inside scontrol update partitionname=all state=down
 inside sbatch --wrap "sleep 60" >/dev/null
 sleep 6 && pending=$(saved)
 inside sbatch --hold --wrap true >/dev/null
-patiently anew
+patiently has_saved
 inside scontrol update partitionname=all state=up
 patiently runs
-# Told, and not saved.
+# This job ID is returned to the user but not saved.
 inside sbatch --parsable --hold --wrap true >"$seen/last-id"
 kill -9 "$(controller)"
 install "$programs/start-slurmctld" "$root/usr/bin/"
@@ -68,17 +68,17 @@ refused() { inside squeue --noheader --Format=Reason:40 | grep -q "launch failed
 patiently refused
 inside scontrol show nodes --json >"$seen/nodes-refused.json"
 inside env SLURM_TIME_FORMAT=%s squeue --format="%A|%T|%S|%r" >"$seen/jobs-refused.txt"
-# Who asks which jobs have ended: another machine of the mesh, and a pod, to which there is a way of its own.
+# Two clients request the completed jobs: another node of the mesh, and a pod, which has a separate route.
 install "$programs/tell-completions" "$root/usr/bin/"
 mkdir -p "$root/var/lib/slurm/controller" && cp "$root/etc/slurm/slurm.conf" "$root/var/lib/slurm/controller/"
 ip link add cos0 type veth peer name cos1 && ip link set cos0 up
 for network in 10.99.0.0/16 10.112.0.0/12; do ip route add "$network" dev cos0; done
-inside env REMOTE_ADDR=10.99.0.7 tell-completions >"$seen/told-machine"
-inside env REMOTE_ADDR=10.112.1.7 tell-completions >"$seen/told-pod"
+inside env REMOTE_ADDR=10.99.0.7 tell-completions >"$seen/completions-node"
+inside env REMOTE_ADDR=10.112.1.7 tell-completions >"$seen/completions-pod"
 
 inside sbatch --parsable --hold --wrap true >"$seen/next-id"
 inside squeue --noheader --format=%A >"$seen/ids"
-# Killed while it replaced its file of jobs, it leaves the one before; and then it cannot run.
+# Simulates a kill while job_state is being replaced, which leaves only job_state.old. The following starts then fail.
 last=$(controller) && kill -9 "$last"
 while kill -0 "$last" 2>/dev/null; do sleep 0.1; done
 mv "$root/var/lib/slurm/slurmctld/job_state" "$root/var/lib/slurm/slurmctld/job_state.old"

@@ -11,8 +11,8 @@ const SCRIPT = join(import.meta.dirname, "slurmctld.sh");
 
 describe("the real slurmctld", function () {
   this.timeout(240_000);
-  let folder: string | undefined;
-  const seen = (name: string): Promise<string> => readFile(join(folder ?? "", "seen", name), "utf8");
+  let directory: string | undefined;
+  const result = (name: string): Promise<string> => readFile(join(directory ?? "", "seen", name), "utf8");
 
   before(async function () {
     const found = await findTree();
@@ -20,8 +20,8 @@ describe("the real slurmctld", function () {
       console.log(`      skipped: ${found.missing}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "slurmctld-"));
-    // As rich as can be without a database: there is none here. Its signer needs no munge, which `first` shows.
+    directory = await mkdtemp(join(tmpdir(), "slurmctld-"));
+    // The full spec without the database, which this sandbox lacks. It uses munge, like `first`.
     const { database: _, ...second } = {
       ...RICH,
       auth: "munge",
@@ -35,29 +35,29 @@ describe("the real slurmctld", function () {
       bad: { extraConfiguration: [{ name: "SchedulerType", value: "sched/nonsense" }] },
     };
     for (const [name, spec] of Object.entries(configurations)) {
-      await mkdir(join(folder, name));
+      await mkdir(join(directory, name));
       const { files } = renderConfig("default", spec, MIXED);
       for (const [file, text] of Object.entries(name === "database" ? trialFiles(files) : files))
-        await writeFile(join(folder, name, file), text);
+        await writeFile(join(directory, name, file), text);
     }
-    // As the first process of its namespace it would not hear anything softer.
-    await execa(SCRIPT, [found.tree, folder], { timeout: 200_000, killSignal: "SIGKILL" });
+    // The script is PID 1 of its namespace, so it ignores any signal weaker than SIGKILL.
+    await execa(SCRIPT, [found.tree, directory], { timeout: 200_000, killSignal: "SIGKILL" });
   });
 
   after(async () => {
-    if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+    if (directory !== undefined) await rm(directory, { recursive: true, force: true });
   });
 
-  it("reads what is rendered without an error of its own", async () => {
-    const errors = (await seen("slurmctld.log")).split("\n").filter((line) => /error|fatal/.test(line));
-    // Its first start, without mail and accounts; the machines of the topology are not there yet; and this machine has other work.
+  it("reads the rendered configuration without unexpected errors", async () => {
+    const errors = (await result("slurmctld.log")).split("\n").filter((line) => /error|fatal/.test(line));
+    // Expected errors: a first start without mail or accounting, topology nodes that have not registered, and a busy test host.
     const known =
       /MailProg|Job accounting information gathered|_find_node_record|state (save )?file|High latency/;
     expect(errors.filter((line) => !known.test(line))).to.deep.equal([]);
   });
 
   it("has the parameters that were rendered", async () => {
-    const config = await seen("config");
+    const config = await result("config");
     for (const [name, value] of [
       ["AuthType", "auth/munge"],
       ["ClusterName", "cluster"],
@@ -69,69 +69,69 @@ describe("the real slurmctld", function () {
       expect(config).to.match(new RegExp(`^${name}\\s+= ${value}$`, "m"));
   });
 
-  it("a node without a line registers, and is of the partition by its feature once there is one", async () => {
-    expect(await seen("partitions"))
+  it("registers a dynamic node, and adds it to a new partition by its feature", async () => {
+    expect(await result("partitions"))
       .to.match(/PartitionName=all .*Nodes=n-a/)
       .and.not.contain("PartitionName=gpu");
-    expect(await seen("partitions-after")).to.match(/PartitionName=gpu .*Nodes=n-a /);
+    expect(await result("partitions-after")).to.match(/PartitionName=gpu .*Nodes=n-a /);
   });
 
-  it("another configuration is taken by the same process, and jobs stay", async () => {
-    expect((await seen("process")).trim()).to.equal("same");
-    expect(await seen("states-after"))
+  it("loads a new configuration without a restart, and retains its jobs", async () => {
+    expect((await result("process")).trim()).to.equal("same");
+    expect(await result("states-after"))
       .to.contain("RUNNING")
       .and.contain("PENDING");
   });
 
-  it("tells of its jobs as it is asked for them", async () => {
-    const { counts, running } = parseJobs(await seen("jobs.txt"));
+  it("reports its jobs in the requested format", async () => {
+    const { counts, running } = parseJobs(await result("jobs.txt"));
     expect(counts).to.deep.equal({ running: 1, pending: 1 });
     expect(running[0]?.startedAt).to.be.within(Date.now() / 1000 - 600, Date.now() / 1000);
   });
 
-  it("refuses in a trial what it cannot run with, in words", async () => {
-    const said = await seen("tried-bad");
-    expect(said).to.contain("ended with 3\n");
-    expect(refusalOf(said.replace(/ended with.*\n$/, "")))
+  it("rejects an invalid configuration in a trial run, with an error message", async () => {
+    const output = await result("tried-bad");
+    expect(output).to.contain("ended with 3\n");
+    expect(refusalOf(output.replace(/ended with.*\n$/, "")))
       .to.match(/^error: Couldn't find the specified plugin name for sched\/nonsense/)
       .and.match(/fatal: Failed to initialize the various schedulers$/);
   });
 
-  it("runs in a trial though its database cannot be reached from there", async () => {
-    expect(await seen("tried-database")).to.match(/ended with 0\n$/);
+  it("passes a trial run without access to its database", async () => {
+    expect(await result("tried-database")).to.match(/ended with 0\n$/);
   });
 
-  it("says clearly that there is no GPU", async () => {
-    expect(await seen("gpu")).to.contain("Requested node configuration is not available");
+  it("rejects a GPU job clearly if there is no GPU", async () => {
+    expect(await result("gpu")).to.contain("Requested node configuration is not available");
   });
 
-  it("counts memory: a job has its processor's part of the smallest machine, and none has more than its machine", async () => {
-    expect(await seen("job")).to.match(/ ReqTRES=cpu=1,mem=1792M,/);
-    expect(await seen("memory")).to.contain("Memory specification can not be satisfied");
+  it("gives a job the default memory per CPU of the smallest node, and rejects a job that exceeds its node", async () => {
+    expect(await result("job")).to.match(/ ReqTRES=cpu=1,mem=1792M,/);
+    expect(await result("memory")).to.contain("Memory specification can not be satisfied");
   });
 
-  it("that went on from before a start drains the node and holds the job, and is told how to go on", async () => {
-    const nodes = parseNodes(await seen("nodes-refused.json"));
-    const queue = parseJobs(await seen("jobs-refused.txt"));
+  it("drains the node and holds the job after a duplicate start, for which a recovery is planned", async () => {
+    const nodes = parseNodes(await result("nodes-refused.json"));
+    const queue = parseJobs(await result("jobs-refused.txt"));
     expect(planRepeats(nodes, queue, []).map(({ kind }) => kind)).to.deep.equal(["release", "resume"]);
   });
 
-  it("that was killed gives the id of a job that it lost to no other", async () => {
+  it("does not reuse the ID of an unsaved job after a kill", async () => {
     const [last, next] = await Promise.all(
-      ["last-id", "next-id"].map(async (name) => Number(await seen(name))),
+      ["last-id", "next-id"].map(async (name) => Number(await result(name))),
     );
-    const ids = (await seen("ids")).trim().split("\n").map(Number);
+    const ids = (await result("ids")).trim().split("\n").map(Number);
     expect(ids).to.include(next).and.not.include(last);
     expect(next).to.equal(2000);
   });
 
-  it("nor does one that was killed while it replaced its file of jobs; and starts that fail use up no more ids", async () => {
-    expect(await seen("failed")).to.match(/(Failed to initialize the various schedulers[^]*){3}/);
-    expect((await seen("ids-after")).trim().split(/\s+/)).to.deep.equal(["4000", "4000", "4000"]);
+  it("does not reuse IDs after a kill during a save, and failed starts consume no more IDs", async () => {
+    expect(await result("failed")).to.match(/(Failed to initialize the various schedulers[^]*){3}/);
+    expect((await result("ids-after")).trim().split(/\s+/)).to.deep.equal(["4000", "4000", "4000"]);
   });
 
-  it("after which every machine still hears which jobs have ended, and no pod does", async () => {
-    expect(await seen("told-machine")).to.match(/^JobId=2 UserId=root\(0\) .*JobState=CANCELLED/m);
-    expect(await seen("told-pod")).to.equal("");
+  it("still serves the completed jobs to nodes, but not to pods", async () => {
+    expect(await result("completions-node")).to.match(/^JobId=2 UserId=root\(0\) .*JobState=CANCELLED/m);
+    expect(await result("completions-pod")).to.equal("");
   });
 });

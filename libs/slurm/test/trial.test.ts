@@ -2,10 +2,10 @@ import { hashOfFiles, parseConfigRecord, refusalOf, renderConfig, trialFiles } f
 import { expect } from "chai";
 import { RICH, THREE } from "./fixtures.ts";
 
-describe("slurm: a configuration that is tried", () => {
+describe("a trial run of a configuration", () => {
   for (const { name, log, expected } of [
     {
-      name: "the errors at the end",
+      name: "the errors at the end of the log",
       log: `slurmctld: error: Configured MailProg is invalid
 slurmctld: No memory enforcing mechanism configured.
 slurmctld: error: cannot create sched context for sched/nonsense
@@ -15,16 +15,16 @@ slurmctld: fatal: Failed to initialize the various schedulers
         "error: cannot create sched context for sched/nonsense; fatal: Failed to initialize the various schedulers",
     },
     {
-      name: "an end without an error",
+      name: "an exit without an error",
       log: "slurmctld: debug\nSegmentation fault\n",
       expected: "slurmctld exited: Segmentation fault",
     },
-    { name: "an end without a word", log: "", expected: "slurmctld exited: " },
+    { name: "an exit without output", log: "", expected: "slurmctld exited: " },
   ]) {
-    it(`why it is refused: ${name}`, () => expect(refusalOf(log)).to.equal(expected));
+    it(`reports the reason for ${name}`, () => expect(refusalOf(log)).to.equal(expected));
   }
 
-  it("knows no database, and else is as it was", () => {
+  it("omits the database and changes nothing else", () => {
     const { database: _, ...spec } = RICH;
     const tried = trialFiles(renderConfig("default", RICH, THREE).files);
     expect(tried["slurm.conf"]).not.to.match(/^AccountingStorage/m);
@@ -34,26 +34,26 @@ slurmctld: fatal: Failed to initialize the various schedulers
   });
 });
 
-describe("slurm: what is known of configurations", () => {
+describe("parseConfigRecord", () => {
   const files = { "slurm.conf": "ClusterName=cluster\n" };
   const record = {
     ran: { hash: hashOfFiles(files), files },
     refused: { hash: "bad", message: "no such plugin" },
   };
 
-  it("is read as it was written", () => {
+  it("parses a serialized record", () => {
     expect(parseConfigRecord(JSON.stringify(record))).to.deep.equal(record);
   });
 
   for (const [name, text] of [
-    ["no file", undefined],
-    ["half a file", JSON.stringify(record).slice(0, 40)],
-    ["something else", "[]"],
+    ["a missing file", undefined],
+    ["a truncated file", JSON.stringify(record).slice(0, 40)],
+    ["other JSON", "[]"],
   ] as const) {
-    it(`is nothing where there is ${name}`, () => expect(parseConfigRecord(text)).to.deep.equal({}));
+    it(`returns an empty record for ${name}`, () => expect(parseConfigRecord(text)).to.deep.equal({}));
   }
 
-  it("has no files that are not those that ran", () => {
+  it("drops files that do not match their hash", () => {
     const changed = { ...record, ran: { ...record.ran, files: { "slurm.conf": "" } } };
     expect(parseConfigRecord(JSON.stringify(changed)).ran).to.equal(undefined);
   });

@@ -1,4 +1,4 @@
-/** slurm.conf. Whatever is put in here was checked to be one word: see render.ts. */
+/** The template of slurm.conf. Every inserted value has been validated to be a single word (see render.ts). */
 export const SLURM_CONF = `# Rendered by slurm-operator from SlurmCluster <%= cluster %>; a change here is lost.
 ClusterName=<%= clusterName %>
 SlurmctldHost=<%= alias %>
@@ -62,7 +62,7 @@ PidFile=/run/slurmdbd/slurmdbd.pid
 
 StorageType=accounting_storage/mysql`;
 
-/** slurmdbd.conf. It has a password in it. */
+/** The template of slurmdbd.conf. The rendered file contains a password. */
 export const SLURMDBD_CONF = `# Written by node-agent; a change here is lost.
 ${SLURMDBD_SETTINGS}
 StorageHost=<%= database.host %>
