@@ -6,8 +6,8 @@ import type { HostNetwork } from "./host-networks.ts";
 const Cidr = z.string().refine(isPlainNetwork, "an IPv4 network such as 10.86.0.0/16");
 
 /**
- * The cluster's three networks as CIDRs, fixed at genesis: nothing is ever re-addressed. They do not overlap, and mesh and
- * pods have room for every index.
+ * The cluster's three networks as CIDRs. They are fixed when the cluster is created, and nodes are never renumbered. They do
+ * not overlap, and the mesh and pod networks have room for every index.
  */
 export const AddressPlan = z
   .object({ mesh: Cidr, pods: Cidr, services: Cidr })
@@ -21,11 +21,11 @@ export type AddressPlan = z.infer<typeof AddressPlan>;
 /** Each node's pod network has 256 addresses. */
 const POD_PREFIX = 24;
 
-/** The highest index: a plan's pods hold 4,096 networks, of which the first and last are not used. */
+/** The highest node index. The pod range has 4,096 subnets, of which the first and last are unused. */
 export const MAX_INDEX = 4094;
 
-// Tried in this order. The first is what the documents show; the others are for sites whose LAN is in the way. The
-// shared address space (RFC 6598) comes last, because carriers use it on the outside of routers.
+// Tried in this order. The first is the documented default, and the others are for sites whose LAN overlaps it. The shared
+// address space (RFC 6598) comes last, because ISPs use it for carrier-grade NAT.
 const CANDIDATES: readonly AddressPlan[] = [
   { mesh: "10.86.0.0/16", pods: "10.112.0.0/12", services: "10.87.0.0/16" },
   { mesh: "10.214.0.0/16", pods: "10.224.0.0/12", services: "10.215.0.0/16" },
@@ -33,7 +33,7 @@ const CANDIDATES: readonly AddressPlan[] = [
   { mesh: "100.86.0.0/16", pods: "100.112.0.0/12", services: "100.87.0.0/16" },
 ];
 
-/** Every address plan overlaps a network that a machine is on. */
+/** Every built-in address plan overlaps a local network. */
 export class NoAddressPlanError extends Error {
   override readonly name = "NoAddressPlanError";
 }
@@ -47,12 +47,12 @@ export function chooseAddressPlan(
   lanSubnets: readonly string[],
   routedSubnets: readonly string[] = [],
 ): AddressPlan {
-  const harm = (plan: AddressPlan): number => {
+  const overlapCost = (plan: AddressPlan): number => {
     const subnet = narrowestOverlap(plan, routedSubnets);
     return subnet === undefined ? -1 : prefix(subnet);
   };
   const [plan] = CANDIDATES.filter((one) => narrowestOverlap(one, lanSubnets) === undefined).sort(
-    (left, right) => harm(left) - harm(right),
+    (left, right) => overlapCost(left) - overlapCost(right),
   );
   if (!plan) {
     throw new NoAddressPlanError(
@@ -63,7 +63,7 @@ export function chooseAddressPlan(
   return plan;
 }
 
-/** Reduces `subnets` to at most one per built-in plan, without changing what {@link chooseAddressPlan} makes of them. */
+/** Reduces `subnets` to at most one per built-in plan, without changing the result of {@link chooseAddressPlan}. */
 export function decisiveSubnets(subnets: readonly string[]): readonly string[] {
   return [...new Set(CANDIDATES.flatMap((plan) => narrowestOverlap(plan, subnets) ?? []))];
 }
@@ -97,13 +97,13 @@ export function describeAddressPlan(plan: AddressPlan): string {
   return NETWORK_NAMES.map((name) => `${name} ${plan[name]}`).join(", ");
 }
 
-/** The mesh address of a node, for ever. */
+/** Returns a node's permanent mesh address. */
 export function meshAddress(plan: AddressPlan, index: number): string {
   requireIndex(index);
   return formatAddress(parseNetwork(plan.mesh).first + index);
 }
 
-/** The pod network of a node, as a CIDR, for ever. */
+/** Returns a node's permanent pod network, as a CIDR. */
 export function podNetwork(plan: AddressPlan, index: number): string {
   requireIndex(index);
   return formatNetwork({
@@ -112,7 +112,7 @@ export function podNetwork(plan: AddressPlan, index: number): string {
   });
 }
 
-/** The address of the cluster's own DNS: the tenth of the services, as everywhere in the field. */
+/** Returns the address of the cluster's DNS service. By convention it is the tenth of the service network. */
 export function dnsAddress(plan: AddressPlan): string {
   return formatAddress(parseNetwork(plan.services).first + 10);
 }
@@ -124,7 +124,7 @@ function requireIndex(index: number): void {
   );
 }
 
-/** Whether it is the CIDR of a network, not of a machine in it. */
+/** Returns whether `text` is a canonical CIDR without host bits. */
 function isPlainNetwork(text: string): boolean {
   return isNetwork(text) && formatNetwork(parseNetwork(text)) === text;
 }

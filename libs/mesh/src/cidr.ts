@@ -1,4 +1,4 @@
-/** IPv4 networks as numbers: what the address plan is worked out with. */
+/** Arithmetic on IPv4 networks, for the address plan. */
 
 export interface Network {
   /** First address, as an unsigned 32-bit number. */
@@ -7,7 +7,7 @@ export interface Network {
   readonly prefix: number;
 }
 
-/** Parses "10.86.0.0/16". Bits beyond the prefix are dropped, so an interface's own CIDR names its network. */
+/** Parses "10.86.0.0/16". It clears the host bits, so an interface's address and prefix yield its network. */
 export function parseNetwork(cidr: string): Network {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(cidr);
   const octets = match?.slice(1, 5).map(Number) ?? [];
@@ -36,7 +36,7 @@ export function formatNetwork(network: Network): string {
   return `${formatAddress(network.first)}/${network.prefix}`;
 }
 
-/** How many addresses a network of this prefix has. */
+/** Returns the number of addresses in a network with this prefix length. */
 export function size(prefix: number): number {
   return 2 ** (32 - prefix);
 }

@@ -2,9 +2,9 @@
 export interface PeerState {
   /** Raw 32-byte X25519 public key. */
   readonly publicKey: Uint8Array;
-  /** Where its packets come from at present: `10.0.0.7:51820`, `[fe80::7%eth0]:51820`. WireGuard updates it itself. */
+  /** The peer's current address, such as `10.0.0.7:51820` or `[fe80::7%eth0]:51820`. WireGuard updates it on roaming. */
   readonly endpoint?: string;
-  /** CIDRs whose packets go to this peer, and which alone it may send from. */
+  /** The CIDRs that are routed to this peer, and the only source addresses that it may use. */
   readonly allowedIps: readonly string[];
   /** Seconds between keepalives; absent when off. */
   readonly persistentKeepaliveS?: number;
@@ -18,13 +18,13 @@ export interface DeviceState {
   readonly name: string;
   /** Absent while the device has no private key. */
   readonly publicKey?: Uint8Array;
-  /** UDP port; 0 while none is chosen. */
+  /** The UDP port, or 0 if none is set. */
   readonly listenPort: number;
   readonly peers: readonly PeerState[];
 }
 
 export type PeerChange =
-  /** Adds a peer, or changes the fields that are given; `allowedIps` replaces the whole list. */
+  /** Adds a peer, or updates the specified fields. `allowedIps` replaces the whole list. */
   | {
       readonly kind: "set-peer";
       readonly publicKey: Uint8Array;
@@ -35,30 +35,30 @@ export type PeerChange =
   | { readonly kind: "remove-peer"; readonly publicKey: Uint8Array };
 
 /**
- * A change in one call. Peers that are not named stay as they are, sessions included. A change that is refused may have
- * been carried out up to the point of refusal: look again.
+ * A change that is applied in one call. Peers that it does not mention are unaffected and keep their sessions. A rejected
+ * change may have been partly applied, so read the device again.
  */
 export interface DeviceChange {
   readonly privateKey?: Uint8Array;
   readonly listenPort?: number;
-  /** Carried out in this order. */
+  /** Applied in order. */
   readonly peers: readonly PeerChange[];
 }
 
-/** The device, or something on the way to it, refused. */
+/** The device rejected a request or could not be reached. */
 export class WireGuardError extends Error {
   override readonly name = "WireGuardError";
 }
 
 /**
- * WireGuard interfaces on this machine, whichever implementation carries them. Making interfaces, addresses and routes
- * are out of scope: see LinkDriver. An interface that does not exist is a {@link WireGuardError} from get and configure.
+ * Manages the WireGuard interfaces on this host, for any implementation. LinkDriver creates interfaces, addresses and routes.
+ * `get` and `configure` throw a {@link WireGuardError} if the interface does not exist.
  */
 export interface WireGuardDevice {
-  /** Names of the WireGuard interfaces of this kind. */
+  /** Returns the names of this implementation's WireGuard interfaces. */
   list(): Promise<readonly string[]>;
   get(name: string): Promise<DeviceState>;
   configure(name: string, change: DeviceChange): Promise<void>;
-  /** Removes an interface and all its peers; one that does not exist is no error. */
+  /** Removes an interface and all its peers. Succeeds if the interface does not exist. */
   remove(name: string): Promise<void>;
 }

@@ -4,9 +4,9 @@ const V4_IN_V6 = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/;
 const LINK_LOCAL = /^fe[89ab][0-9a-f]:/;
 
 /**
- * An address and UDP port in the spelling that WireGuard reports them in: `10.0.0.7:51820`, `[fe80::7%eth0]:51820` (IPv6 as
- * in RFC 5952). Undefined for anything that cannot be sent to: a name, port 0, a link-local address without the interface
- * it is local to.
+ * Normalizes an address and UDP port to the format that WireGuard reports: `10.0.0.7:51820` or `[fe80::7%eth0]:51820`, with
+ * IPv6 as in RFC 5952. Returns undefined for an unusable endpoint, such as a hostname, port 0 or a link-local address without a
+ * zone.
  */
 export function parseEndpoint(text: string): string | undefined {
   const [, v4, v4Port] = V4.exec(text) ?? [];
@@ -15,7 +15,7 @@ export function parseEndpoint(text: string): string | undefined {
   const address = v6 === undefined ? undefined : canonicalV6(v6);
   if (address === undefined || !isPort(port)) return undefined;
   const [, high, low] = V4_IN_V6.exec(address) ?? [];
-  // WireGuard's IPv6 socket is for IPv6 alone.
+  // WireGuard's IPv6 socket is IPv6-only, so unwrap IPv4-mapped addresses.
   if (high !== undefined && low !== undefined) return `${dotted(high)}.${dotted(low)}:${Number(port)}`;
   if (!LINK_LOCAL.test(address)) return `[${address}]:${Number(port)}`;
   return zone === undefined ? undefined : `[${address}%${zone}]:${Number(port)}`;
@@ -29,7 +29,7 @@ function isPort(text: string | undefined): boolean {
   return Number(text) >= 1 && Number(text) <= 65_535;
 }
 
-/** The URL standard's host parser knows every way to write an IPv6 address, and one to print it. */
+/** Uses the URL parser, which accepts every IPv6 notation and prints a canonical one. */
 function canonicalV6(text: string): string | undefined {
   const url = URL.parse(`http://[${text}]/`);
   return url?.hostname.slice(1, -1);

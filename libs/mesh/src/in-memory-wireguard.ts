@@ -10,9 +10,9 @@ import {
 import { parseEndpoint } from "./endpoint.ts";
 
 /**
- * WireGuard without packets: for simulations and tests. It passes the same contract suite as the real ones, their
- * peculiarities included: an allowed address belongs to the peer that got it last, and a peer with the device's own key
- * is passed over in silence.
+ * An in-memory WireGuard device for simulations and tests. It forwards no packets. It passes the same contract suite as the
+ * real ones, including their quirks: an allowed IP belongs to the peer that was assigned it last, and a peer with the device's
+ * own key is silently ignored.
  */
 export class InMemoryWireGuard implements WireGuardDevice {
   readonly #devices = new Map<string, DeviceState>();
@@ -39,7 +39,7 @@ export class InMemoryWireGuard implements WireGuardDevice {
   async configure(name: string, change: DeviceChange): Promise<void> {
     const device = await this.get(name);
     this.writeCount += 1;
-    for (const peer of change.peers) requireReadable(name, peer);
+    for (const peer of change.peers) requireValid(name, peer);
     const publicKey = change.privateKey ? this.#publicKeyOf(change.privateKey) : device.publicKey;
     const isOther = (peer: { readonly publicKey: Uint8Array }): boolean =>
       publicKey === undefined || !equalBytes(peer.publicKey, publicKey);
@@ -57,7 +57,7 @@ export class InMemoryWireGuard implements WireGuardDevice {
   }
 }
 
-function requireReadable(name: string, change: PeerChange): void {
+function requireValid(name: string, change: PeerChange): void {
   const endpoint = change.kind === "set-peer" ? change.endpoint : undefined;
   if (change.publicKey.length !== 32 || (endpoint !== undefined && parseEndpoint(endpoint) === undefined)) {
     throw new WireGuardError(`WireGuard interface ${name} refused the request: a key or endpoint is none`);
@@ -80,8 +80,8 @@ function applyPeers(peers: readonly PeerState[], changes: readonly PeerChange[])
       if (owner) byKey.set(toHex(owner.publicKey), without(owner, entry));
       owners.set(entry, key);
     }
-    const { kind: _kind, ...given } = change;
-    byKey.set(key, { rxBytes: 0, txBytes: 0, allowedIps: [], ...byKey.get(key), ...given });
+    const { kind: _kind, ...fields } = change;
+    byKey.set(key, { rxBytes: 0, txBytes: 0, allowedIps: [], ...byKey.get(key), ...fields });
   }
   return [...byKey.values()];
 }

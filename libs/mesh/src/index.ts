@@ -1,7 +1,6 @@
 /**
- * How the members reach each other: the address plan that follows from the indexes, the WireGuard peers that follow from
- * the members, and the differences between what an interface is and what it should be. Nothing here touches a device;
- * the drivers do.
+ * Plans the WireGuard mesh: addresses from node indexes, peers from members, and the changes that bring an interface to its
+ * desired state. Only the drivers access devices.
  */
 export {
   AddressPlan,

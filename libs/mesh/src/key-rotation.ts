@@ -1,40 +1,40 @@
-/** How often a machine takes a new WireGuard key by itself, and how long it announces it before. Milliseconds. */
+/** How often a node rotates its WireGuard key, and how long it announces the next key first, in milliseconds. */
 export interface RotationPolicy {
   readonly periodMs: number;
-  /** Gossip reaches every living member within seconds; a member that is away learns both keys when it is back. */
+  /** Gossip reaches every live member within seconds. An offline member learns both keys when it returns. */
   readonly announceMs: number;
 }
 
 export const ROTATION_POLICY: RotationPolicy = { periodMs: 30 * 86_400_000, announceMs: 15_000 };
 
-/** The keys of a machine, by how old they are in milliseconds. */
+/** The ages of a node's keys, in milliseconds. */
 export interface RotationObserved {
   readonly currentAgeMs: number;
-  /** Of the key that is announced and not used yet; undefined while there is none. */
+  /** The age of the key that is announced but not yet in use, if there is one. */
   readonly nextAgeMs: number | undefined;
-  /** A person asked for a new key. */
+  /** An administrator has requested a new key. */
   readonly isAsked: boolean;
 }
 
 /**
- * The next step of a rotation; undefined when nothing is to be done.
+ * Returns the next step of a key rotation, or undefined if none is due.
  *
- * - `announce`: make the next key, keep it on disk and tell the members. They add it as a peer without addresses: a
- *   handshake with it succeeds from then on, and the present key goes on carrying everything.
- * - `switch`: use it. The machine shakes hands with every peer under the new key at once; each gives it the addresses and
- *   removes the old one when it hears that it is the machine's key now.
+ * - `announce`: generate the next key, store it on disk and publish it. Members add it as a peer without allowed IPs, so
+ *   handshakes with it succeed while the current key still carries all traffic.
+ * - `switch`: start using the next key. The node immediately handshakes with every peer. When a peer learns that the key is now
+ *   current, it moves the allowed IPs to it and removes the old key.
  *
- * An age below zero - the clock was set back - counts as ripe: a rotation too early costs a handshake, one that never comes
- * keeps a key for ever.
+ * A negative age means that the clock was set back, and counts as due. An early rotation only costs a handshake, while a missed
+ * one could keep a key in use indefinitely.
  */
 export function planRotation(
   { currentAgeMs, nextAgeMs, isAsked }: RotationObserved,
   policy: RotationPolicy = ROTATION_POLICY,
 ): "announce" | "switch" | undefined {
-  if (nextAgeMs !== undefined) return isRipe(nextAgeMs, policy.announceMs) ? "switch" : undefined;
-  return isAsked || isRipe(currentAgeMs, policy.periodMs) ? "announce" : undefined;
+  if (nextAgeMs !== undefined) return isDue(nextAgeMs, policy.announceMs) ? "switch" : undefined;
+  return isAsked || isDue(currentAgeMs, policy.periodMs) ? "announce" : undefined;
 }
 
-function isRipe(ageMs: number, afterMs: number): boolean {
+function isDue(ageMs: number, afterMs: number): boolean {
   return ageMs < 0 || ageMs >= afterMs;
 }

@@ -1,46 +1,48 @@
 /**
- * Where a network interface leads: to the network on which the other machines are, to containers and virtual machines inside
- * this one, or to neither - tunnels, and what the cluster has made itself.
+ * What an interface connects to:
+ * - network: the LAN, with the other nodes.
+ * - inside: containers and VMs on this host.
+ * - apart: neither, as for tunnels and the cluster's own interfaces.
  */
 export type LinkPlace = "network" | "inside" | "apart";
 
-/** What the kernel says of a bridge. */
+/** What the kernel reports about a bridge. */
 export interface BridgeFacts {
-  /** Whether packets to the rest of the world leave by it. */
+  /** Whether a default route uses the bridge. */
   readonly hasDefaultRoute: boolean;
   readonly ports: readonly {
     readonly name: string;
-    /** Whether a program holds its other end, as that of a virtual machine does. */
+    /** Whether it is a TAP device, such as that of a VM. */
     readonly isTap: boolean;
   }[];
 }
 
-/** Bridges that docker, podman, libvirt, LXD, Incus and LXC make for their guests, and that are there before any guest is. */
-const GUESTS_BRIDGES = /^(cni|docker|podman|virbr|lxdbr|incusbr|lxcbr|br-[0-9a-f]{12}$)/;
+/** Bridges that Docker, Podman, libvirt, LXD, Incus and LXC create for their guests. They exist before any guest does. */
+const GUEST_BRIDGES = /^(cni|docker|podman|virbr|lxdbr|incusbr|lxcbr|br-[0-9a-f]{12}$)/;
 /**
- * This machine's ends of cables to its containers. They go by their names, because the kernel has one kind for both ends: the `eth0`
- * of a machine that is a container itself is such a cable too, and leads to the network.
+ * The host ends of links to guests. They are matched by name, because both ends of a veth pair have the same type: if this host
+ * is itself a container, its `eth0` is a veth too, but connects to the LAN.
  */
-const GUESTS_CABLES = /^(veth|ve-|vb-|vnet|cali|lxc)/;
-const APART =
+const GUEST_LINKS = /^(veth|ve-|vb-|vnet|cali|lxc)/;
+const TUNNELS_AND_CLUSTER_LINKS =
   /^(lo$|cos[0-9]|kube|flannel|cilium|vxlan|tap|tun|wg|ifb|dummy|nodelocaldns|ip6tnl|sit[0-9]|gre(tap)?[0-9]|ip6gre|erspan)/;
 
 /**
- * The place of an interface; `bridge` if it is one. A bridge is what it connects, whatever its name: with a card, a bond, a VLAN or a
- * tunnel among its ports, or with the default route, it is a network; with guests alone it is theirs. What is not known to be
- * inside is not taken for it: from there everything may come in.
+ * Classifies an interface. Pass `bridge` if it is one. A bridge with ports is classified by them, whatever its name. It is
+ * "network" if it has the default route, or a NIC, bond, VLAN or tunnel as a port, and "inside" if it has only guests. An
+ * unknown interface is never "inside", because the firewall accepts traffic from those.
  */
 export function placeOf(name: string, bridge?: BridgeFacts): LinkPlace {
-  if (bridge) return placeOfBridge(name, bridge);
-  if (GUESTS_CABLES.test(name)) return "inside";
-  return APART.test(name) || GUESTS_BRIDGES.test(name) ? "apart" : "network";
+  if (bridge) return scopeOfBridge(name, bridge);
+  if (GUEST_LINKS.test(name)) return "inside";
+  return TUNNELS_AND_CLUSTER_LINKS.test(name) || GUEST_BRIDGES.test(name) ? "apart" : "network";
 }
 
-function placeOfBridge(name: string, { hasDefaultRoute, ports }: BridgeFacts): LinkPlace {
+function scopeOfBridge(name: string, { hasDefaultRoute, ports }: BridgeFacts): LinkPlace {
   if (hasDefaultRoute) return "network";
   const isInside =
     ports.length === 0
-      ? GUESTS_BRIDGES.test(name)
-      : ports.every((port) => port.isTap || GUESTS_CABLES.test(port.name));
+      ? GUEST_BRIDGES.test(name)
+      : ports.every((port) => port.isTap || GUEST_LINKS.test(port.name));
   return isInside ? "inside" : "network";
 }

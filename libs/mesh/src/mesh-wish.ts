@@ -2,14 +2,14 @@ import { compareBytes, equalBytes } from "@cluster-os/std";
 import { meshAddress, podNetwork, type AddressPlan } from "./address-plan.ts";
 import { parseEndpoint } from "./endpoint.ts";
 
-/** Another member as the mesh needs it. */
+/** The data of another member that the mesh needs. */
 export interface MeshMember {
   readonly index: number;
   /** Raw 32-byte X25519 public key, from the member's own signed record. */
   readonly wireguardKey: Uint8Array;
-  /** The key it will use soon, announced beforehand. */
+  /** The key that it has announced for its next rotation. */
   readonly nextKey?: Uint8Array;
-  /** Where its WireGuard listens, if known; without it the peer waits to be called. */
+  /** The address of its WireGuard socket, if known. Without one, the peer must initiate the handshake. */
   readonly endpoint?: string;
 }
 
@@ -17,20 +17,20 @@ export interface PeerWish {
   readonly publicKey: Uint8Array;
   readonly endpoint?: string;
   readonly allowedIps: readonly string[];
-  /** Absent of a key that is announced and not used yet: it carries nothing. */
+  /** Absent for an announced key, which carries no traffic yet. */
   readonly persistentKeepaliveS?: number;
 }
 
-/** What the device should be. */
+/** The desired state of the WireGuard device. */
 export interface MeshWish {
   readonly privateKey: Uint8Array;
   readonly publicKey: Uint8Array;
   readonly listenPort: number;
-  /** Sorted by public key, announced keys last; each key and each allowed address once. */
+  /** Sorted by public key, with announced keys last. Keys and allowed IPs are unique. */
   readonly peers: readonly PeerWish[];
   /**
-   * Addresses of nodes whose keys are not known yet: a peer that has only such addresses stays as it is. After a restart
-   * the device knows more than a process that has heard nobody, and connections go on.
+   * The addresses of nodes whose keys are not known yet. A peer that has only such addresses is left unchanged. This preserves
+   * connections after a restart, when the device still has peers that gossip has not rediscovered.
    */
   readonly unheard: readonly string[];
 }
@@ -39,22 +39,22 @@ export interface MeshWishInput {
   readonly addressPlan: AddressPlan;
   readonly selfIndex: number;
   readonly peers: readonly MeshMember[];
-  /** Indexes of admitted nodes of which nothing was heard since this process started. */
+  /** The indexes of admitted nodes from which this process has received no gossip since it started. */
   readonly unheard: readonly number[];
   readonly privateKey: Uint8Array;
   readonly publicKey: Uint8Array;
   readonly listenPort: number;
 }
 
-/** Keeps a NAT's or a switch's memory of us alive (wg(8) recommends 25). */
+/** Keeps NAT mappings and switch tables from expiring. wg(8) recommends 25 s. */
 const KEEPALIVE_S = 25;
 
 /**
- * The device as the members make it: each other member a peer, whose AllowedIPs are its own mesh address and its own pod
- * network and nothing else. Since both follow from the index in its admission record, no member can claim another's.
+ * Computes the desired device state. Each other member becomes a peer whose AllowedIPs are exactly its mesh address and its pod
+ * network. Both derive from the index in its admission record, so no member can claim another's addresses.
  *
- * Keys and endpoints are the members' own words, and a device refuses a whole change for one word that it cannot read. So
- * a member with a key that is none, or with this machine's own, is left out, and an endpoint that is none is not known.
+ * Members report their own keys and endpoints, and a device rejects a whole change for one invalid value. A member with an
+ * invalid key, or with this node's key, is therefore omitted, and an invalid endpoint is treated as unknown.
  */
 export function meshWish(input: MeshWishInput): MeshWish {
   const { addressPlan, selfIndex, privateKey, publicKey, listenPort } = input;
@@ -63,19 +63,19 @@ export function meshWish(input: MeshWishInput): MeshWish {
       index !== selfIndex && wireguardKey.length === 32 && !equalBytes(wireguardKey, publicKey),
   );
   const peers = [...new Map(others.map((peer) => [peer.index, peer])).values()]
-    // Two members that show one key - a cloned disk - cannot both be peers; the lower index keeps it.
+    // If two members have the same key, as after cloning a disk, only the one with the lower index becomes a peer.
     .sort((left, right) => compareBytes(left.wireguardKey, right.wireguardKey) || left.index - right.index)
     .filter(
       (peer, at, all) => at === 0 || !equalBytes((all[at - 1] as MeshMember).wireguardKey, peer.wireguardKey),
     )
-    .map((peer) => peerWish(addressPlan, peer));
+    .map((peer) => desiredPeer(addressPlan, peer));
   const used = [publicKey, ...peers.map((peer) => peer.publicKey)];
   const announced = others.flatMap((peer) => announcedPeer(peer, used));
   const unheard = input.unheard.flatMap((index) => allowedIpsOf(addressPlan, index));
   return { privateKey, publicKey, listenPort, peers: [...peers, ...announced], unheard };
 }
 
-function peerWish(addressPlan: AddressPlan, { index, wireguardKey, endpoint }: MeshMember): PeerWish {
+function desiredPeer(addressPlan: AddressPlan, { index, wireguardKey, endpoint }: MeshMember): PeerWish {
   const known = endpoint === undefined ? undefined : parseEndpoint(endpoint);
   return {
     publicKey: wireguardKey,
@@ -86,8 +86,8 @@ function peerWish(addressPlan: AddressPlan, { index, wireguardKey, endpoint }: M
 }
 
 /**
- * A key that a member will use soon: a peer without addresses, so that a handshake with it succeeds from now on. Nobody
- * announces himself into another's place: a key that is in use already is passed over.
+ * Returns a peer without allowed IPs for a member's announced key, so that handshakes with that key already succeed. It ignores
+ * a key that is in use, so that a member cannot displace another by announcing its key.
  */
 function announcedPeer({ nextKey, endpoint }: MeshMember, used: Uint8Array[]): readonly PeerWish[] {
   if (nextKey?.length !== 32 || used.some((key) => equalBytes(key, nextKey))) return [];

@@ -1,35 +1,35 @@
-/** What of a path through the mesh arrives: packets of every size, small ones alone, or none. */
+/** Which packets a mesh path delivers: all sizes, only small ones, or none. */
 export type PathCarries = "all" | "small" | "none";
 
-/** Runs ping(8) with these arguments; whether anything was answered. Ends at once when the signal is aborted. */
+/** Runs ping(8) with these arguments and returns whether there was a reply. Stops immediately when `signal` is aborted. */
 export type Ping = (args: readonly string[], signal?: AbortSignal) => Promise<boolean>;
 
-/** IPv4's header without options (RFC 791 section 3.1) and that of an ICMP echo (RFC 792). */
+/** The size of an IPv4 header without options (RFC 791 section 3.1) plus an ICMP echo header (RFC 792). */
 const HEADERS_BYTES = 28;
-/** Every path carries these. */
+/** A packet size that every path supports. */
 const SMALL_BYTES = 84;
-/** What is left of Ethernet's usual frames in the mesh, and the least MTU of IPv6 (RFC 8200 section 5). */
-const USUAL_MTUS = [1420, 1280];
+/** The mesh MTU over standard Ethernet, and the minimum MTU of IPv6 (RFC 8200 section 5). */
+const COMMON_MTUS = [1420, 1280];
 
-/** Five packets that nobody may cut into pieces. */
-const FIVE_WHOLE = ["-n", "-q", "-c", "5", "-i", "0.2", "-W", "2", "-M", "do"];
+/** Five packets with the Don't Fragment bit set. */
+const PROBE_ARGS = ["-n", "-q", "-c", "5", "-i", "0.2", "-W", "2", "-M", "do"];
 
-/** Sends a peer packets of this size, with their headers, and small ones if those are not answered. */
+/** Probes the path to a peer with packets of `bytes`, including headers, and with small packets if those get no reply. */
 export async function lookAtPath(
   ping: Ping,
   address: string,
   bytes: number,
   signal?: AbortSignal,
 ): Promise<PathCarries> {
-  // Any packet may get lost: five of a size that arrives are not all lost by accident.
-  const answers = (size: number): Promise<boolean> =>
-    ping([...FIVE_WHOLE, "-s", String(size - HEADERS_BYTES), address], signal);
-  // The small ones go last: a peer that has just died answers neither.
-  if (await answers(bytes)) return "all";
-  return (await answers(SMALL_BYTES)) ? "small" : "none";
+  // Five packets, so that random loss is not mistaken for an MTU problem.
+  const responds = (size: number): Promise<boolean> =>
+    ping([...PROBE_ARGS, "-s", String(size - HEADERS_BYTES), address], signal);
+  // Send the small packets last, so that a peer that has just failed yields "none" instead of "small".
+  if (await responds(bytes)) return "all";
+  return (await responds(SMALL_BYTES)) ? "small" : "none";
 }
 
-/** The MTU to try where packets of this size do not arrive; undefined where there is no smaller one. */
+/** Returns the next MTU to try if packets of size `mtu` are dropped, or undefined if there is no smaller one. */
 export function smallerMtu(mtu: number): number | undefined {
-  return USUAL_MTUS.find((usual) => usual < mtu);
+  return COMMON_MTUS.find((common) => common < mtu);
 }

@@ -4,81 +4,80 @@ import { parseEndpoint } from "./endpoint.ts";
 import type { MeshWish, PeerWish } from "./mesh-wish.ts";
 
 /**
- * A session that was not renewed for this long is dead: REJECT_AFTER_TIME of the WireGuard paper (section 6.1), in
- * milliseconds. With keepalives on both sides a live one is renewed every two minutes.
+ * A session expires after this many milliseconds without a handshake: REJECT_AFTER_TIME in the WireGuard paper (section 6.1).
+ * With keepalives on both sides, a live session rekeys every two minutes.
  */
 const SESSION_MS = 180_000;
 
 /**
- * What must change for the device to be as wished; undefined when it is so already. Only differences are in it: a peer
- * that is in order is not mentioned, so its session goes on.
+ * Returns the minimal change that brings the device to the desired state, or undefined if none is needed. It does not mention
+ * peers that already match, so they keep their sessions.
  *
- * The endpoint is the one thing that is the device's as well: WireGuard follows a peer's authenticated packets ("roaming"),
- * and while it hears the peer it knows better than gossip. An endpoint that differs from the wish is therefore written
- * only when nothing is lost by it:
- * - the peer has no live session, so the device knows nothing better. Writing makes it equal, and it stays so until the
- *   peer is heard again. This needs no memory, so it is the same after a restart;
- * - or the wish itself moved: gossip has news. `previous` is the wish that this process last carried out, if any. Without
- *   it a peer that moved is found when it sends its next packet, its keepalive at the latest.
+ * The device also updates endpoints itself: WireGuard follows a peer's authenticated packets (roaming), and during a live
+ * session it is more current than gossip. An endpoint that differs from the desired one is therefore overwritten only if:
+ * - The peer has no live session, so the device has no better information. The endpoints then match until the peer's next
+ *   packet. This rule is stateless, so it also works after a restart.
+ * - The desired endpoint has changed since `previous`, the last state that this process applied. Without `previous`, a peer
+ *   that has moved is found by its next packet, at the latest its next keepalive.
  *
- * `wallTime` (Unix ms) is compared with the device's own handshake times. After either clock stepped, a session counts as
- * dead until its next handshake.
+ * `wallTime` (Unix milliseconds) is compared with the device's handshake times. After a clock step, a session counts as expired
+ * until its next handshake.
  */
 export function planDevice(
   observed: DeviceState,
-  wish: MeshWish,
+  desired: MeshWish,
   wallTime: number,
   previous?: MeshWish,
 ): DeviceChange | undefined {
-  const wished = byKey(wish.peers);
+  const desiredPeers = byKey(desired.peers);
   const present = byKey(observed.peers);
   const before = byKey(previous?.peers ?? []);
-  const unheard = new Set(wish.unheard);
-  const mayBeUnheard = ({ allowedIps }: PeerState): boolean =>
+  const unheard = new Set(desired.unheard);
+  const mayBeUndiscovered = ({ allowedIps }: PeerState): boolean =>
     allowedIps.length > 0 && allowedIps.every((address) => unheard.has(address));
   const removals: PeerChange[] = [...present]
-    .filter(([key, peer]) => !wished.has(key) && !mayBeUnheard(peer))
+    .filter(([key, peer]) => !desiredPeers.has(key) && !mayBeUndiscovered(peer))
     .map(([, peer]) => ({ kind: "remove-peer", publicKey: peer.publicKey }));
-  const settings = [...wished].flatMap(([key, peer]) => {
+  const settings = [...desiredPeers].flatMap(([key, peer]) => {
     const state = present.get(key);
     if (!state) return [{ kind: "set-peer" as const, ...peer }];
-    const was = before.get(key)?.endpoint;
-    const isMoved = was !== undefined && was !== peer.endpoint;
+    const previousEndpoint = before.get(key)?.endpoint;
+    const isMoved = previousEndpoint !== undefined && previousEndpoint !== peer.endpoint;
     return planPeer(state, peer, isMoved || !hasSession(state, wallTime));
   });
-  // Removals first: a member with a new key takes its addresses over from its old one.
+  // Removals come first, so that a member's new key can take over the allowed IPs of its old key.
   const peers = [...removals, ...settings];
-  const isKeyRight = observed.publicKey !== undefined && equalBytes(observed.publicKey, wish.publicKey);
-  const isPortRight = observed.listenPort === wish.listenPort;
-  if (peers.length === 0 && isKeyRight && isPortRight) return undefined;
+  const isKeyCorrect = observed.publicKey !== undefined && equalBytes(observed.publicKey, desired.publicKey);
+  const isPortCorrect = observed.listenPort === desired.listenPort;
+  if (peers.length === 0 && isKeyCorrect && isPortCorrect) return undefined;
   return {
-    ...(!isKeyRight && { privateKey: wish.privateKey }),
-    ...(!isPortRight && { listenPort: wish.listenPort }),
+    ...(!isKeyCorrect && { privateKey: desired.privateKey }),
+    ...(!isPortCorrect && { listenPort: desired.listenPort }),
     peers,
   };
 }
 
-function planPeer(present: PeerState, wish: PeerWish, mayMove: boolean): PeerChange[] {
-  const { publicKey, endpoint, allowedIps, persistentKeepaliveS } = wish;
-  const isAllowedRight = sameSet(present.allowedIps, allowedIps);
-  const isKeepaliveRight = present.persistentKeepaliveS === persistentKeepaliveS;
-  const isEndpointRight =
+function planPeer(present: PeerState, desired: PeerWish, mayMove: boolean): PeerChange[] {
+  const { publicKey, endpoint, allowedIps, persistentKeepaliveS } = desired;
+  const isAllowedCorrect = sameSet(present.allowedIps, allowedIps);
+  const isKeepaliveCorrect = present.persistentKeepaliveS === persistentKeepaliveS;
+  const isEndpointCorrect =
     endpoint === undefined ||
     (present.endpoint !== undefined && (!mayMove || sameEndpoint(present.endpoint, endpoint)));
-  if (isAllowedRight && isKeepaliveRight && isEndpointRight) return [];
+  if (isAllowedCorrect && isKeepaliveCorrect && isEndpointCorrect) return [];
   return [
     {
       kind: "set-peer",
       publicKey,
-      ...(!isAllowedRight && { allowedIps }),
-      ...(!isKeepaliveRight && { persistentKeepaliveS: persistentKeepaliveS ?? 0 }),
-      ...(!isEndpointRight && { endpoint }),
+      ...(!isAllowedCorrect && { allowedIps }),
+      ...(!isKeepaliveCorrect && { persistentKeepaliveS: persistentKeepaliveS ?? 0 }),
+      ...(!isEndpointCorrect && { endpoint }),
     },
   ];
 }
 
-function sameEndpoint(reported: string, wished: string): boolean {
-  return reported === wished || parseEndpoint(reported) === wished;
+function sameEndpoint(reported: string, desired: string): boolean {
+  return reported === desired || parseEndpoint(reported) === desired;
 }
 
 function hasSession(peer: PeerState, wallTime: number): boolean {

@@ -12,7 +12,7 @@ export interface LinkState {
 export interface LinkRoute {
   /** CIDR, with prefix length. */
   readonly destination: string;
-  /** Source address that the kernel prefers for it. */
+  /** The route's preferred source address. */
   readonly source?: string;
 }
 
@@ -31,19 +31,19 @@ export type LinkAction =
   | { readonly kind: "remove-route"; readonly destination: string };
 
 /**
- * What must be done for the mesh interface to carry the node's own address and the routes to everybody else's; nothing
- * when it is so. The address is a /32 and the routes name it as their source, so that packets to peers, pods and services
- * leave with the mesh address even on a machine without a default route.
+ * Returns the actions that give the mesh interface this node's address and the routes to the cluster's networks. The address is
+ * a /32 and the routes use it as their source, so packets to peers, pods and services have the mesh address as source even on a
+ * host without a default route.
  */
-export function planLink(observed: LinkState, wish: LinkWish): readonly LinkAction[] {
-  const source = meshAddress(wish.addressPlan, wish.selfIndex);
+export function planLink(observed: LinkState, desired: LinkWish): readonly LinkAction[] {
+  const source = meshAddress(desired.addressPlan, desired.selfIndex);
   const address = `${source}/32`;
-  const { mesh, pods, services } = wish.addressPlan;
+  const { mesh, pods, services } = desired.addressPlan;
   const destinations = [mesh, pods, services];
   const isRouted = (destination: string): boolean =>
     observed.routes.some((route) => route.destination === destination && route.source === source);
   const actions: LinkAction[] = [];
-  if (observed.mtu !== wish.mtu) actions.push({ kind: "set-mtu", mtu: wish.mtu });
+  if (observed.mtu !== desired.mtu) actions.push({ kind: "set-mtu", mtu: desired.mtu });
   for (const other of observed.addresses.filter((present) => present !== address)) {
     actions.push({ kind: "remove-address", address: other });
   }
@@ -62,11 +62,11 @@ export function planLink(observed: LinkState, wish: LinkWish): readonly LinkActi
 
 /** Bytes WireGuard adds to a packet on an IPv6 underlay: 40 IPv6, 8 UDP, 32 WireGuard (WireGuard paper, section 5.4.6). */
 const OVERHEAD_BYTES = 80;
-/** The least MTU of IPv6 (RFC 8200 section 5). */
-const LEAST_MTU = 1280;
+/** The minimum MTU of IPv6 (RFC 8200 section 5). */
+const MIN_MTU = 1280;
 
-/** The mesh interface's MTU over underlays of these MTUs: nothing is fragmented on the narrowest of them. */
+/** Returns the mesh MTU that avoids fragmentation on the smallest of `underlayMtus`, but at least IPv6's minimum. */
 export function meshMtu(underlayMtus: readonly number[]): number {
-  const narrowest = underlayMtus.length === 0 ? 1500 : Math.min(...underlayMtus);
-  return Math.max(LEAST_MTU, narrowest - OVERHEAD_BYTES);
+  const smallest = underlayMtus.length === 0 ? 1500 : Math.min(...underlayMtus);
+  return Math.max(MIN_MTU, smallest - OVERHEAD_BYTES);
 }

@@ -8,14 +8,14 @@ import {
 } from "./device.ts";
 
 /**
- * The text protocol of userspace WireGuard (wireguard.com/xplatform): lines `key=value`, an empty line at the end, and
- * `errno=N` in the answer. Encoding and parsing only; the socket is the driver's.
+ * Encodes and parses the text protocol of userspace WireGuard (wireguard.com/xplatform): `key=value` lines, terminated by an
+ * empty line, with `errno=N` in the response. The driver owns the socket.
  */
 
-/** The request that asks for the whole state. */
+/** The request for the full device state. */
 export const GET_REQUEST = "get=1\n\n";
 
-/** The request for a change. It holds the private key, when that changes: never log it. */
+/** Encodes a change as a request. The result may contain the private key, so never log it. */
 export function encodeChange(change: DeviceChange): string {
   const lines = ["set=1"];
   if (change.privateKey) lines.push(`private_key=${toHex(change.privateKey)}`);
@@ -35,42 +35,42 @@ function encodePeer(peer: PeerChange): string[] {
   return lines;
 }
 
-/** What the daemon's error numbers mean (errno(3)), and the way out of them. */
-const REFUSALS: Readonly<Record<string, string>> = {
+/** Explanations and remedies for the daemon's error numbers (errno(3)). */
+const ERRNO_HINTS: Readonly<Record<string, string>> = {
   "5": "reading or writing failed",
   "22": "the request has an unknown field; see its journal",
   "71": "protocol error; only one client can be connected at a time",
   "98": "the UDP port is in use: stop the process that uses it, or set another wireguardPort",
 };
 
-/** Throws unless the answer to a request says that all went well. */
-export function checkAnswer(name: string, answer: string): void {
-  const errno = /^errno=-?(\d+)$/m.exec(answer)?.[1];
+/** Throws unless the response reports success. */
+export function checkAnswer(name: string, response: string): void {
+  const errno = /^errno=-?(\d+)$/m.exec(response)?.[1];
   if (errno === undefined) throw new WireGuardError(`the answer of WireGuard interface ${name} is cut off`);
   if (Number(errno) === 0) return;
-  const reason = REFUSALS[errno] ?? "see errno(3)";
+  const reason = ERRNO_HINTS[errno] ?? "see errno(3)";
   throw new WireGuardError(`WireGuard interface ${name} refused the request with error ${errno}: ${reason}`);
 }
 
 /**
- * The state in an answer to {@link GET_REQUEST}. Lines that are not known are skipped, as the protocol asks. Anything else
- * than an answer is a {@link WireGuardError}, whose message never holds a key.
+ * Parses the response to {@link GET_REQUEST}. It skips unknown lines, as the protocol requires. An invalid response throws a
+ * {@link WireGuardError}, whose message never contains a key.
  */
 export function parseState(
   name: string,
-  answer: string,
+  response: string,
   publicKeyOf: (privateKey: Uint8Array) => Uint8Array,
 ): DeviceState {
-  checkAnswer(name, answer);
+  checkAnswer(name, response);
   let publicKey: Uint8Array | undefined;
   let listenPort = 0;
   const peers: PeerDraft[] = [];
-  for (const line of answer.split("\n")) {
+  for (const line of response.split("\n")) {
     const at = line.indexOf("=");
     const [key, value] = [line.slice(0, at), line.slice(at + 1)];
     const peer = peers.at(-1);
     if (key === "private_key") publicKey = publicKeyOf(keyBytes(name, value));
-    else if (key === "listen_port") listenPort = count(name, key, value);
+    else if (key === "listen_port") listenPort = parseCount(name, key, value);
     else if (key === "public_key") peers.push(emptyPeer(keyBytes(name, value)));
     else if (peer) readPeerLine(name, peer, key, value);
   }
@@ -102,19 +102,19 @@ function readPeerLine(name: string, peer: PeerDraft, key: string, value: string)
       peer.allowedIps.push(value);
       break;
     case "persistent_keepalive_interval":
-      peer.keepaliveS = count(name, key, value);
+      peer.keepaliveS = parseCount(name, key, value);
       break;
     case "last_handshake_time_sec":
-      peer.handshakeS = count(name, key, value);
+      peer.handshakeS = parseCount(name, key, value);
       break;
     case "last_handshake_time_nsec":
-      peer.handshakeNs = count(name, key, value);
+      peer.handshakeNs = parseCount(name, key, value);
       break;
     case "rx_bytes":
-      peer.rxBytes = count(name, key, value);
+      peer.rxBytes = parseCount(name, key, value);
       break;
     case "tx_bytes":
-      peer.txBytes = count(name, key, value);
+      peer.txBytes = parseCount(name, key, value);
       break;
   }
 }
@@ -133,7 +133,7 @@ function finish(draft: PeerDraft): PeerState {
   };
 }
 
-function count(name: string, key: string, value: string): number {
+function parseCount(name: string, key: string, value: string): number {
   const number = /^\d+$/.test(value) ? Number(value) : Infinity;
   if (number > Number.MAX_SAFE_INTEGER) {
     throw new WireGuardError(`WireGuard interface ${name} answered with a ${key} that is not a number`);

@@ -19,7 +19,7 @@ const isInside = (inner: string, outer: string): boolean => {
 };
 
 describe("address plan", () => {
-  it("is the documented one where nothing is in the way", () => {
+  it("is the documented default if nothing overlaps it", () => {
     expect(plan).to.deep.equal({ mesh: "10.86.0.0/16", pods: "10.112.0.0/12", services: "10.87.0.0/16" });
     expect(meshAddress(plan, 1)).to.equal("10.86.0.1");
     expect(podNetwork(plan, 1)).to.equal("10.112.1.0/24");
@@ -33,15 +33,15 @@ describe("address plan", () => {
     { name: "a LAN inside the pods", lan: ["10.120.0.1/16"], mesh: "10.214.0.0/16" },
     { name: "all of 10/8", lan: ["10.1.2.3/8"], mesh: "172.30.0.0/16" },
     { name: "all of 10/8 and 172.16/12", lan: ["10.1.2.3/8", "172.20.0.1/12"], mesh: "100.86.0.0/16" },
-    { name: "an IPv6 network is not in the way", lan: ["fd00::/64"], mesh: "10.86.0.0/16" },
+    { name: "an IPv6 network, which is ignored", lan: ["fd00::/64"], mesh: "10.86.0.0/16" },
   ];
   for (const { name, lan, mesh } of lans) {
-    it(`keeps out of the way: ${name}`, () => {
+    it(`does not overlap ${name}`, () => {
       expect(chooseAddressPlan(lan).mesh).to.equal(mesh);
     });
   }
 
-  it("has no networks of a plan overlap each other", () => {
+  it("has no overlapping networks", () => {
     for (const { lan } of lans) {
       const [mesh, pods, services] = Object.values(chooseAddressPlan(lan)).map(parseNetwork) as [
         never,
@@ -52,14 +52,14 @@ describe("address plan", () => {
     }
   });
 
-  it("says what to do when everything is taken", () => {
+  it("throws with a remedy if every plan overlaps", () => {
     expect(() => chooseAddressPlan(["10.0.0.0/8", "172.16.0.0/12", "100.64.0.0/10"])).to.throw(
       NoAddressPlanError,
       "10.0.0.0/8",
     );
   });
 
-  it("gives two indexes two addresses and two pod networks, inside the plan", () => {
+  it("gives different indexes different addresses and pod networks, inside the plan", () => {
     fc.assert(
       fc.property(index, index, (one, other) => {
         expect(isInside(`${meshAddress(plan, one)}/32`, plan.mesh)).to.equal(true);
@@ -72,27 +72,27 @@ describe("address plan", () => {
     );
   });
 
-  it("refuses a plan that could not hold a cluster", () => {
-    const wrong: [string, Partial<AddressPlan>][] = [
-      ["a network that is none", { mesh: "10.86.0.0" }],
+  it("rejects an invalid plan", () => {
+    const invalid: [string, Partial<AddressPlan>][] = [
+      ["an address without a prefix length", { mesh: "10.86.0.0" }],
       ["an address instead of a network", { mesh: "10.86.0.1/16" }],
-      ["a mesh too small", { mesh: "10.86.0.0/24" }],
-      ["pods too few", { pods: "10.112.0.0/16" }],
-      ["services too few", { services: "10.87.0.0/28" }],
+      ["a mesh network that is too small", { mesh: "10.86.0.0/24" }],
+      ["a pod network that is too small", { pods: "10.112.0.0/16" }],
+      ["a service network that is too small", { services: "10.87.0.0/28" }],
       ["services inside the pods", { services: "10.113.0.0/16" }],
-      ["leading zeros, which some read as octal", { services: "010.87.0.0/16" }],
+      ["leading zeros, which some parsers read as octal", { services: "010.87.0.0/16" }],
     ];
-    for (const [name, change] of wrong) {
+    for (const [name, change] of invalid) {
       expect(AddressPlan.safeParse({ ...plan, ...change }).success, name).to.equal(false);
     }
     expect(AddressPlan.parse(plan)).to.deep.equal(plan);
   });
 
-  it("chooses only plans that are valid themselves", () => {
+  it("chooses only valid plans", () => {
     for (const { lan } of lans) expect(AddressPlan.safeParse(chooseAddressPlan(lan)).success).to.equal(true);
   });
 
-  it("chooses a plan beside whatever networks the machines are on, or says that there is none", () => {
+  it("chooses a plan that overlaps no local network, or throws", () => {
     const octet = fc.nat(255);
     const lan = fc.tuple(
       fc.constantFrom(10, 100, 172, 192),
@@ -120,7 +120,8 @@ describe("address plan", () => {
     );
   });
 
-  it("refuses an index out of range", () => {
-    for (const wrong of [0, -1, 1.5, MAX_INDEX + 1]) expect(() => meshAddress(plan, wrong)).to.throw("index");
+  it("rejects an index out of range", () => {
+    for (const invalid of [0, -1, 1.5, MAX_INDEX + 1])
+      expect(() => meshAddress(plan, invalid)).to.throw("index");
   });
 });

@@ -12,19 +12,19 @@ import {
 
 export interface DeviceUnderTest {
   readonly device: WireGuardDevice;
-  /** An interface that was just made and has no settings yet. */
+  /** The name of a newly created, unconfigured interface. */
   readonly name: string;
 }
 
 const key = (byte: number): Uint8Array => {
   const bytes = new Uint8Array(32).fill(byte);
-  // Clamped as X25519 wants it (RFC 7748 section 5), so that every implementation reports the same key.
+  // Clamp the key as X25519 requires (RFC 7748 section 5), so that every implementation reports the same key.
   bytes[0] = (bytes[0] as number) & 248;
   bytes[31] = ((bytes[31] as number) & 127) | 64;
   return bytes;
 };
 
-/** What every WireGuardDevice does, whatever carries it. */
+/** Defines the contract tests that every WireGuardDevice implementation must pass. */
 export function describeWireGuardDevice(name: string, open: () => Promise<DeviceUnderTest>): void {
   describe(`WireGuardDevice: ${name}`, () => {
     let subject: DeviceUnderTest;
@@ -36,14 +36,14 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
     const peerOf = async (byte: number) =>
       (await get()).peers.find(({ publicKey }) => toHex(publicKey) === toHex(key(byte)));
 
-    it("lists the interface, which has nothing yet", async () => {
+    it("lists the unconfigured interface", async () => {
       expect(await subject.device.list()).to.include(subject.name);
       const state = await get();
       expect(state.peers).to.deep.equal([]);
       expect(state).not.to.have.property("publicKey");
     });
 
-    it("takes a key, a port and peers in one change", async () => {
+    it("sets a key, a port and peers in one change", async () => {
       const allowedIps = ["10.86.0.2/32", "10.112.2.0/24"];
       const endpoint = "127.0.0.1:51999";
       await subject.device.configure(subject.name, {
@@ -62,7 +62,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect(await peerOf(3)).not.to.have.any.keys("endpoint", "persistentKeepaliveS", "latestHandshakeMs");
     });
 
-    it("changes what is named and leaves the rest", async () => {
+    it("changes only the specified fields", async () => {
       await subject.device.configure(subject.name, {
         peers: [{ kind: "set-peer", publicKey: key(3), endpoint: "127.0.0.1:51997" }],
       });
@@ -71,14 +71,14 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect((await get()).listenPort).to.equal(51998);
     });
 
-    it("moves an allowed address to the peer that got it last", async () => {
+    it("moves an allowed IP to the peer that was assigned it last", async () => {
       await subject.device.configure(subject.name, {
         peers: [{ kind: "set-peer", publicKey: key(3), allowedIps: ["10.86.0.3/32", "10.112.2.0/24"] }],
       });
       expect((await peerOf(2))?.allowedIps).to.deep.equal(["10.86.0.2/32"]);
     });
 
-    it("carries out the changes of one call in their order, so that a rotated key takes over", async () => {
+    it("applies the peer changes of one call in order, so that a rotated key takes over", async () => {
       await subject.device.configure(subject.name, {
         peers: [
           { kind: "remove-peer", publicKey: key(3) },
@@ -91,7 +91,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect(await peerOf(3)).not.to.have.property("endpoint");
     });
 
-    it("reports an endpoint as it was given: plain, link-local with its interface", async () => {
+    it("reports endpoints as configured, including link-local ones with a zone", async () => {
       for (const endpoint of ["10.0.0.7:51820", "[2001:db8::7]:51820", "[fe80::7%eth0]:51820"]) {
         const change = { kind: "set-peer" as const, publicKey: key(3), endpoint };
         await subject.device.configure(subject.name, { peers: [change] });
@@ -100,7 +100,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       }
     });
 
-    it("passes over a peer with its own key", async () => {
+    it("ignores a peer with the device's own key", async () => {
       const { publicKey } = await get();
       await subject.device.configure(subject.name, {
         peers: [{ kind: "set-peer", publicKey: publicKey as Uint8Array, allowedIps: ["10.86.0.9/32"] }],
@@ -110,7 +110,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       );
     });
 
-    it("takes a new key of its own and keeps the peers", async () => {
+    it("keeps its peers when its private key changes", async () => {
       const before = await get();
       await subject.device.configure(subject.name, { privateKey: key(8), peers: [] });
       const after = await get();
@@ -120,7 +120,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       );
     });
 
-    it("refuses an endpoint that is none, by name", async () => {
+    it("rejects an invalid endpoint with an error that names the interface", async () => {
       const peers = [{ kind: "set-peer" as const, publicKey: key(3), endpoint: "nowhere" }];
       const failure = await subject.device
         .configure(subject.name, { peers })
@@ -129,7 +129,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect((failure as Error).message).to.include(subject.name);
     });
 
-    it("removes a peer; removing it again is no error", async () => {
+    it("removes a peer idempotently", async () => {
       for (let times = 0; times < 2; times += 1) {
         await subject.device.configure(subject.name, { peers: [{ kind: "remove-peer", publicKey: key(2) }] });
         expect(await peerOf(2)).to.equal(undefined);
@@ -137,7 +137,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect((await get()).peers).to.have.length(2);
     });
 
-    it("takes a peer with more allowed addresses than a message of the kernel holds, and then fewer", async () => {
+    it("accepts more allowed IPs than fit in one kernel message, and then replaces them with fewer", async () => {
       const many = [
         "fd86::/48",
         ...Array.from({ length: 3000 }, (_, at) => `10.87.${at >> 8}.${at & 255}/32`),
@@ -150,13 +150,13 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       expect((await get()).peers).to.have.length(3);
     });
 
-    it("names an interface that does not exist", async () => {
+    it("names a missing interface in the error", async () => {
       const failure = await subject.device.get("none0").catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(WireGuardError);
       expect((failure as Error).message).to.include("none0");
     });
 
-    it("is as wished after one change, a thousand peers included", async () => {
+    it("reaches the desired state with a thousand peers in one change", async () => {
       const { publicKey = key(8), listenPort } = await get();
       const peers = Array.from({ length: 1000 }, (_, at) => ({
         index: at + 2,
@@ -164,15 +164,21 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
         endpoint: `[fe80::${(at + 2).toString(16)}%eth0]:51820`,
       }));
       const own = { privateKey: key(8), publicKey, listenPort };
-      const wish = meshWish({ addressPlan: chooseAddressPlan([]), selfIndex: 1, peers, unheard: [], ...own });
-      const change = planDevice(await get(), wish, 0);
+      const desired = meshWish({
+        addressPlan: chooseAddressPlan([]),
+        selfIndex: 1,
+        peers,
+        unheard: [],
+        ...own,
+      });
+      const change = planDevice(await get(), desired, 0);
       await subject.device.configure(subject.name, change ?? { peers: [] });
       const state = await get();
       expect(state.peers).to.have.length(1000);
-      expect(planDevice(state, wish, 0)).to.equal(undefined);
+      expect(planDevice(state, desired, 0)).to.equal(undefined);
     });
 
-    it("removes the interface; removing it again is no error", async () => {
+    it("removes the interface idempotently", async () => {
       await subject.device.remove(subject.name);
       await subject.device.remove(subject.name);
       expect(await subject.device.list()).not.to.include(subject.name);

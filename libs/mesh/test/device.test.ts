@@ -8,8 +8,8 @@ describeWireGuardDevice("in memory", () => {
   return Promise.resolve({ device: new InMemoryWireGuard(["cos0"], publicKeyOf), name: "cos0" });
 });
 
-const obstacle = await whyNotHere();
-if (obstacle !== undefined) it(`WireGuardDevice: wireguard-go is not tested here: ${obstacle}`);
+const reason = await whyNotHere();
+if (reason !== undefined) it(`WireGuardDevice: wireguard-go is not tested here: ${reason}`);
 else {
   let lan: Lan | undefined;
   after(() => lan?.[Symbol.asyncDispose]());

@@ -1,16 +1,16 @@
 /**
- * Damages answers of a userspace WireGuard in many ways and reads them:
+ * Fuzzes the parser with corrupted responses of userspace WireGuard:
  *
  *     npx nx run @cluster-os/mesh:fuzz -- 1000000 [SEED]
  *
- * Whatever comes, it is a device or a {@link WireGuardError} that holds no key. The suite runs a small sample.
+ * Every input must yield a device state or a {@link WireGuardError} that contains no key. The test suite runs a small sample.
  */
 import { randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
 import { planDevice, WireGuardError, type DeviceState, type MeshWish } from "../src/index.ts";
 import { parseState } from "../src/uapi.ts";
 
 const SECRET = "5e".repeat(32);
-const NO_WISH: MeshWish = {
+const EMPTY_MESH: MeshWish = {
   privateKey: new Uint8Array(32),
   publicKey: new Uint8Array(32),
   listenPort: 51820,
@@ -23,37 +23,37 @@ export interface FuzzCount {
   readonly refused: number;
 }
 
-/** Throws at the first answer that is neither read nor refused as it should be, with what it was. */
+/** Parses `count` corrupted responses. Throws, and quotes the input, if one is neither parsed nor rejected cleanly. */
 export function fuzzAnswers(count: number, seed: number): FuzzCount {
   const rng = seededRng(seed);
   const counts = { read: 0, refused: 0 };
   for (let run = 0; run < count; run += 1) {
-    const answer = damage(answerOf(rng), rng);
+    const response = corrupt(randomResponse(rng), rng);
     try {
-      const state = parseState("cos0", answer, (key) => key);
+      const state = parseState("cos0", response, (key) => key);
       requireUsable(state);
       counts.read += 1;
     } catch (error) {
-      const isNamed = error instanceof WireGuardError && !error.message.includes(SECRET);
-      if (!isNamed)
-        throw new Error(`run ${run} of seed ${seed}: ${JSON.stringify(answer)}`, { cause: error });
+      const isExpected = error instanceof WireGuardError && !error.message.includes(SECRET);
+      if (!isExpected)
+        throw new Error(`run ${run} of seed ${seed}: ${JSON.stringify(response)}`, { cause: error });
       counts.refused += 1;
     }
   }
   return counts;
 }
 
-/** What was read can be planned with: no key of another size, no count that is none. */
+/** Checks that a parsed state can be planned with: keys have 32 bytes, and counters are finite and not negative. */
 function requireUsable(state: DeviceState): void {
   for (const { publicKey, rxBytes, txBytes, latestHandshakeMs = 0 } of state.peers) {
     const counts = [rxBytes, txBytes, latestHandshakeMs];
     if (publicKey.length !== 32 || counts.some((value) => !Number.isFinite(value) || value < 0))
-      throw new TypeError("a peer that cannot be");
+      throw new TypeError("the parser returned an invalid peer");
   }
-  planDevice(state, NO_WISH, 0);
+  planDevice(state, EMPTY_MESH, 0);
 }
 
-function answerOf(rng: Rng): string {
+function randomResponse(rng: Rng): string {
   const peers = Array.from({ length: randomInteger(rng, 4) }, () => [
     `public_key=${toHex(rng.bytes(32))}`,
     `endpoint=[fe80::${randomInteger(rng, 9) + 1}%eth0]:51820`,
@@ -68,7 +68,7 @@ function answerOf(rng: Rng): string {
   return [`private_key=${SECRET}`, "listen_port=51820", ...peers.flat(), "errno=0", "", ""].join("\n");
 }
 
-const WORDS = [
+const TOKENS = [
   "=",
   "\n",
   "-1",
@@ -83,31 +83,33 @@ const WORDS = [
   SECRET,
 ];
 
-function damage(text: string, rng: Rng): string {
-  let damaged = text;
+function corrupt(text: string, rng: Rng): string {
+  let corrupted = text;
   for (let times = randomInteger(rng, 4); times >= 0; times -= 1) {
-    const at = randomInteger(rng, damaged.length + 1);
-    const end = Math.min(damaged.length, at + randomInteger(rng, 40));
-    const lines = damaged.split("\n");
+    const at = randomInteger(rng, corrupted.length + 1);
+    const end = Math.min(corrupted.length, at + randomInteger(rng, 40));
+    const lines = corrupted.split("\n");
     switch (randomInteger(rng, 5)) {
       case 0:
-        damaged = damaged.slice(0, at);
+        corrupted = corrupted.slice(0, at);
         break;
       case 1:
-        damaged = damaged.slice(0, at) + (WORDS[randomInteger(rng, WORDS.length)] ?? "") + damaged.slice(at);
+        corrupted =
+          corrupted.slice(0, at) + (TOKENS[randomInteger(rng, TOKENS.length)] ?? "") + corrupted.slice(at);
         break;
       case 2:
-        damaged = damaged.slice(0, at) + damaged.slice(end);
+        corrupted = corrupted.slice(0, at) + corrupted.slice(end);
         break;
       case 3:
-        damaged = damaged.slice(0, at) + String.fromCharCode(randomInteger(rng, 256)) + damaged.slice(at + 1);
+        corrupted =
+          corrupted.slice(0, at) + String.fromCharCode(randomInteger(rng, 256)) + corrupted.slice(at + 1);
         break;
       default:
         lines.splice(randomInteger(rng, lines.length), 0, lines[randomInteger(rng, lines.length)] ?? "");
-        damaged = lines.join("\n");
+        corrupted = lines.join("\n");
     }
   }
-  return damaged;
+  return corrupted;
 }
 
 if (import.meta.main) {

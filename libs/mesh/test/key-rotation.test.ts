@@ -16,30 +16,26 @@ const { announceMs } = ROTATION_POLICY;
 
 describe("planRotation", () => {
   for (const [name, observed, expected] of [
-    ["a young key stays", { currentAgeMs: DAY_MS, nextAgeMs: undefined, isAsked: false }, undefined],
+    ["keeps a recent key", { currentAgeMs: DAY_MS, nextAgeMs: undefined, isAsked: false }, undefined],
+    ["replaces an old key", { currentAgeMs: 30 * DAY_MS, nextAgeMs: undefined, isAsked: false }, "announce"],
+    ["replaces any key on request", { currentAgeMs: 0, nextAgeMs: undefined, isAsked: true }, "announce"],
     [
-      "an old key is replaced",
-      { currentAgeMs: 30 * DAY_MS, nextAgeMs: undefined, isAsked: false },
-      "announce",
-    ],
-    [
-      "so is any that somebody wants replaced",
-      { currentAgeMs: 0, nextAgeMs: undefined, isAsked: true },
-      "announce",
-    ],
-    [
-      "the next key is announced for a while",
+      "waits while the next key is being announced",
       { currentAgeMs: 31 * DAY_MS, nextAgeMs: announceMs - 1, isAsked: true },
       undefined,
     ],
-    ["and then used", { currentAgeMs: DAY_MS, nextAgeMs: announceMs, isAsked: false }, "switch"],
     [
-      "also after a crash between the two",
+      "switches after the announcement period",
+      { currentAgeMs: DAY_MS, nextAgeMs: announceMs, isAsked: false },
+      "switch",
+    ],
+    [
+      "switches after a crash between the two steps",
       { currentAgeMs: DAY_MS, nextAgeMs: 9 * DAY_MS, isAsked: false },
       "switch",
     ],
     [
-      "a clock that was set back holds nothing up",
+      "is not blocked by a clock that was set back",
       { currentAgeMs: -1, nextAgeMs: -1, isAsked: false },
       "switch",
     ],
@@ -52,7 +48,7 @@ describe("a peer whose key rotates", () => {
   const addressPlan = chooseAddressPlan([]);
   const [oldKey, nextKey] = [publicKeyOf(testKey(2)), publicKeyOf(testKey(20))];
   const allowedIps = ["10.86.0.2/32", "10.112.2.0/24"];
-  const wishOf = (member: Partial<MeshMember>): MeshWish =>
+  const desiredOf = (member: Partial<MeshMember>): MeshWish =>
     meshWish({
       addressPlan,
       selfIndex: 1,
@@ -63,38 +59,38 @@ describe("a peer whose key rotates", () => {
       listenPort: 51_820,
     });
   const device = new InMemoryWireGuard(["cos0"], publicKeyOf);
-  const converge = async (wish: MeshWish) => {
-    const change = planDevice(await device.get("cos0"), wish, 0);
+  const converge = async (desired: MeshWish) => {
+    const change = planDevice(await device.get("cos0"), desired, 0);
     if (change) await device.configure("cos0", change);
     return change?.peers.map(({ kind, publicKey }) => [kind, publicKey]);
   };
-  const carrier = async () =>
-    (await device.get("cos0")).peers.map(({ publicKey, allowedIps: held }) => [publicKey, held]);
+  const allowedIpsByKey = async () =>
+    (await device.get("cos0")).peers.map(({ publicKey, allowedIps: addresses }) => [publicKey, addresses]);
 
-  it("keeps its addresses with the present key while the next is announced", async () => {
-    await converge(wishOf({}));
-    expect(await converge(wishOf({ nextKey }))).to.deep.equal([["set-peer", nextKey]]);
-    expect(await carrier()).to.have.deep.members([
+  it("keeps its allowed IPs on the current key while the next one is announced", async () => {
+    await converge(desiredOf({}));
+    expect(await converge(desiredOf({ nextKey }))).to.deep.equal([["set-peer", nextKey]]);
+    expect(await allowedIpsByKey()).to.have.deep.members([
       [oldKey, allowedIps],
       [nextKey, []],
     ]);
-    expect(await converge(wishOf({ nextKey })), "and is at rest").to.equal(undefined);
+    expect(await converge(desiredOf({ nextKey })), "no further change").to.equal(undefined);
   });
 
-  it("moves them in one change when the next is in use, and its session stays", async () => {
-    expect(await converge(wishOf({ wireguardKey: nextKey }))).to.deep.equal([
+  it("moves them to the next key in one change, without resetting its session", async () => {
+    expect(await converge(desiredOf({ wireguardKey: nextKey }))).to.deep.equal([
       ["remove-peer", oldKey],
       ["set-peer", nextKey],
     ]);
-    expect(await carrier()).to.deep.equal([[nextKey, allowedIps]]);
+    expect(await allowedIpsByKey()).to.deep.equal([[nextKey, allowedIps]]);
   });
 
-  it("is not announced into another's place: a next key that is somebody's present one is passed over", () => {
-    const thief: MeshMember = { index: 3, wireguardKey: publicKeyOf(testKey(3)), nextKey: oldKey };
+  it("ignores an announced key that is another member's current key", () => {
+    const impostor: MeshMember = { index: 3, wireguardKey: publicKeyOf(testKey(3)), nextKey: oldKey };
     const { peers } = meshWish({
       addressPlan,
       selfIndex: 1,
-      peers: [{ index: 2, wireguardKey: oldKey }, thief],
+      peers: [{ index: 2, wireguardKey: oldKey }, impostor],
       unheard: [],
       privateKey: testKey(1),
       publicKey: publicKeyOf(testKey(1)),

@@ -8,37 +8,37 @@ import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 
 const SOURCE = resolve(import.meta.dirname, "../../../tools/wireguard-go");
-/** Where wireguard-go puts its sockets, whatever its namespace: mounts are shared. */
+/** The directory of wireguard-go's sockets. All network namespaces share it. */
 export const SOCKET_FOLDER = "/var/run/wireguard";
 const PREFIX = "cos-mesh-test";
 
-/** Why the tests on real interfaces cannot run here; undefined when they can. */
+/** Returns why the tests on real interfaces cannot run on this host, or undefined if they can. */
 export async function whyNotHere(): Promise<string | undefined> {
-  if (process.geteuid?.() !== 0) return "they make network namespaces: run them as root";
+  if (process.geteuid?.() !== 0) return "they create network namespaces: run them as root";
   return access("/dev/net/tun").then(
     () => undefined,
     () => "there is no /dev/net/tun: load the kernel's tun module",
   );
 }
 
-/** wireguard-go as tools/wireguard-go builds it, kept by the hash of that folder. */
+/** Builds wireguard-go with tools/wireguard-go, and caches the binary by the hash of that directory. */
 export async function buildWireGuardGo(): Promise<string> {
   const hash = createHash("sha256");
   for (const name of (await readdir(SOURCE)).sort())
     hash.update(`${name}\0`).update(await readFile(join(SOURCE, name)));
   const cache = process.env["CLUSTER_OS_CACHE"] ?? join(homedir(), ".cache/cluster-os");
-  const program = join(cache, "wireguard-go", hash.digest("hex"), "wireguard-go");
-  const isThere = await access(program).then(
+  const binary = join(cache, "wireguard-go", hash.digest("hex"), "wireguard-go");
+  const exists = await access(binary).then(
     () => true,
     () => false,
   );
-  if (!isThere) await execa(join(SOURCE, "build.sh"), [program]);
-  return program;
+  if (!exists) await execa(join(SOURCE, "build.sh"), [binary]);
+  return binary;
 }
 
 export interface LanMachine {
   readonly namespace: string;
-  /** Name of its WireGuard interface; unique, since all sockets share one folder. */
+  /** The name of its WireGuard interface. It is unique, because all sockets share one directory. */
   readonly device: string;
   /** IPv6 link-local address of eth0. */
   readonly linkLocal: string;
@@ -46,27 +46,29 @@ export interface LanMachine {
 
 let lanCount = 0;
 
-/** Machines on one cable without any way out, each a network namespace with a wireguard-go. Dispose it to remove all. */
+/** An isolated LAN of test machines, each a network namespace with a wireguard-go. Disposing it removes them all. */
 export class Lan implements AsyncDisposable {
   readonly machines: LanMachine[] = [];
-  readonly #program: string;
+  readonly #binary: string;
   readonly #id = `${process.pid}-${(lanCount += 1)}`;
   readonly #namespaces: string[] = [];
   readonly #daemons = new Map<string, ChildProcess>();
 
-  private constructor(program: string) {
-    this.#program = program;
+  private constructor(binary: string) {
+    this.#binary = binary;
   }
 
-  static async open(count: number, program: string): Promise<Lan> {
+  static async open(count: number, binary: string): Promise<Lan> {
     await removeLeftovers();
-    const lan = new Lan(program);
+    const lan = new Lan(binary);
     try {
-      const cable = await lan.#namespace("lan");
-      await ip("-n", cable, "link", "add", "br0", "type", "bridge");
-      await ip("-n", cable, "link", "set", "br0", "up");
+      const switchNamespace = await lan.#namespace("lan");
+      await ip("-n", switchNamespace, "link", "add", "br0", "type", "bridge");
+      await ip("-n", switchNamespace, "link", "set", "br0", "up");
       const numbers = Array.from({ length: count }, (_, at) => at + 1);
-      lan.machines.push(...(await Promise.all(numbers.map((number) => lan.#makeMachine(number, cable)))));
+      lan.machines.push(
+        ...(await Promise.all(numbers.map((number) => lan.#createMachine(number, switchNamespace)))),
+      );
       return lan;
     } catch (error) {
       await lan[Symbol.asyncDispose]();
@@ -79,7 +81,7 @@ export class Lan implements AsyncDisposable {
     for (const namespace of this.#namespaces.splice(0)) await removeNamespace(namespace);
   }
 
-  /** The daemon's sudden death: the interface goes with it, the socket stays behind. */
+  /** Kills the daemon, which deletes its interface, and removes the stale socket. */
   async stopDaemon(device: string): Promise<void> {
     const daemon = this.#daemons.get(device);
     this.#daemons.delete(device);
@@ -92,17 +94,17 @@ export class Lan implements AsyncDisposable {
 
   async startDaemon({ namespace, device }: Pick<LanMachine, "namespace" | "device">): Promise<void> {
     const env = { ...process.env, WG_PROCESS_FOREGROUND: "1" };
-    const daemon = spawn("ip", ["netns", "exec", namespace, this.#program, device], { env, stdio: "ignore" });
+    const daemon = spawn("ip", ["netns", "exec", namespace, this.#binary, device], { env, stdio: "ignore" });
     this.#daemons.set(device, daemon);
     const socket = join(SOCKET_FOLDER, `${device}.sock`);
     await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 10_000 });
   }
 
-  async #makeMachine(number: number, cable: string): Promise<LanMachine> {
+  async #createMachine(number: number, switchNamespace: string): Promise<LanMachine> {
     const namespace = await this.#namespace(`m${number}`);
     const peer = ["peer", "name", "eth0", "netns", namespace];
-    await ip("-n", cable, "link", "add", `v${number}`, "type", "veth", ...peer);
-    await ip("-n", cable, "link", "set", `v${number}`, "master", "br0", "up");
+    await ip("-n", switchNamespace, "link", "add", `v${number}`, "type", "veth", ...peer);
+    await ip("-n", switchNamespace, "link", "set", `v${number}`, "master", "br0", "up");
     await ip("-n", namespace, "link", "set", "lo", "up");
     await ip("-n", namespace, "link", "set", "eth0", "up");
     const machine = { namespace, device: `cmt${this.#id}-${number}` };
@@ -119,7 +121,7 @@ export class Lan implements AsyncDisposable {
   }
 }
 
-/** What a test process that was killed left behind. Names hold the process's ID. */
+/** Removes the namespaces and sockets of test processes that were killed. Their names contain the PID. */
 async function removeLeftovers(): Promise<void> {
   const isDead = async (pid: string | undefined): Promise<boolean> =>
     pid !== undefined &&
@@ -143,7 +145,7 @@ async function removeNamespace(name: string): Promise<void> {
   await ip("netns", "delete", name);
 }
 
-/** The link-local address once duplicate address detection has let it go. */
+/** Returns the link-local address once duplicate address detection has finished. */
 async function linkLocalOf(namespace: string): Promise<string | undefined> {
   const [link] = JSON.parse(await ip("-n", namespace, "-json", "-6", "address", "show", "dev", "eth0")) as {
     addr_info: { local: string; tentative?: boolean }[];

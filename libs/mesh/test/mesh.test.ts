@@ -19,14 +19,14 @@ const addressPlan = chooseAddressPlan([]);
 const device = new UserspaceWireGuard({ socketFolder: SOCKET_FOLDER, publicKeyOf });
 const PORT = 51820;
 
-/** One machine's share of the mesh, as bootstrap keeps it. */
+/** One node's part of the mesh, reconciled as bootstrap does it. */
 class Node {
   readonly machine: LanMachine;
   readonly index: number;
   readonly link: IpLink;
   privateKey: Uint8Array;
   linkLocal: string;
-  /** Announced, and not used yet. */
+  /** Announced, but not yet in use. */
   nextKey: Uint8Array | undefined;
   #previous: MeshWish | undefined;
 
@@ -42,7 +42,7 @@ class Node {
     return meshAddress(addressPlan, this.index);
   }
 
-  /** What it tells the others of itself. */
+  /** The data that the node publishes through gossip. */
   get member(): MeshMember {
     const wireguardKey = publicKeyOf(this.privateKey);
     const nextKey = this.nextKey && publicKeyOf(this.nextKey);
@@ -50,11 +50,11 @@ class Node {
     return { index: this.index, wireguardKey, ...(nextKey && { nextKey }), endpoint };
   }
 
-  /** Brings the machine to what the members make of it. Gives the change that was needed. */
+  /** Reconciles the node's device and link with `members`. Returns the device change that was needed. */
   async converge(members: readonly MeshMember[]): Promise<DeviceChange | undefined> {
     const { privateKey, machine, index } = this;
     const keys = { privateKey, publicKey: publicKeyOf(privateKey) };
-    const wish = meshWish({
+    const desired = meshWish({
       addressPlan,
       selfIndex: index,
       peers: members,
@@ -62,9 +62,9 @@ class Node {
       ...keys,
       listenPort: PORT,
     });
-    const change = planDevice(await device.get(machine.device), wish, Date.now(), this.#previous);
+    const change = planDevice(await device.get(machine.device), desired, Date.now(), this.#previous);
     if (change) await device.configure(machine.device, change);
-    this.#previous = wish;
+    this.#previous = desired;
     for (const action of await this.linkActions()) await this.link.act(machine.device, action);
     return change;
   }
@@ -77,11 +77,11 @@ class Node {
     });
   }
 
-  /** Waits for an answer through the mesh. The source is the one that the routes choose. */
+  /** Pings `other` through the mesh until it replies. The routes choose the source address. */
   async reach(other: Node): Promise<void> {
     const ping = ["netns", "exec", this.machine.namespace, "ping", "-c", "1", "-W", "1", other.address];
     const once = () => execa("ip", ping).then(() => true);
-    await waitFor(once, { what: `an answer from ${other.address}`, timeoutMs: 15_000 });
+    await waitFor(once, { what: `a reply from ${other.address}`, timeoutMs: 15_000 });
   }
 
   async stateOf(other: Node) {
@@ -90,10 +90,10 @@ class Node {
   }
 }
 
-const obstacle = await whyNotHere();
-if (obstacle !== undefined) it(`a mesh of real interfaces is not tested here: ${obstacle}`);
+const reason = await whyNotHere();
+if (reason !== undefined) it(`a mesh of real interfaces is not tested here: ${reason}`);
 else {
-  describe("a mesh of real interfaces on a LAN with link-local addresses alone", function () {
+  describe("a mesh of real interfaces on a LAN with only link-local addresses", function () {
     this.timeout(60_000);
     let lan: Lan | undefined;
     let nodes: readonly Node[] = [];
@@ -107,7 +107,7 @@ else {
     });
     after(() => lan?.[Symbol.asyncDispose]());
 
-    it("is what the plan says, and carries packets between all", async () => {
+    it("connects all nodes", async () => {
       for (const one of nodes) await one.converge(members());
       for (const from of nodes) {
         for (const to of nodes.filter((other) => other !== from)) {
@@ -117,7 +117,7 @@ else {
       }
     });
 
-    it("then needs no change, neither of the device nor of the link", async () => {
+    it("then needs no change to the device or the link", async () => {
       for (const one of nodes) {
         expect(await one.converge(members())).to.equal(undefined);
         expect(await one.linkActions()).to.deep.equal([]);
@@ -132,7 +132,7 @@ else {
       }
     });
 
-    it("mends the link: a foreign address and route go, what is missing comes back", async () => {
+    it("repairs the link: removes a foreign address and route, and restores what is missing", async () => {
       const { namespace, device: name } = node(1).machine;
       await ip("-n", namespace, "address", "add", "192.0.2.1/32", "dev", name);
       await ip("-n", namespace, "route", "add", "198.51.100.0/24", "dev", name);
@@ -148,26 +148,29 @@ else {
       expect(await node(1).linkActions()).to.deep.equal([]);
     });
 
-    it("follows a machine that roams, and is not set back by gossip that has not noticed", async () => {
+    it("follows a roaming node, and stale gossip does not revert its endpoint", async () => {
       const { namespace } = node(2).machine;
-      const news = "fe80::5eed";
-      await ip("-n", namespace, "address", "add", `${news}/64`, "dev", "eth0", "nodad");
+      const newAddress = "fe80::5eed";
+      await ip("-n", namespace, "address", "add", `${newAddress}/64`, "dev", "eth0", "nodad");
       await ip("-n", namespace, "address", "delete", `${node(2).linkLocal}/64`, "dev", "eth0");
       await node(2).reach(node(1));
-      await waitFor(async () => (await node(1).stateOf(node(2)))?.endpoint === `[${news}%eth0]:${PORT}`, {
-        what: "the new address at the other end",
-        timeoutMs: 15_000,
-      });
+      await waitFor(
+        async () => (await node(1).stateOf(node(2)))?.endpoint === `[${newAddress}%eth0]:${PORT}`,
+        {
+          what: "the new address at the other end",
+          timeoutMs: 15_000,
+        },
+      );
       expect(await node(1).converge(members())).to.equal(undefined);
-      // Now gossip has noticed: the others' plan is where WireGuard already is, or moves there at once.
-      node(2).linkLocal = news;
+      // Gossip has caught up. Each other node either has the new endpoint already or sets it at once.
+      node(2).linkLocal = newAddress;
       expect(await node(1).converge(members())).to.equal(undefined);
       await node(3).converge(members());
-      expect((await node(3).stateOf(node(2)))?.endpoint).to.equal(`[${news}%eth0]:${PORT}`);
+      expect((await node(3).stateOf(node(2)))?.endpoint).to.equal(`[${newAddress}%eth0]:${PORT}`);
       await node(3).reach(node(2));
     });
 
-    it("is found again after its card was off and on, when the mesh's own link-local network comes first", async () => {
+    it("recovers after a NIC is cycled, when the mesh's own link-local route comes first", async () => {
       const { namespace } = node(2).machine;
       for (const state of ["down", "up"]) await ip("-n", namespace, "link", "set", "eth0", state);
       await ip("-n", namespace, "address", "replace", `${node(2).linkLocal}/64`, "dev", "eth0", "nodad");
@@ -175,7 +178,7 @@ else {
       await node(2).reach(node(3));
     });
 
-    it("takes a rotated key over, and does not touch the third machine", async () => {
+    it("switches to a rotated key without affecting the third node", async () => {
       const before = await node(1).stateOf(node(3));
       const oldKey = node(2).member.wireguardKey;
       node(2).privateKey = testKey(20);
@@ -190,7 +193,7 @@ else {
       expect(before?.rxBytes).to.be.greaterThan(0);
     });
 
-    it("takes an announced key over without a gap: the handshake is there before the addresses move", async () => {
+    it("switches to an announced key without a gap: the handshake completes before the allowed IPs move", async () => {
       const stateOf = async (key: Uint8Array) =>
         (await device.get(node(1).machine.device)).peers.find(({ publicKey }) =>
           Buffer.from(key).equals(publicKey),
@@ -198,12 +201,12 @@ else {
       const next = testKey(21);
       node(2).nextKey = next;
       for (const one of nodes) await one.converge(members());
-      const told = members();
+      const published = members();
       expect((await stateOf(publicKeyOf(next)))?.allowedIps).to.deep.equal([]);
-      // The machine uses it; nobody has heard so yet. Its first packet makes the handshake.
+      // The node uses the new key before its peers know that. Its first packet triggers the handshake.
       node(2).privateKey = next;
       node(2).nextKey = undefined;
-      await node(2).converge(told.filter(({ index }) => index !== 2));
+      await node(2).converge(published.filter(({ index }) => index !== 2));
       const ping = [
         "netns",
         "exec",
@@ -216,14 +219,14 @@ else {
         node(1).address,
       ];
       await execa("ip", ping, { reject: false });
-      const made = await waitFor(async () => (await stateOf(publicKeyOf(next)))?.latestHandshakeMs, {
+      const handshakeMs = await waitFor(async () => (await stateOf(publicKeyOf(next)))?.latestHandshakeMs, {
         what: "a handshake under the announced key",
         timeoutMs: 15_000,
       });
       await node(1).converge(members());
       expect((await stateOf(publicKeyOf(next)))?.allowedIps).to.have.length(2);
       await node(1).reach(node(2));
-      expect((await stateOf(publicKeyOf(next)))?.latestHandshakeMs, "the same session").to.equal(made);
+      expect((await stateOf(publicKeyOf(next)))?.latestHandshakeMs, "the same session").to.equal(handshakeMs);
       await node(3).converge(members());
       await node(3).reach(node(2));
     });
@@ -236,7 +239,7 @@ else {
       "route replace 10.86.0.0/16 dev eth0",
       "address add 198.51.100.1/24 dev DEVICE",
     ]) {
-      it(`is repaired by one round after: ip ${command}`, async () => {
+      it(`is repaired by one reconcile pass after: ip ${command}`, async () => {
         const { namespace, device: name } = node(1).machine;
         await ip("-n", namespace, ...command.replace("DEVICE", name).split(" "));
         expect(await node(1).linkActions()).to.not.be.empty;
@@ -246,7 +249,7 @@ else {
       });
     }
 
-    it("comes back whole after its interface was deleted", async () => {
+    it("recovers after its interface was deleted", async () => {
       const { machine } = node(1);
       await ip("-n", machine.namespace, "link", "delete", machine.device);
       // The daemon exits, which is what makes systemd restart it.
@@ -258,7 +261,7 @@ else {
       await node(1).reach(node(3));
     });
 
-    it("comes back whole after the daemon died", async () => {
+    it("recovers after the daemon was killed", async () => {
       await lan?.stopDaemon(node(1).machine.device);
       const failure = await node(1)
         .converge(members())
@@ -272,7 +275,7 @@ else {
       expect(await node(1).converge(members())).to.equal(undefined);
     });
 
-    it("names the interface that is not there, and what `ip` said", async () => {
+    it("reports a missing interface with the error from `ip`", async () => {
       const failure = await node(1)
         .link.observe("none0")
         .catch((error: unknown) => error);

@@ -23,7 +23,7 @@ const NOW = 1_800_000_000_000;
 const keyOf = (text: string): Uint8Array => new Uint8Array(createHash("sha256").update(text).digest());
 const publicKeyOf = (privateKey: Uint8Array): Uint8Array => keyOf(toHex(privateKey));
 const privateKey = keyOf("private");
-const wishOf = (peers: readonly MeshMember[], unheard: readonly number[] = []) =>
+const desiredOf = (peers: readonly MeshMember[], unheard: readonly number[] = []) =>
   meshWish({
     addressPlan,
     selfIndex: 1,
@@ -41,34 +41,34 @@ const member = (index: number, more: Partial<MeshMember> = {}): MeshMember => ({
 });
 
 async function applied(peers: readonly MeshMember[], device = new InMemoryWireGuard(["cos0"], publicKeyOf)) {
-  const change = planDevice(await device.get("cos0"), wishOf(peers), NOW);
+  const change = planDevice(await device.get("cos0"), desiredOf(peers), NOW);
   if (change) await device.configure("cos0", change);
   return device;
 }
 
-describe("meshWish", () => {
+describe("desiredMesh", () => {
   it("lets each peer use its own address and pod network, and nothing else", () => {
-    expect(wishOf([member(2)]).peers[0]?.allowedIps).to.deep.equal(["10.86.0.2/32", "10.112.2.0/24"]);
+    expect(desiredOf([member(2)]).peers[0]?.allowedIps).to.deep.equal(["10.86.0.2/32", "10.112.2.0/24"]);
   });
-  it("leaves this machine out, and a key that a second member shows", () => {
-    const wish = wishOf([member(1), member(2), member(3, { wireguardKey: keyOf("key 2") })]);
-    expect(wish.peers.map(({ allowedIps }) => allowedIps[0])).to.deep.equal(["10.86.0.2/32"]);
+  it("omits this node, and a second member with a duplicate key", () => {
+    const desired = desiredOf([member(1), member(2), member(3, { wireguardKey: keyOf("key 2") })]);
+    expect(desired.peers.map(({ allowedIps }) => allowedIps[0])).to.deep.equal(["10.86.0.2/32"]);
   });
   it("lists a peer whose endpoint is not known", () => {
     const { endpoint: _endpoint, ...unknown } = member(2);
-    const [peer] = wishOf([unknown]).peers;
+    const [peer] = desiredOf([unknown]).peers;
     expect(peer?.allowedIps[0]).to.equal("10.86.0.2/32");
     expect(peer).not.to.have.property("endpoint");
   });
-  it("does not let one member's words spoil the others' change", () => {
-    const wish = wishOf([
+  it("isolates a member's invalid key or endpoint from the other peers", () => {
+    const desired = desiredOf([
       member(2, { wireguardKey: publicKeyOf(privateKey) }),
       member(3, { wireguardKey: new Uint8Array(31) }),
       member(4, { endpoint: "nowhere" }),
       member(5, { endpoint: "[fe80::5]:51820" }),
       member(6, { endpoint: "[FE80::0006%eth0]:51820" }),
     ]);
-    const endpoints = new Map(wish.peers.map(({ allowedIps, endpoint }) => [allowedIps[0], endpoint]));
+    const endpoints = new Map(desired.peers.map(({ allowedIps, endpoint }) => [allowedIps[0], endpoint]));
     expect(endpoints).to.deep.equal(
       new Map([
         ["10.86.0.4/32", undefined],
@@ -80,20 +80,20 @@ describe("meshWish", () => {
 });
 
 describe("planDevice", () => {
-  it("settles, and on what was asked, from any state", async () => {
+  it("converges to the desired state from any state", async () => {
     await fc.assert(
       fc.asyncProperty(anyChange, anyMembers, async (before, after) => {
         const device = new InMemoryWireGuard(["cos0"], publicKeyOf);
         await device.configure("cos0", before);
         await applied(after, device);
         const state = await device.get("cos0");
-        const wish = wishOf(after);
-        expect(planDevice(state, wish, NOW)).to.equal(undefined);
-        expect(state).to.deep.include({ publicKey: wish.publicKey, listenPort: wish.listenPort });
+        const desired = desiredOf(after);
+        expect(planDevice(state, desired, NOW)).to.equal(undefined);
+        expect(state).to.deep.include({ publicKey: desired.publicKey, listenPort: desired.listenPort });
         expect(state.peers.map(comparable)).to.have.deep.members(
-          wish.peers.map((peer) => {
+          desired.peers.map((peer) => {
             const present = state.peers.find(({ publicKey }) => toHex(publicKey) === toHex(peer.publicKey));
-            // Where the wish knows no endpoint, whatever the device knows stays.
+            // A peer without a desired endpoint keeps the one that the device has.
             return comparable({
               ...(present?.endpoint !== undefined && { endpoint: present.endpoint }),
               ...peer,
@@ -107,23 +107,23 @@ describe("planDevice", () => {
 
   it("touches only the peer that flaps", async () => {
     const device = await applied([member(2), member(3), member(4)]);
-    const change = planDevice(await device.get("cos0"), wishOf([member(2), member(4)]), NOW);
+    const change = planDevice(await device.get("cos0"), desiredOf([member(2), member(4)]), NOW);
     expect(change?.peers).to.deep.equal([{ kind: "remove-peer", publicKey: keyOf("key 3") }]);
   });
 
-  it("leaves the peers alone of which a restarted process has heard nothing yet", async () => {
+  it("preserves peers that a restarted process has not discovered yet", async () => {
     const device = await applied([member(2), member(3), member(4)]);
-    const change = planDevice(await device.get("cos0"), wishOf([member(2)], [3, 7]), NOW);
+    const change = planDevice(await device.get("cos0"), desiredOf([member(2)], [3, 7]), NOW);
     expect(change?.peers).to.deep.equal([{ kind: "remove-peer", publicKey: keyOf("key 4") }]);
   });
 
-  it("removes one that has the addresses of more than one node, heard of or not", async () => {
+  it("removes a peer that also has an address of a node that is not waiting to be discovered", async () => {
     const device = await applied([member(2)]);
     const allowedIps = ["10.86.0.3/32", "10.86.0.4/32"];
     await device.configure("cos0", {
       peers: [{ kind: "set-peer", publicKey: keyOf("key 3"), allowedIps }],
     });
-    const change = planDevice(await device.get("cos0"), wishOf([member(2)], [3]), NOW);
+    const change = planDevice(await device.get("cos0"), desiredOf([member(2)], [3]), NOW);
     expect(change?.peers).to.deep.equal([{ kind: "remove-peer", publicKey: keyOf("key 3") }]);
   });
 
@@ -131,40 +131,40 @@ describe("planDevice", () => {
     const device = await applied([member(2)]);
     const change = planDevice(
       await device.get("cos0"),
-      wishOf([member(2, { wireguardKey: keyOf("new") })]),
+      desiredOf([member(2, { wireguardKey: keyOf("new") })]),
       NOW,
     );
     expect(change?.peers.map(({ kind }) => kind)).to.deep.equal(["remove-peer", "set-peer"]);
   });
 
-  it("writes nothing for a thousand peers unchanged", async () => {
+  it("writes nothing for a thousand unchanged peers", async () => {
     const peers = Array.from({ length: 1000 }, (_, at) => member(at + 2));
     const device = await applied(peers);
     await applied(peers, device);
     expect(device.writeCount).to.equal(1);
   });
 
-  const wished = "[fe80::2%eth0]:51820";
+  const desiredEndpoint = "[fe80::2%eth0]:51820";
   const roamed = "[fe80::99%eth0]:51820";
   const endpoints: {
     name: string;
     observed: string | undefined;
     handshakeAgoMs: number | undefined;
-    /** The endpoint that was wished last; "none" where it was not known then. */
+    /** The previous desired endpoint, or "none" if it was unknown. */
     previous?: string;
     writes: boolean;
   }[] = [
     {
-      name: "leaves a roamed endpoint alone while its session lives",
+      name: "preserves a roamed endpoint during a live session",
       observed: roamed,
       handshakeAgoMs: 60_000,
       writes: false,
     },
     {
-      name: "and again when the wish did not move",
+      name: "preserves a roamed endpoint if the desired one is unchanged",
       observed: roamed,
       handshakeAgoMs: 60_000,
-      previous: wished,
+      previous: desiredEndpoint,
       writes: false,
     },
     {
@@ -175,7 +175,7 @@ describe("planDevice", () => {
       writes: true,
     },
     {
-      name: "leaves a peer that called alone when gossip learns its first address",
+      name: "preserves the endpoint of a connected peer when gossip learns its first address",
       observed: roamed,
       handshakeAgoMs: 60_000,
       previous: "none",
@@ -183,49 +183,49 @@ describe("planDevice", () => {
     },
     {
       name: "writes nothing when gossip moved to where the peer roamed",
-      observed: wished,
+      observed: desiredEndpoint,
       handshakeAgoMs: 60_000,
       previous: roamed,
       writes: false,
     },
     {
-      name: "writes the endpoint of a peer that fell silent",
+      name: "writes the endpoint of a peer whose session has expired",
       observed: roamed,
       handshakeAgoMs: 200_000,
       writes: true,
     },
     {
-      name: "writes the endpoint of a peer never heard",
+      name: "writes the endpoint of a peer without any handshake",
       observed: roamed,
       handshakeAgoMs: undefined,
       writes: true,
     },
     {
-      name: "writes an endpoint where there is none",
+      name: "writes an endpoint if the device has none",
       observed: undefined,
       handshakeAgoMs: 60_000,
       writes: true,
     },
     {
-      name: "writes it after the clock was set back",
+      name: "writes the endpoint after the clock was set back",
       observed: roamed,
       handshakeAgoMs: -3_600_000,
       writes: true,
     },
     {
-      name: "leaves it alone under a clock that runs a little behind",
+      name: "preserves the endpoint if the clock is slightly behind",
       observed: roamed,
       handshakeAgoMs: -1_000,
       writes: false,
     },
     {
-      name: "writes nothing to a silent peer that has it",
-      observed: wished,
+      name: "writes nothing for a peer without a session whose endpoint matches",
+      observed: desiredEndpoint,
       handshakeAgoMs: undefined,
       writes: false,
     },
     {
-      name: "knows the endpoint in another spelling",
+      name: "recognizes the endpoint in another notation",
       observed: "[fe80:0::2%eth0]:51820",
       handshakeAgoMs: undefined,
       writes: false,
@@ -244,26 +244,30 @@ describe("planDevice", () => {
         previous === "none" ? unknown : { ...unknown, ...(previous !== undefined && { endpoint: previous }) };
       const change = planDevice(
         { ...state, peers },
-        wishOf([member(2)]),
+        desiredOf([member(2)]),
         NOW,
-        previous === undefined ? undefined : wishOf([before]),
+        previous === undefined ? undefined : desiredOf([before]),
       );
       expect(change?.peers).to.deep.equal(
-        writes ? [{ kind: "set-peer", publicKey: keyOf("key 2"), endpoint: wished }] : undefined,
+        writes ? [{ kind: "set-peer", publicKey: keyOf("key 2"), endpoint: desiredEndpoint }] : undefined,
       );
     });
   }
 
-  it("never asks for a peer with a known endpoint to lose it", async () => {
+  it("never clears a known endpoint", async () => {
     const { endpoint: _endpoint, ...unknown } = member(2);
-    expect(planDevice(await (await applied([member(2)])).get("cos0"), wishOf([unknown]), NOW)).to.equal(
+    expect(planDevice(await (await applied([member(2)])).get("cos0"), desiredOf([unknown]), NOW)).to.equal(
       undefined,
     );
   });
 
-  it("changes this machine's own key and port without a word of the peers", async () => {
+  it("changes this node's key and port without mentioning peers", async () => {
     const state = await (await applied([member(2)])).get("cos0");
-    const change = planDevice({ ...state, publicKey: keyOf("old"), listenPort: 7 }, wishOf([member(2)]), NOW);
+    const change = planDevice(
+      { ...state, publicKey: keyOf("old"), listenPort: 7 },
+      desiredOf([member(2)]),
+      NOW,
+    );
     expect(change).to.deep.equal({ privateKey, listenPort: 51820, peers: [] });
   });
 
@@ -271,23 +275,23 @@ describe("planDevice", () => {
     const peers = Array.from({ length: 1000 }, (_, at) => member(at + 2));
     const device = await applied(peers);
     const without = peers.filter(({ index }) => index !== 500);
-    expect(planDevice(await device.get("cos0"), wishOf(without), NOW)?.peers).to.deep.equal([
+    expect(planDevice(await device.get("cos0"), desiredOf(without), NOW)?.peers).to.deep.equal([
       { kind: "remove-peer", publicKey: keyOf("key 500") },
     ]);
   });
 
   it("gives a fresh device its key and port", () => {
     const fresh: DeviceState = { name: "cos0", listenPort: 0, peers: [] };
-    expect(planDevice(fresh, wishOf([]), NOW)).to.deep.equal({ privateKey, listenPort: 51820, peers: [] });
+    expect(planDevice(fresh, desiredOf([]), NOW)).to.deep.equal({ privateKey, listenPort: 51820, peers: [] });
   });
 });
 
 describe("planLink", () => {
-  const wish = { addressPlan, selfIndex: 7, mtu: 1420 };
+  const desired = { addressPlan, selfIndex: 7, mtu: 1420 };
   const fresh: LinkState = { isUp: false, mtu: 1500, addresses: [], routes: [] };
 
-  it("makes a fresh interface what it should be", () => {
-    expect(planLink(fresh, wish)).to.deep.equal([
+  it("configures a new interface", () => {
+    expect(planLink(fresh, desired)).to.deep.equal([
       { kind: "set-mtu", mtu: 1420 },
       { kind: "add-address", address: "10.86.0.7/32" },
       { kind: "set-up" },
@@ -297,7 +301,7 @@ describe("planLink", () => {
     ]);
   });
 
-  it("settles from any state", () => {
+  it("converges from any state", () => {
     const route = fc.record({
       destination: fc.constantFrom("10.86.0.0/16", "10.9.0.0/16"),
       source: fc.constantFrom("10.86.0.7", "10.86.0.8"),
@@ -310,13 +314,13 @@ describe("planLink", () => {
     });
     fc.assert(
       fc.property(state, (before) => {
-        expect(planLink(planLink(before, wish).reduce(act, before), wish)).to.deep.equal([]);
+        expect(planLink(planLink(before, desired).reduce(applyAction, before), desired)).to.deep.equal([]);
       }),
     );
   });
 });
 
-function act(state: LinkState, action: LinkAction): LinkState {
+function applyAction(state: LinkState, action: LinkAction): LinkState {
   const others = (destination: string) => state.routes.filter((route) => route.destination !== destination);
   switch (action.kind) {
     case "set-mtu":
@@ -342,9 +346,9 @@ function act(state: LinkState, action: LinkAction): LinkState {
 describe("meshMtu", () => {
   const table: [string, number[], number][] = [
     ["ordinary Ethernet", [1500], 1420],
-    ["the narrowest of several", [9000, 1500], 1420],
+    ["the smallest of several", [9000, 1500], 1420],
     ["jumbo frames", [9000], 8920],
-    ["never below IPv6's least", [1300], 1280],
+    ["never below the IPv6 minimum", [1300], 1280],
     ["no underlay yet", [], 1420],
   ];
   for (const [name, underlays, expected] of table) {
@@ -366,7 +370,7 @@ const anyMembers: fc.Arbitrary<MeshMember[]> = fc.uniqueArray(
 const someNetworks = fc.integer({ min: 1, max: 9 }).chain((index) => {
   return fc.subarray([`10.86.0.${index}/32`, `10.112.${index}.0/24`, "192.168.0.0/16"]);
 });
-/** What made the device as it is found: by an older version, by hand, or half carried out. */
+/** An arbitrary earlier change: by an older version, by hand, or partly applied. */
 const anyChange: fc.Arbitrary<DeviceChange> = fc.record(
   {
     privateKey: fc.constantFrom(privateKey, keyOf("other private")),

@@ -40,7 +40,7 @@ describe("userspace protocol", () => {
   });
 
   it("parses a state", () => {
-    const answer = [
+    const response = [
       `private_key=${toHex(key(1))}`,
       "listen_port=51820",
       "fwmark=0",
@@ -63,7 +63,7 @@ describe("userspace protocol", () => {
       "",
       "",
     ].join("\n");
-    expect(parseState("cos0", answer, same)).to.deep.equal({
+    expect(parseState("cos0", response, same)).to.deep.equal({
       name: "cos0",
       publicKey: key(1),
       listenPort: 51820,
@@ -82,20 +82,20 @@ describe("userspace protocol", () => {
     });
   });
 
-  const refusals: [string, string][] = [
+  const failures: [string, string][] = [
     ["errno=-98\n\n", "WireGuard interface cos0 refused the request with error 98: the UDP port is in use"],
     ["errno=-22\n\n", "error 22: the request has an unknown field"],
     ["errno=1\n\n", "error 1: see errno(3)"],
     ["", "cos0 is cut off"],
     ["listen_port=1\n", "cos0 is cut off"],
   ];
-  for (const [answer, message] of refusals) {
-    it(`says of ${JSON.stringify(answer)}: ${message}`, () => {
-      expect(() => checkAnswer("cos0", answer)).to.throw(WireGuardError, message);
+  for (const [response, message] of failures) {
+    it(`reports ${JSON.stringify(response)} as: ${message}`, () => {
+      expect(() => checkAnswer("cos0", response)).to.throw(WireGuardError, message);
     });
   }
 
-  it("parses every state back from the daemon's words", () => {
+  it("round-trips any state through the daemon's format", () => {
     fc.assert(
       fc.property(deviceState, (state) => {
         expect(parseState(state.name, render(state), same)).to.deep.equal(state);
@@ -103,7 +103,7 @@ describe("userspace protocol", () => {
     );
   });
 
-  it("refuses numbers that are none, and never shows a key", () => {
+  it("rejects invalid numbers and keys, and never shows a key", () => {
     const broken = [
       `private_key=${"g".repeat(64)}`,
       `private_key=${toHex(key(1)).slice(2)}`,
@@ -117,7 +117,7 @@ describe("userspace protocol", () => {
     }
   });
 
-  it("survives damage to a real answer: a state or a WireGuardError, and no peer that is not in the answer", () => {
+  it("returns a state or a WireGuardError for a corrupted response, and never invents a peer", () => {
     const line = fc.oneof(
       fc.string(),
       fc.constantFrom(
@@ -131,9 +131,9 @@ describe("userspace protocol", () => {
         "",
       ),
     );
-    const damage = fc.array(fc.record({ at: fc.nat(), line: fc.option(line) }), { maxLength: 5 });
+    const corruption = fc.array(fc.record({ at: fc.nat(), line: fc.option(line) }), { maxLength: 5 });
     fc.assert(
-      fc.property(deviceState, damage, (state, changes) => {
+      fc.property(deviceState, corruption, (state, changes) => {
         const lines = render(state).split("\n");
         for (const change of changes)
           lines.splice(change.at % lines.length, 1, ...(change.line === null ? [] : [change.line]));
@@ -150,10 +150,10 @@ describe("userspace protocol", () => {
   });
 });
 
-/** What `act` gives, or the error it throws. */
-function thrown(act: () => unknown): unknown {
+/** Returns the result of `action`, or the error that it throws. */
+function thrown(action: () => unknown): unknown {
   try {
-    return act();
+    return action();
   } catch (error) {
     return error;
   }
@@ -183,7 +183,7 @@ const deviceState: fc.Arbitrary<DeviceState> = fc.record(
   { requiredKeys: ["name", "listenPort", "peers"], noNullPrototype: true },
 );
 
-/** An answer as wireguard-go writes it (device/uapi.go, IpcGetOperation), for a private key that is its own public key. */
+/** Renders a response as wireguard-go does (device/uapi.go, IpcGetOperation). The public key stands in for the private key. */
 function render(state: DeviceState): string {
   const lines = state.publicKey === undefined ? [] : [`private_key=${toHex(state.publicKey)}`];
   if (state.listenPort !== 0) lines.push(`listen_port=${state.listenPort}`);

@@ -12,15 +12,15 @@ const CASES: readonly {
   readonly what: string;
   readonly names: readonly string[];
   readonly bridge?: BridgeFacts;
-  readonly place: LinkPlace;
+  readonly scope: LinkPlace;
 }[] = [
   {
-    what: "a card, a radio, a bond",
+    what: "a NIC, a WiFi interface or a bond",
     names: ["eth0", "enp3s0", "enx001122334455", "wlan0", "bond0", "ib0", "site0", "green0"],
-    place: "network",
+    scope: "network",
   },
   {
-    what: "a tunnel, and what the cluster or its Kubernetes made",
+    what: "a tunnel, or an interface of the cluster or of Kubernetes",
     names: ["tun3", "tunl0", "tap0", "wg0", "vxlan7", "gre0", "sit0", "ip6tnl0"].concat([
       "lo",
       "cos0",
@@ -29,53 +29,57 @@ const CASES: readonly {
       "flannel.1",
       "cilium_host",
     ]),
-    place: "apart",
+    scope: "apart",
   },
-  { what: "a cable to a container", names: ["veth12", "ve-build", "cali0123", "vnet1"], place: "inside" },
   {
-    what: "a bridge that has a card",
+    what: "the host end of a link to a guest",
+    names: ["veth12", "ve-build", "cali0123", "vnet1"],
+    scope: "inside",
+  },
+  {
+    what: "a bridge with a NIC",
     names: ["br0", "br-lan", "docker0", "virbr1"],
     bridge: bridge(guest("veth1"), guest("enp3s0")),
-    place: "network",
+    scope: "network",
   },
-  { what: "a bridge over a VLAN", names: ["br-lan"], bridge: bridge(guest("eth0.7")), place: "network" },
-  { what: "a bridge over a tunnel", names: ["br-site"], bridge: bridge(guest("gretap1")), place: "network" },
+  { what: "a bridge over a VLAN", names: ["br-lan"], bridge: bridge(guest("eth0.7")), scope: "network" },
+  { what: "a bridge over a tunnel", names: ["br-site"], bridge: bridge(guest("gretap1")), scope: "network" },
   {
-    what: "a bridge by which the machine reaches the world",
+    what: "a bridge with the default route",
     names: ["br-lan", "lxdbr0"],
     bridge: { ...bridge(guest("veth1")), hasDefaultRoute: true },
-    place: "network",
+    scope: "network",
   },
   {
-    what: "the bridge of a machine that is a container, whose card is a cable",
+    what: "a bridge in a container, whose NIC is a veth",
     names: ["br-lan"],
     bridge: bridge(guest("eth0")),
-    place: "network",
+    scope: "network",
   },
   {
-    what: "a bridge of containers and virtual machines alone",
+    what: "a bridge with only containers and VMs",
     names: ["br0", "br-0123456789ab", "lxdbr0", "guests", "cni0"],
     bridge: bridge(guest("veth0a1b2c"), guest("vnet3"), { name: "machine7", isTap: true }),
-    place: "inside",
+    scope: "inside",
   },
   {
-    what: "a bridge whose guests are yet to come, by who makes bridges of that name",
+    what: "an empty bridge with the name of a container or VM runtime",
     names: ["docker0", "br-0123456789ab", "virbr0", "lxdbr0", "incusbr0", "lxcbr0", "podman1", "cni0"],
     bridge: bridge(),
-    place: "inside",
+    scope: "inside",
   },
-  { what: "a bridge without a port", names: ["br0", "br-lan", "br-ex"], bridge: bridge(), place: "network" },
+  { what: "a bridge without a port", names: ["br0", "br-lan", "br-ex"], bridge: bridge(), scope: "network" },
 ];
 
-describe("where an interface leads", () => {
-  for (const { what, names, bridge: facts, place } of CASES) {
+describe("classifying an interface", () => {
+  for (const { what, names, bridge: facts, scope } of CASES) {
     for (const name of names) {
-      it(`${what} (${name}): ${place}`, () => expect(placeOf(name, facts)).to.equal(place));
+      it(`${what} (${name}): ${scope}`, () => expect(placeOf(name, facts)).to.equal(scope));
     }
   }
 });
 
-describe("interfaces as the kernel shows them", () => {
+describe("interfaces in /sys and /proc", () => {
   let root = "";
   const put = async (path: string, text: string = ""): Promise<void> => {
     await mkdir(dirname(join(root, path)), { recursive: true });
@@ -103,26 +107,26 @@ describe("interfaces as the kernel shows them", () => {
         "br-guests\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0",
       ].join("\n"),
     );
-    const [nowhere, gateway] = ["0".repeat(32), `fe80${"0".repeat(27)}1`];
+    const [unspecified, gateway] = ["0".repeat(32), `fe80${"0".repeat(27)}1`];
     const rest = "00000400 00000002 00000000 00000003";
     await put(
       "proc/net/ipv6_route",
       [
-        `fe80${"0".repeat(28)} 40 ${nowhere} 00 ${nowhere} ${rest} br-guests`,
-        `${nowhere} 00 ${nowhere} 00 ${gateway} ${rest}   br-six`,
+        `fe80${"0".repeat(28)} 40 ${unspecified} 00 ${unspecified} ${rest} br-guests`,
+        `${unspecified} 00 ${unspecified} 00 ${gateway} ${rest}   br-six`,
       ].join("\n"),
     );
   });
   after(() => rm(root, { recursive: true }));
 
-  it("a bridge is what its ports and routes make it, and a port comes in by its bridge", () => {
+  it("classifies a bridge by its ports and routes, and omits bridge ports from the inside interfaces", () => {
     for (const name of ["br-lan", "br-four", "br-six", "eth0"])
       expect(isUnderlayInterface(name, root), name).to.equal(true);
     expect(isUnderlayInterface("br-guests", root)).to.equal(false);
     expect(readInsideInterfaces(root)).to.deep.equal(["br-guests", "ve-build"]);
   });
 
-  it("one that is gone meanwhile goes by its name", () => {
+  it("classifies an interface that has disappeared by its name", () => {
     expect(isUnderlayInterface("eth9", root)).to.equal(true);
     expect(isUnderlayInterface("wg9", root)).to.equal(false);
     expect(readInsideInterfaces(join(root, "nowhere"))).to.deep.equal([]);

@@ -5,7 +5,7 @@ import { hostNetworks, type HostNetwork } from "../host-networks.ts";
 /** With systemd-resolved, the first file names only the local stub, and the second one has the real name servers. */
 const RESOLV_CONFS = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
 
-/** Reads this host's IPv4 networks, the routes of its main table and its name servers. Starts no program. */
+/** Reads this host's IPv4 networks, the routes of its main table and its name servers, without starting a process. */
 export function readHostNetworks(): readonly HostNetwork[] {
   return hostNetworks({
     addresses: Object.entries(networkInterfaces()).flatMap(([device, addresses = []]) =>

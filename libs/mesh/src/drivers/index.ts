@@ -1,4 +1,4 @@
-/** The parts of the mesh that touch the machine: WireGuard devices and network interfaces. */
+/** The parts of the mesh that access the host: WireGuard devices and network interfaces. */
 export * from "./host-networks.ts";
 export * from "./ip-link.ts";
 export * from "./link-places.ts";

@@ -4,23 +4,23 @@ import { z } from "zod";
 import { meshMtu, type LinkAction, type LinkState } from "../plan-link.ts";
 import { isUnderlayInterface } from "./link-places.ts";
 
-/** Interfaces, addresses and routes of this machine. */
+/** Manages this host's interfaces, addresses and routes. */
 export interface LinkDriver {
-  /** Makes a WireGuard interface in the kernel. One of that name that is there already is a {@link LinkError}. */
+  /** Creates a kernel WireGuard interface. Throws a {@link LinkError} if the name is taken. */
   addWireGuard(name: string): Promise<void>;
   observe(name: string): Promise<LinkState>;
   act(name: string, action: LinkAction): Promise<void>;
-  /** The MTU a mesh interface may have on this machine's underlays, in bytes. */
+  /** Returns the largest MTU that the mesh interface can have over this host's underlay interfaces, in bytes. */
   meshMtu(): Promise<number>;
 }
 
-/** The kernel refused, or `ip` is not there. */
+/** The kernel rejected a change, or `ip` is not installed. */
 export class LinkError extends Error {
   override readonly name = "LinkError";
 }
 
 export interface IpLinkOptions {
-  /** A network namespace of ip-netns(8) to work in; default this process's own. meshMtu always looks at the latter. */
+  /** The ip-netns(8) namespace to use. Default: this process's own, which `meshMtu` always uses. */
   readonly namespace?: string;
 }
 
@@ -35,7 +35,7 @@ const Links = z.array(
 );
 const Routes = z.array(z.object({ dst: z.string(), prefsrc: z.string().optional() }));
 
-/** The kernel's links through iproute2's `ip`. */
+/** A LinkDriver that runs iproute2's `ip`. */
 export class IpLink implements LinkDriver {
   readonly #prefix: readonly string[];
 
@@ -48,9 +48,9 @@ export class IpLink implements LinkDriver {
   }
 
   async observe(name: string): Promise<LinkState> {
-    const [link] = Links.parse(await this.#ask("address", "show", "dev", name));
+    const [link] = Links.parse(await this.#query("address", "show", "dev", name));
     if (!link) throw new LinkError(`there is no network interface ${name}`);
-    const routes = Routes.parse(await this.#ask("-4", "route", "show", "dev", name));
+    const routes = Routes.parse(await this.#query("-4", "route", "show", "dev", name));
     return {
       isUp: link.flags.includes("UP"),
       mtu: link.mtu,
@@ -92,7 +92,7 @@ export class IpLink implements LinkDriver {
     }
   }
 
-  // From /sys and not from `ip`: it is asked every other second, and a program for it costs more than the answer.
+  // Reads /sys instead of running `ip`: this is called every two seconds, and starting a process is expensive.
   async meshMtu(): Promise<number> {
     const mtus: number[] = [];
     for (const name of (await readdir("/sys/class/net")).filter((one) => isUnderlayInterface(one))) {
@@ -102,8 +102,8 @@ export class IpLink implements LinkDriver {
     return meshMtu(mtus);
   }
 
-  /** What `ip` prints as JSON; nothing is an empty list. */
-  async #ask(...args: readonly string[]): Promise<unknown> {
+  /** Runs `ip -json` and parses the output. Empty output is an empty list. */
+  async #query(...args: readonly string[]): Promise<unknown> {
     return JSON.parse((await this.#ip("-json", ...args)) || "[]");
   }
 
@@ -115,7 +115,7 @@ export class IpLink implements LinkDriver {
   }
 }
 
-/** An attribute of an interface; undefined when the interface is gone meanwhile. */
+/** Reads a sysfs attribute of an interface. Returns undefined if the interface has disappeared. */
 async function readAttribute(name: string, attribute: string): Promise<string | undefined> {
   try {
     return (await readFile(`/sys/class/net/${name}/${attribute}`, "utf8")).trim();

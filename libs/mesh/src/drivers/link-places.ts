@@ -2,22 +2,25 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { placeOf, type BridgeFacts, type LinkPlace } from "../link-place.ts";
 
-/** Whether an interface of this machine may lead to other machines. `root` is where /sys and /proc are. */
+/** Returns whether an interface may connect to other hosts. `root` is the directory that contains /sys and /proc. */
 export function isUnderlayInterface(name: string, root: string = "/"): boolean {
-  return readPlace(name, root) === "network";
+  return readScope(name, root) === "network";
 }
 
-/** Interfaces to this machine's own containers and virtual machines, sorted. What is a port of a bridge comes in by the bridge. */
+/**
+ * Lists the interfaces to this host's own containers and VMs, sorted. It omits bridge ports, because their traffic arrives on
+ * the bridge.
+ */
 export function readInsideInterfaces(root: string = "/"): readonly string[] {
   return namesIn(join(root, "sys/class/net"))
     .filter((name) => !existsSync(join(root, "sys/class/net", name, "brport")))
-    .filter((name) => readPlace(name, root) === "inside")
+    .filter((name) => readScope(name, root) === "inside")
     .sort();
 }
 
-function readPlace(name: string, root: string): LinkPlace {
-  const folder = join(root, "sys/class/net", name);
-  return placeOf(name, existsSync(join(folder, "bridge")) ? readBridge(name, root) : undefined);
+function readScope(name: string, root: string): LinkPlace {
+  const directory = join(root, "sys/class/net", name);
+  return placeOf(name, existsSync(join(directory, "bridge")) ? readBridge(name, root) : undefined);
 }
 
 function readBridge(name: string, root: string): BridgeFacts {
@@ -31,23 +34,26 @@ function readBridge(name: string, root: string): BridgeFacts {
   };
 }
 
-/** By the kernel's tables of routes, as proc_net(5) has them: of IPv4, interface, destination and mask; of IPv6, destination first. */
+/**
+ * Searches the kernel's route tables (proc_net(5)). An IPv4 row starts with the interface and destination, and has the mask in
+ * column 8. An IPv6 row starts with the destination and prefix length, and ends with the interface.
+ */
 function hasDefaultRoute(name: string, root: string): boolean {
   const table = (file: string) =>
     textOf(join(root, "proc/net", file))
       .split("\n")
       .map((line) => line.trim().split(/\s+/));
-  const [nowhere, everywhere] = ["0".repeat(8), "0".repeat(32)];
+  const [anyV4, anyV6] = ["0".repeat(8), "0".repeat(32)];
   return (
-    table("route").some((row) => row[0] === name && row[1] === nowhere && row[7] === nowhere) ||
-    table("ipv6_route").some((row) => row.at(-1) === name && row[0] === everywhere && row[1] === "00")
+    table("route").some((row) => row[0] === name && row[1] === anyV4 && row[7] === anyV4) ||
+    table("ipv6_route").some((row) => row.at(-1) === name && row[0] === anyV6 && row[1] === "00")
   );
 }
 
-/** Interfaces come and go while they are looked at: what is not there has nothing in it. */
-function namesIn(folder: string): readonly string[] {
+/** Lists a directory. A missing one counts as empty, because interfaces can disappear during the scan. */
+function namesIn(directory: string): readonly string[] {
   try {
-    return readdirSync(folder);
+    return readdirSync(directory);
   } catch {
     return [];
   }

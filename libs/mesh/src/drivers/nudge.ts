@@ -1,11 +1,11 @@
 import { createSocket } from "node:dgram";
 
-/** The discard service (RFC 863): what arrives there is for nobody. */
+/** The discard service (RFC 863). */
 const DISCARD_PORT = 9;
 
 /**
- * Sends one empty datagram to each address; through the mesh, each becomes an encrypted packet whose source tells the peer where
- * this machine is now. What cannot be sent is passed over: the peer's own keepalives find this machine later.
+ * Sends an empty datagram to each address. The mesh turns it into an encrypted packet, from whose source the peer learns this
+ * node's current endpoint. Send errors are ignored, because keepalives update the endpoint later.
  */
 export async function nudge(addresses: readonly string[]): Promise<void> {
   const socket = createSocket("udp4");
