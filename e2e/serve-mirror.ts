@@ -1,5 +1,5 @@
 /**
- * Has the router of the running lab serve the conda packages of these environment files, and those of the example. Run it as root:
+ * Makes the running lab's router serve the conda packages of these environment files, and those of the example. Run it as root:
  *
  *     node --conditions=@cluster-os/source e2e/serve-mirror.ts [ENVIRONMENT.YML]...
  */

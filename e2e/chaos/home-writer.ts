@@ -17,8 +17,8 @@ const TIMEOUT_MS = 4 * MINUTE_MS;
 export class HomeWriter {
   readonly tally = new Tally(performance.now());
   readonly #machines: readonly Machine[];
-  /** When each machine began its latest acknowledged write. */
-  readonly #begunAt = new Map<Machine, number>();
+  /** When each machine started its latest acknowledged write. */
+  readonly #startedAt = new Map<Machine, number>();
 
   private constructor(machines: readonly Machine[]) {
     this.#machines = machines;
@@ -51,12 +51,12 @@ export class HomeWriter {
   async #writeFrom(machine: Machine, signal: AbortSignal): Promise<void> {
     for (let number = 1; !signal.aborted; number += 1) {
       const name = `${machine.name}-${number}`;
-      const begunAt = performance.now();
+      const startedAt = performance.now();
       const command = ["sh", "-c", `${FLUSHED_WRITE}\nflushed_write "$@"`, "sh", DIRECTORY, name];
-      const ended = await machine.exec(command, { signal }).catch(() => undefined);
-      if (ended?.exitCode === 0) {
+      const result = await machine.exec(command, { signal }).catch(() => undefined);
+      if (result?.exitCode === 0) {
         this.tally.acknowledge(name, performance.now());
-        this.#begunAt.set(machine, begunAt);
+        this.#startedAt.set(machine, startedAt);
       } else this.tally.refuse();
       await delay(PAUSE_MS);
     }
@@ -65,7 +65,7 @@ export class HomeWriter {
   async #blockedMachines(): Promise<readonly Machine[]> {
     const since = performance.now();
     const blocked = (): readonly Machine[] =>
-      this.#machines.filter((machine) => (this.#begunAt.get(machine) ?? 0) < since);
+      this.#machines.filter((machine) => (this.#startedAt.get(machine) ?? 0) < since);
     const options = { what: "a write from every machine", timeoutMs: TIMEOUT_MS, everyMs: 1_000 };
     await waitFor(() => blocked().length === 0, options).catch(() => undefined);
     return blocked();

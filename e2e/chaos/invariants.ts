@@ -3,7 +3,7 @@ import type { Lab } from "@cluster-os/lab";
 import { must } from "../support/cluster-os.ts";
 import { nodeStates, onMachine } from "../support/slurm.ts";
 import { hasSharedHome, isRedundant } from "../support/storage.ts";
-import { whatIsWrong as whatIsWrongWithCluster } from "../support/well.ts";
+import { whatIsWrong as findClusterProblem } from "../support/well.ts";
 import { NAMESPACE } from "./writer.ts";
 
 /** What no fault may change. */
@@ -22,12 +22,12 @@ export async function identityOf(machines: number): Promise<Identity> {
 
 /** The first reason why the cluster, its storage or SLURM is unhealthy; undefined if all are healthy. */
 export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
-  const wrong = await whatIsWrongWithCluster(lab);
-  if (wrong !== undefined) return wrong;
+  const problem = await findClusterProblem(lab);
+  if (problem !== undefined) return problem;
   const machines = await lab.machines();
   for (const machine of machines)
     if (!(await hasSharedHome(machine))) return `${machine.name} does not have the shared /home`;
-  if (!(await isRedundant())) return "the shared file system does not have three copies of every file";
+  if (!(await isRedundant())) return "the shared file system does not have three replicas of every file";
   const states = await nodeStates(1);
   if (states?.["idle"] !== machines.length)
     return `not all SLURM nodes are idle: ${states ? JSON.stringify(states) : "sinfo failed"}`;

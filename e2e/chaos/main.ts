@@ -83,8 +83,8 @@ async function runRounds({ seed, machines, minutes }: RunOptions): Promise<reado
   const identity = await identityOf(machines);
   const writer = new Writer(lab);
   const home = await HomeWriter.prepare(await lab.machines());
-  const ending = new AbortController();
-  const writing = Promise.all([writer.run(ending.signal), home.run(ending.signal)]);
+  const stopping = new AbortController();
+  const writing = Promise.all([writer.run(stopping.signal), home.run(stopping.signal)]);
   const jobs: string[] = [];
   const rounds: RoundResult[] = [];
   try {
@@ -94,7 +94,7 @@ async function runRounds({ seed, machines, minutes }: RunOptions): Promise<reado
       if (performance.now() > untilMs || result.violations.length > 0) break;
     }
   } finally {
-    ending.abort();
+    stopping.abort();
     await writing;
   }
   return rounds;
@@ -122,7 +122,7 @@ async function runRound(
     jobs.push(await submitJob());
     // SLURM saves an acknowledged job within this time (docs/failure-modes.md).
     await delay(10_000);
-    await hold(lab, round, faults);
+    await applyFaults(lab, round, faults);
     const endedAt = performance.now();
     const recoveryMs = (await waitUntilHealthy(lab)) - endedAt;
     const found = [
@@ -142,19 +142,23 @@ async function runRound(
 }
 
 /** Injects the faults of a round, and ends them after its duration or an error. */
-async function hold(lab: Lab, { number, faults, heldS }: Round, descriptions: string[]): Promise<void> {
-  const ends: (() => Promise<void>)[] = [];
+async function applyFaults(
+  lab: Lab,
+  { number, faults, heldS }: Round,
+  descriptions: string[],
+): Promise<void> {
+  const undos: (() => Promise<void>)[] = [];
   try {
     for (const fault of faults) {
       const { isHit, undo } = await inject(lab, fault);
-      ends.unshift(undo);
+      undos.unshift(undo);
       descriptions.push(`${describeFault(fault)}${isHit ? "" : " (skipped: not running)"}`);
       log(`round ${number}: ${descriptions.at(-1)}`);
     }
     await delay(heldS * 1000);
   } finally {
-    const ended = await Promise.allSettled(ends.map((end) => end()));
-    for (const one of ended)
+    const results = await Promise.allSettled(undos.map((undo) => undo()));
+    for (const one of results)
       if (one.status === "rejected") log(`round ${number}: cannot end a fault: ${describeError(one.reason)}`);
   }
 }

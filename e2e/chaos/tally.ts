@@ -18,7 +18,7 @@ export class Tally {
     this.#lastAtMs = nowMs;
   }
 
-  /** A copy, so that a check does not expect writes that were acknowledged after it began. */
+  /** A copy, so that a check does not expect writes that were acknowledged after it started. */
   acknowledged(): readonly string[] {
     return [...this.#acknowledged];
   }

@@ -18,9 +18,9 @@ export class Writer {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const begun = performance.now();
+      const started = performance.now();
       await this.#write();
-      await delay(Math.max(0, begun + EVERY_MS - performance.now()));
+      await delay(Math.max(0, started + EVERY_MS - performance.now()));
     }
   }
 
@@ -32,8 +32,8 @@ export class Writer {
       const name = `write-${this.#count}-${machine.name}`;
       // This fails on workers, which have no admin.conf, and on machines that are off.
       const command = [...KUBECTL, "create", "configmap", name, `--namespace=${NAMESPACE}`];
-      const ended = await machine.exec(command).catch(() => undefined);
-      if (ended?.exitCode !== 0) continue;
+      const result = await machine.exec(command).catch(() => undefined);
+      if (result?.exitCode !== 0) continue;
       this.tally.acknowledge(name, performance.now());
       return;
     }

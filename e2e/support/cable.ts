@@ -1,23 +1,23 @@
-/** What people do to the network between machines, done to the lab's: in its fabric, where the machines' cables end in a bridge. */
+/** Changes the network between the lab's machines. Their veth pairs end in a bridge in the lab's fabric namespace. */
 import { execa } from "execa";
 import { LAB } from "./cluster-os.ts";
 
 const FABRIC = `cos-${LAB}-fabric`;
-/** On which all machines are that no partition has set apart. */
+/** The bridge of all machines that no partition has separated. */
 const BRIDGE = "br0";
 
-/** The bridge's own end answers as a router does. */
+/** Makes the bridge's own interface respond as an IPv6 router. */
 export async function actAsRouter(bridge: string): Promise<void> {
   await inFabric("sysctl", "-qw", `net.ipv6.conf.${bridge}.forwarding=1`);
 }
 
-/** These machines no longer reach each other, and still the router: an access point's client isolation, a switch's protected ports. */
-export async function keepApart(machines: readonly number[], isApart: boolean): Promise<void> {
+/** Isolates these machines from each other but not from the router, like Wi-Fi client isolation or a switch's protected ports. */
+export async function keepApart(machines: readonly number[], isIsolated: boolean): Promise<void> {
   for (const machine of machines)
-    await inFabric("bridge", "link", "set", "dev", `m${machine}`, "isolated", isApart ? "on" : "off");
+    await inFabric("bridge", "link", "set", "dev", `m${machine}`, "isolated", isIsolated ? "on" : "off");
 }
 
-/** One more network card for a machine that runs, on the network of all; it is switched off. */
+/** Adds a network interface to a running machine, on the shared bridge. The interface is down. */
 export async function addCard(machine: number, name: string): Promise<void> {
   const port = `m${machine}-${name}`;
   const peer = ["peer", "name", name, "netns", `cos-${LAB}-m${machine}`];
@@ -25,6 +25,6 @@ export async function addCard(machine: number, name: string): Promise<void> {
   await inFabric("ip", "link", "set", port, "master", BRIDGE, "up");
 }
 
-async function inFabric(...words: readonly string[]): Promise<void> {
-  await execa("ip", ["netns", "exec", FABRIC, ...words]);
+async function inFabric(...args: readonly string[]): Promise<void> {
+  await execa("ip", ["netns", "exec", FABRIC, ...args]);
 }

@@ -1,22 +1,22 @@
 import type { Machine } from "@cluster-os/lab";
 
 /**
- * What reads the wall clock by the C library. etcd, the API server and the kubelet ask the kernel itself, and so have the host's
- * time, which no machine of the lab may set.
+ * The units that read the wall clock through libc. etcd, the API server and the kubelet call the kernel directly, so they see the
+ * host's time, which no lab machine may set.
  */
 const UNITS = ["cluster-os-bootstrap", "cluster-os-node-agent"];
 const OFFSET = "/run/cluster-os-clock";
 const SETTINGS = [
   "LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
   `FAKETIME_TIMESTAMP_FILE=${OFFSET}`,
-  // Read again each second, so that the clock is set while they run.
+  // Reread the offset every second, so that the clock can be changed while the daemons run.
   "FAKETIME_CACHE_DURATION=1",
   "DONT_FAKE_MONOTONIC=1",
 ];
 
 const dropIn = (unit: string): string => `/run/systemd/system/${unit}.service.d/clock.conf`;
 
-/** Gives the machine's daemons a clock that can be set, and starts them anew with it. It shows the host's time at first. */
+/** Restarts the machine's daemons with a fake clock, which initially shows the host's time. */
 export async function takeClock(machine: Machine): Promise<void> {
   await setClock(machine, "+0");
   const text = ["[Service]", ...SETTINGS.map((one) => `Environment=${one}`), ""].join("\n");
@@ -27,12 +27,12 @@ export async function takeClock(machine: Machine): Promise<void> {
   await restart(machine);
 }
 
-/** Sets that clock at once, `offset` off the host's: "+1h", "-1h" or "+0". */
+/** Steps the fake clock to `offset` from the host's: "+1h", "-1h" or "+0". */
 export async function setClock(machine: Machine, offset: string): Promise<void> {
   await machine.run(["tee", OFFSET], { stdin: Buffer.from(`${offset}\n`) });
 }
 
-/** Gives them the host's clock again. */
+/** Restarts the daemons with the host's clock. */
 export async function giveClockBack(machine: Machine): Promise<void> {
   await machine.run(["rm", "--force", ...UNITS.map(dropIn), OFFSET]);
   await restart(machine);
@@ -40,6 +40,6 @@ export async function giveClockBack(machine: Machine): Promise<void> {
 
 async function restart(machine: Machine): Promise<void> {
   await machine.run(["systemctl", "daemon-reload"]);
-  // Only those that run.
+  // try-restart leaves stopped units stopped.
   await machine.run(["systemctl", "try-restart", ...UNITS]);
 }

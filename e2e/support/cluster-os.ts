@@ -6,7 +6,7 @@ import { retryWhile } from "./outages.ts";
 import { findReadyServer } from "./ready-server.ts";
 import { isApiUnavailable, isRepeatable } from "./transient.ts";
 
-/** The lab of these scenarios, beside whatever else runs on this host; CLUSTER_OS_LAB names another. */
+/** The name of the scenarios' lab, which is separate from other labs on this host. CLUSTER_OS_LAB overrides it. */
 export const LAB = process.env["CLUSTER_OS_LAB"] ?? "e2e";
 
 const root = join(import.meta.dirname, "../..");
@@ -17,7 +17,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** Runs `cluster-os` as a user does in the checkout, and waits for its end whatever it is. */
+/** Runs `cluster-os` as a user would in the checkout, and returns the result whatever the exit code. */
 export async function clusterOs(
   args: readonly string[],
   options: { readonly input?: string } = {},
@@ -35,12 +35,12 @@ export async function clusterOs(
   return { exitCode: exitCode ?? -1, stdout, stderr };
 }
 
-/** The same for what has to succeed: gives what it wrote to standard output. */
+/** Like {@link clusterOs}, but throws if the command fails. Returns its standard output. */
 export function must(args: readonly string[], options: { readonly input?: string } = {}): Promise<string> {
   const attempt = async (): Promise<string> => {
     const { exitCode, stdout, stderr } = await clusterOs(args, options);
     if (exitCode === 0) return stdout;
-    throw new Error(`cluster-os ${args.join(" ")} ended with ${exitCode}:\n${stderr}${stdout}`);
+    throw new Error(`cluster-os ${args.join(" ")} exited with ${exitCode}:\n${stderr}${stdout}`);
   };
   // Other commands wait for the API themselves.
   return args[0] === "kubectl" && isRepeatable(args.slice(1))
@@ -68,7 +68,7 @@ export async function create(object: object): Promise<void> {
   const stdin = Buffer.from(JSON.stringify(object));
   await retryWhile(isApiUnavailable, (isRepeat) =>
     runKubectl(["create", "--validate=false", "--filename=-"], { stdin }).catch((error: unknown) => {
-      // The attempt that got no answer was applied.
+      // An earlier attempt got no response but was applied.
       if (!isRepeat || !String(error).includes("(AlreadyExists)")) throw error;
     }),
   );

@@ -8,7 +8,7 @@ interface Pod {
   readonly status: { readonly containerStatuses?: readonly { readonly ready: boolean }[] };
 }
 
-/** A Deployment of one pod that would rather run on this node, and says nothing of how long it waits for one that is lost. */
+/** Creates a one-pod Deployment that prefers this node and sets no tolerations for a failed node. */
 export async function deployOn(node: string): Promise<void> {
   const labels = { app: NAME };
   const isNode = { key: "kubernetes.io/hostname", operator: "In", values: [node] };
@@ -32,7 +32,7 @@ export async function deployOn(node: string): Promise<void> {
   await must(["kubectl", "apply", "--filename=-"], { input: JSON.stringify(deployment) });
 }
 
-/** Where its pod runs and is ready, of those that are not about to end. */
+/** Returns the node of the Deployment's ready pod, ignoring terminating pods. */
 export async function deployedOn(): Promise<string | undefined> {
   const { items } = await kubectlJson<{ readonly items: readonly Pod[] }>(
     "get",

@@ -1,6 +1,6 @@
 import type { ClusterNodeObject } from "@cluster-os/api";
 
-/** What differs between two values, a line each: where, what it was, what it is. Nothing, if they are the same. */
+/** Lists the differences between two values, one line each with the path, the old value and the new value. */
 export function differences(before: unknown, after: unknown, path = ""): readonly string[] {
   if (!isObject(before) || !isObject(after)) {
     return Object.is(before, after)
@@ -12,8 +12,8 @@ export function differences(before: unknown, after: unknown, path = ""): readonl
 }
 
 /**
- * What differs between ClusterNodes of two times, but for how far the copies of SLURM's state are: slurmctld saves when it likes, and the
- * node-agent that leads them makes one more whenever it starts (docs/adr/0023).
+ * Lists the differences between two listings of ClusterNodes, ignoring the progress of SLURM's state replicas: slurmctld saves at
+ * any time, and the node-agent that leads the replication adds a snapshot whenever it starts (docs/adr/0023).
  */
 export function differencesOfNodes(
   before: readonly ClusterNodeObject[],
@@ -35,7 +35,7 @@ function isSavedMeanwhile(
   );
 }
 
-/** Without the version either, which every report of a save changes. */
+/** Also drops the resourceVersion, which changes with every reported save. */
 function withoutSaves({ metadata, status, ...node }: ClusterNodeObject): unknown {
   const { resourceVersion: _, ...rest } = metadata;
   const { replica, replicatedSequence: __, ...controller } = status?.slurm?.controller ?? {};

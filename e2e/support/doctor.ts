@@ -3,7 +3,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs } from "./cluster-os.ts";
 
-/** What `cluster-os doctor` finds on a machine. */
+/** Returns the findings of `cluster-os doctor` on a machine. */
 export async function examine(machine: string): Promise<readonly DoctorFinding[]> {
   const { exitCode, stdout } = await clusterOs(["doctor", machine, "-o", "json"]);
   const [report] = DoctorReport.parse(JSON.parse(stdout));
@@ -11,12 +11,12 @@ export async function examine(machine: string): Promise<readonly DoctorFinding[]
   return report?.findings ?? [];
 }
 
-/** The kinds of those findings. */
+/** Returns the kinds of the findings on a machine. */
 export async function findingKinds(machine: string): Promise<readonly string[]> {
   return (await examine(machine)).map(({ kind }) => kind);
 }
 
-/** The first finding of that kind, once there is one. */
+/** Waits for a finding of this kind, and returns the first. */
 export function found(machine: string, kind: string, timeoutMs = 30_000): Promise<DoctorFinding> {
   return waitFor(async () => (await examine(machine)).find((one) => one.kind === kind), {
     what: `the finding ${kind} of ${machine}`,

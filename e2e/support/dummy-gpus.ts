@@ -1,8 +1,8 @@
 import type { Machine } from "@cluster-os/lab";
 
 /**
- * What the kernel would show of three NVIDIA cards with a driver, one without, and AMD's integrated graphics. The NVIDIA device
- * files are left to the node.
+ * Fakes the kernel's view of three NVIDIA GPUs with a driver, one without, and an integrated AMD GPU. The node has to create the
+ * NVIDIA device files itself.
  */
 const PLUG = String.raw`
 mount -t tmpfs dummy-gpus /sys/bus/pci/devices
@@ -27,7 +27,10 @@ mkdir -p 0000:05:00.0/drm/renderD190 /dev/dri
 
 const UNPLUG = `findmnt --noheadings --list --output=TARGET --source=dummy-gpus | xargs --no-run-if-empty umount --lazy`;
 
-/** Prints the job's GPU variables and the cards that it may open. A cgroup refuses with EPERM, before any driver is asked. */
+/**
+ * Prints the job's GPU variables and the devices that it may open. A cgroup denies access with EPERM, before any driver is
+ * called.
+ */
 export const SHOW_GPUS = `
 echo "cuda=$CUDA_VISIBLE_DEVICES rocr=$ROCR_VISIBLE_DEVICES"
 for file in /dev/nvidia[0-9]; do head -c0 "$file" 2>&1 | grep -q "not permitted" || echo "$file"; done`;

@@ -7,20 +7,20 @@ import { bundleContract } from "@cluster-os/node-wireguard/guest";
 import { waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB } from "./cluster-os.ts";
-import * as well from "./well.ts";
+import * as health from "./well.ts";
 
-/** Emulated machines are asked seldom: a look costs them seconds of their processor. */
+/** Emulated machines are polled rarely, because each check costs them seconds of CPU time. */
 const EVERY_MS = 5_000;
-/** A login and a kubectl of the machine's own cost it more. */
+/** The interval for checks that log in and run kubectl on the machine, which cost even more. */
 export const SELDOM_MS = 20_000;
 
-/** What the package brings, and a folder that goes with the machine's power. */
+/** The package's installation directory, and a directory on tmpfs. */
 const PACKAGE = "/usr/lib/cluster-os";
 const SUITE = "/run/contract";
 
 export const lab = new Lab({ name: LAB });
 
-/** Waits for a condition, prints how long that took, and ends at once with the last words of a kernel that panics. */
+/** Waits for a condition, and prints how long that took. Fails at once with the panic message if a kernel panics. */
 export async function eventually(
   what: string,
   condition: () => Promise<boolean>,
@@ -28,12 +28,12 @@ export async function eventually(
   everyMs = EVERY_MS,
 ): Promise<void> {
   const started = performance.now();
-  const panic = await waitFor(async () => (await findPanic()) ?? ((await condition()) && "well"), {
+  const panic = await waitFor(async () => (await findPanic()) ?? ((await condition()) && "met"), {
     what,
     timeoutMs,
     everyMs,
   });
-  if (panic !== "well") throw new Error(panic);
+  if (panic !== "met") throw new Error(panic);
   console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(0)} s)`);
 }
 
@@ -45,7 +45,7 @@ async function findPanic(): Promise<string | undefined> {
   return undefined;
 }
 
-/** Whether a program on machine `number` succeeds. */
+/** Whether a command succeeds on machine `number`. */
 export async function succeedsOn(number: number, ...argv: readonly string[]): Promise<boolean> {
   return (await (await lab.machine(number)).exec(argv)).exitCode === 0;
 }
@@ -55,30 +55,30 @@ export async function nameOf(number: number): Promise<string> {
   return on(number, "hostname");
 }
 
-/** WireGuard's own account: seconds since the epoch of each peer's last handshake, 0 for never. */
+/** Returns each peer's last handshake as WireGuard reports it, in Unix seconds; 0 means never. */
 export async function handshakesOf(number: number): Promise<readonly number[]> {
   const lines = (await on(number, "wg", "show", "cos0", "latest-handshakes")).split("\n");
   return lines.map((line) => Number(line.split("\t")[1]));
 }
 
-/** What a program on machine `number` printed. */
+/** Runs a command on machine `number`, and returns its trimmed output. */
 export async function on(number: number, ...argv: readonly string[]): Promise<string> {
   return (await (await lab.machine(number)).run(argv)).trim();
 }
 
 /**
- * Runs the contract suite of the WireGuard binding on machine `number`, with the machine's own Node and native half, and
- * gives what it printed. The machine's mesh is not touched: the suite has a network namespace of its own.
+ * Runs the WireGuard binding's contract suite on machine `number`, with the machine's own Node and native addon, and returns the
+ * output. The suite has its own network namespace, so it does not affect the machine's mesh.
  */
 export async function runContract(number: number): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "contract-"));
+  const directory = await mkdtemp(join(tmpdir(), "contract-"));
   try {
-    await bundleContract(folder);
-    const packed = await execa("tar", ["--create", "--directory", folder, "."], { encoding: "buffer" });
+    await bundleContract(directory);
+    const packed = await execa("tar", ["--create", "--directory", directory, "."], { encoding: "buffer" });
     const machine = await lab.machine(number);
     await machine.run(["mkdir", "--parents", SUITE]);
     await machine.run(["tar", "--extract", "--directory", SUITE], { stdin: packed.stdout });
-    // The suite looks for the native half beside itself.
+    // The suite loads the native addon from its own directory.
     await machine.run([
       "ln",
       "--symbolic",
@@ -91,7 +91,7 @@ export async function runContract(number: number): Promise<string> {
     if (exitCode !== 0) throw new Error(`the suite failed:\n${stdout}${stderr}`);
     return stdout;
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
@@ -99,12 +99,12 @@ export async function bootOf(number: number): Promise<string> {
   return on(number, "cat", "/proc/sys/kernel/random/boot_id");
 }
 
-/** What bootstrap says of its machine. */
+/** Returns the node status that bootstrap reports. */
 export async function statusOf(number: number): Promise<NodeStatus> {
-  return well.statusOf(await lab.machine(number));
+  return health.statusOf(await lab.machine(number));
 }
 
-/** What the kernel says of a network interface: "wireguard" for one of its own, "tun" for a program's. */
+/** Returns the kind of a network interface: "wireguard" for kernel WireGuard, "tun" for a userspace implementation. */
 export async function kindOfLink(number: number, name: string): Promise<string | undefined> {
   const [link] = JSON.parse(await on(number, "ip", "-details", "-json", "link", "show", name)) as readonly {
     readonly linkinfo?: { readonly info_kind?: string };

@@ -2,7 +2,7 @@ import { clusterOs, must } from "./cluster-os.ts";
 
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
 
-/** A program on a machine that answers "here" at a TCP port of all its addresses, until the machine ends. */
+/** Starts a server that responds with "here" on a TCP port of all the machine's addresses, until the machine stops. */
 export async function answerOn(machine: string, port: number): Promise<void> {
   const socat = ["socat", `TCP6-LISTEN:${port},fork,reuseaddr`, "SYSTEM:echo here"];
   await must([
@@ -17,13 +17,13 @@ export async function answerOn(machine: string, port: number): Promise<void> {
   ]);
 }
 
-/** Whether a machine gets an answer at that address. */
+/** Whether `machine` gets that response from the address and port. */
 export async function isAnswered(machine: string, address: string, port: number): Promise<boolean> {
   const socat = ["socat", "-T5", "-", `TCP:${address}:${port},connect-timeout=3`];
   return (await clusterOs(["shell", machine, "--", ...socat])).stdout.includes("here");
 }
 
-/** A machine's address on the cable, for the others on it, without the interface. */
+/** Returns a machine's link-local address on the LAN, without the zone. */
 export function cableAddressOf(machine: string): Promise<string> {
   return addressOf(machine, ["-6", "address", "show", "dev", "eth0", "scope", "link"]);
 }
@@ -41,7 +41,7 @@ async function addressOf(machine: string, args: readonly string[]): Promise<stri
   return address;
 }
 
-/** Adds a line to a machine's given file. */
+/** Appends a line to a machine's config file. */
 export async function give(machine: string, line: string): Promise<void> {
   await must(["shell", machine, "--", "tee", "--append", CONFIG], { input: `${line}\n` });
 }

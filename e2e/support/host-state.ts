@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { LAB } from "./cluster-os.ts";
 
-/** Everything on this host that a lab could leave behind, a line each. */
+/** Everything that a lab could leave behind on this host, one line per item. */
 export interface HostState {
   readonly mounts: readonly string[];
   readonly namespaces: readonly string[];
@@ -14,7 +14,7 @@ export interface HostState {
   readonly processes: readonly string[];
 }
 
-/** A process, so that its number given to another one is not taken for it. */
+/** Identifies a process. The start time guards against PID reuse. */
 export interface ProcessRef {
   readonly pid: number;
   readonly startTicks: string;
@@ -23,44 +23,44 @@ export interface ProcessRef {
 export async function hostState(): Promise<HostState> {
   const mounts = (await readFile("/proc/self/mountinfo", "utf8")).trim().split("\n");
   return {
-    // The mount's point and source; its numbers mean nothing.
+    // Keep the mount point and the source. The IDs are arbitrary.
     mounts: ours(mounts.map((line) => line.split(" ").slice(3).join(" "))),
-    namespaces: ours(await listFolder("/run/netns")),
+    namespaces: ours(await listDirectory("/run/netns")),
     links: ours(await lines("ip", ["-oneline", "link", "show"])),
-    cgroups: ours((await Promise.all((await ownCgroups()).map(cgroupFolders))).flat()),
+    cgroups: ours((await Promise.all((await ownCgroups()).map(cgroupDirectories))).flat()),
     loopDevices: ours(await lines("losetup", ["--list", "--noheadings", "--output", "NAME,BACK-FILE"])),
-    // A host's processes come and go: of them only those that carry the lab's name are the lab's for sure.
+    // The host's processes come and go, so only those with the lab's name in their command line count.
     processes: (await commandLines()).filter(
       (line) => line.includes(`cos-${LAB}`) || line.includes(`/${LAB}/m`),
     ),
   };
 }
 
-/** Every process that runs inside these machines, given their first ones. */
+/** Lists all processes in the machines whose init processes have these PIDs. */
 export async function processesInside(leaders: readonly number[]): Promise<readonly ProcessRef[]> {
   const namespaces = new Set(await Promise.all(leaders.map((pid) => processNamespace(pid))));
   const refs = await Promise.all(
     (await pids()).map(async (pid) => {
       const inside = namespaces.has(await processNamespace(pid));
-      const startTicks = inside ? await startOf(pid) : undefined;
+      const startTicks = inside ? await startTicksOf(pid) : undefined;
       return startTicks === undefined ? [] : [{ pid, startTicks }];
     }),
   );
   return refs.flat();
 }
 
-/** Those that still run. */
+/** Returns those of the processes that still run. */
 export async function stillRunning(processes: readonly ProcessRef[]): Promise<readonly ProcessRef[]> {
-  const starts = await Promise.all(processes.map(({ pid }) => startOf(pid)));
+  const starts = await Promise.all(processes.map(({ pid }) => startTicksOf(pid)));
   return processes.filter(({ startTicks }, index) => starts[index] === startTicks);
 }
 
-/** The permission bits of the host's /dev/null, which a careless machine changes for all. */
+/** Returns the permission bits of the host's /dev/null, which a badly isolated machine could change. */
 export async function nullMode(): Promise<number> {
   return (await stat("/dev/null")).mode & 0o777;
 }
 
-/** Other labs of this host come and go, too; each thing of theirs carries their name. */
+/** Drops the entries of other labs on this host, which come and go. Each contains its lab's name. */
 function ours(found: readonly string[]): readonly string[] {
   const another = new RegExp(
     `cos-(?!${LAB}-)[a-z][a-z0-9]*-(m[0-9]+|fabric|router|laptop)|cluster-os-lab/(?!${LAB}/)|/draft\\.`,
@@ -73,14 +73,16 @@ async function lines(program: string, args: readonly string[]): Promise<readonly
   return stdout.split("\n").filter((line) => line !== "");
 }
 
-async function listFolder(path: string): Promise<readonly string[]> {
+async function listDirectory(path: string): Promise<readonly string[]> {
   return existsSync(path) ? readdir(path) : [];
 }
 
-/** The cgroups this process is in, in every hierarchy: a lab makes its own below them. Others' come and go elsewhere. */
+/**
+ * Returns this process's cgroups in every hierarchy. A lab creates its cgroups below them; unrelated ones come and go elsewhere.
+ */
 async function ownCgroups(): Promise<readonly string[]> {
   const text = await readFile("/proc/self/cgroup", "utf8");
-  const folders = text
+  const directories = text
     .trim()
     .split("\n")
     .map((line) => {
@@ -88,14 +90,14 @@ async function ownCgroups(): Promise<readonly string[]> {
       const hierarchy = controllers === "" ? "unified" : controllers.replace("name=", "");
       return join("/sys/fs/cgroup", hierarchy, path);
     });
-  return folders.map((folder) => (existsSync(folder) ? folder : "/sys/fs/cgroup"));
+  return directories.map((directory) => (existsSync(directory) ? directory : "/sys/fs/cgroup"));
 }
 
-async function cgroupFolders(folder: string): Promise<readonly string[]> {
-  // A cgroup that ends while it is read is none.
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-  const below = entries.filter((entry) => entry.isDirectory()).map((entry) => join(folder, entry.name));
-  return [...below, ...(await Promise.all(below.map(cgroupFolders))).flat()];
+async function cgroupDirectories(directory: string): Promise<readonly string[]> {
+  // Ignore a cgroup that is removed during the walk.
+  const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+  const below = entries.filter((entry) => entry.isDirectory()).map((entry) => join(directory, entry.name));
+  return [...below, ...(await Promise.all(below.map(cgroupDirectories))).flat()];
 }
 
 async function pids(): Promise<readonly number[]> {
@@ -113,10 +115,10 @@ async function processNamespace(pid: number): Promise<number | undefined> {
   return (await stat(`/proc/${pid}/ns/pid`).catch(() => undefined))?.ino;
 }
 
-/** Field 22 of proc_pid_stat(5); undefined for what has ended, also where nobody has asked for its end yet (a zombie). */
-async function startOf(pid: number): Promise<string | undefined> {
+/** Returns field 22 of proc_pid_stat(5), or undefined if the process has exited or is a zombie. */
+async function startTicksOf(pid: number): Promise<string | undefined> {
   const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
-  // The second field may hold spaces, so fields are counted from its bracket: the third is the state.
+  // The second field may contain spaces, so count from its closing parenthesis. The third field is the state.
   const fields = text?.slice(text.lastIndexOf(")") + 2).split(" ");
   return fields?.[0] === "Z" ? undefined : fields?.[19];
 }

@@ -53,7 +53,7 @@ export async function waitForState({ machine }: Target, job: string, state: stri
 
 /** `neighbor` is a node with room for a second job. */
 export function itLimitsMemory(node: () => Target, neighbor: () => Target): void {
-  it("ends a job that exceeds its --mem as out of memory, while another job goes on", async () => {
+  it("OOM-kills a job that exceeds its --mem, while another job keeps running", async () => {
     const other = await sbatch(neighbor(), "sleep 600", "--mem=50M");
     try {
       await waitForState(node(), other, "RUNNING");
@@ -67,7 +67,7 @@ export function itLimitsMemory(node: () => Target, neighbor: () => Target): void
     }
   });
 
-  it("gives a job without --mem its cores' part of the memory", async () => {
+  it("gives a job without --mem its cores' share of the memory", async () => {
     const [taken, job] = await outputOf(
       node(),
       `${takeMemory(200)}; scontrol --oneliner show job $SLURM_JOB_ID`,
@@ -107,7 +107,7 @@ export function itLimitsGpus(node: () => Target): void {
     expect(await outputOf(node(), SHOW_GPUS)).to.deep.equal(["cuda= rocr="]);
   });
 
-  it("lets a job open only the GPU of the type that it asked for, as its GPU 0", async () => {
+  it("lets a job open only a GPU of the requested type, as its GPU 0", async () => {
     const seen = await outputOf(node(), `${SHOW_GPUS}; echo $CUDA_DEVICE_ORDER`, "--gres=gpu:rtx_3090:1");
     expect(seen).to.deep.equal(["cuda=0 rocr=", "/dev/nvidia1", "PCI_BUS_ID"]);
   });

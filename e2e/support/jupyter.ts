@@ -38,7 +38,7 @@ export interface HubAccess {
   readonly client: JupyterClient;
 }
 
-/** Downloads the CA's certificate to the laptop, and waits until the hub answers at the machine's address. */
+/** Downloads the CA's certificate to the laptop, and waits until the hub responds at the machine's address. */
 export async function reachHub(lab: Lab, machine: Machine, timeoutMs = 5 * MINUTE_MS): Promise<HubAccess> {
   const address = await lanAddressOf(machine);
   const laptop = lab.laptop();

@@ -6,10 +6,10 @@ import { execa } from "execa";
 import { kubectlJson, must } from "./cluster-os.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-/** The minor version after the one that machines get. */
+/** The minor version after the one that the machines are installed with. */
 export const NEXT = "v1.35";
 
-/** A package of Kubernetes, and what runs after an upgrade to it, for example "v1.35.4". */
+/** A Kubernetes package and the version that it installs, for example "v1.35.4". */
 export interface KubernetesPackage {
   readonly file: string;
   readonly version: string;
@@ -31,14 +31,14 @@ export async function buildNext(): Promise<KubernetesPackage> {
   return { file, version };
 }
 
-/** Copies a file of this host into a machine's /root; returns its path there. */
+/** Copies a file from this host into a machine's /root, and returns its path there. */
 export async function give(machine: Machine, file: string): Promise<string> {
   const path = `/root/${basename(file)}`;
   await machine.run(["dd", `of=${path}`, "bs=1M", "status=none"], { stdin: await readFile(file) });
   return path;
 }
 
-/** What each node's kubelet says that it runs. */
+/** Returns the version that each node's kubelet reports. */
 export async function kubeletVersions(): Promise<ReadonlyMap<string, string>> {
   const { items } = await kubectlJson<{ readonly items: readonly KubeNode[] }>("get", "nodes");
   return new Map(items.map(({ metadata, status }) => [metadata.name, status.nodeInfo.kubeletVersion]));

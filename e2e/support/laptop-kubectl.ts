@@ -80,7 +80,7 @@ export class LaptopKubectl {
 
   /** Waits until the API no longer accepts the kubeconfig. */
   isRefused(): Promise<void> {
-    return eventually("the kubeconfig is refused", async () =>
+    return eventually("the kubeconfig is rejected", async () =>
       expect((await this.exec(LIST_PODS)).stderr).to.contain("You must be logged in"),
     );
   }

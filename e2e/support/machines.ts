@@ -2,7 +2,7 @@ import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import { clusterNodes, meshAddressOf, nodeNameOf } from "./nodes.ts";
 
-/** Machines of a cluster with one more than it has servers. */
+/** The machines of a cluster that has exactly one worker. */
 export interface Parts {
   readonly servers: readonly Machine[];
   readonly worker: Machine;
@@ -28,7 +28,7 @@ export async function labNodes(lab: Lab): Promise<readonly LabNode[]> {
   );
 }
 
-/** Which machine became what. */
+/** Groups the lab's machines by the role of their node. */
 export async function findParts(lab: Lab): Promise<Parts> {
   const nodes = await clusterNodes();
   const roleOf = new Map(nodes.map(({ metadata, status }) => [metadata.name, status?.roles?.[0]]));
@@ -53,7 +53,7 @@ export async function machineOf(lab: Lab, node: string): Promise<Machine> {
   throw new Error(`no running machine is ${node}`);
 }
 
-/** Since when each node is Ready. */
+/** Returns the time of each node's last Ready transition. */
 export async function readySince(): Promise<readonly (readonly [string, string | undefined])[]> {
   return (await clusterNodes()).map(({ metadata, status }) => [
     metadata.name,

@@ -52,7 +52,7 @@ async function memberListRequest(server: Machine): Promise<readonly string[]> {
   return request(`${keys}/server-ca.crt`, `${keys}/client`, `${address.trim()}:2382`);
 }
 
-/** Node names of the members whose votes count, as etcd itself says on a server. */
+/** Returns the node names of etcd's voters, as etcd on this server reports them. */
 export async function etcdVoters(machine: number): Promise<readonly string[]> {
   const server = await labMachine(machine);
   const curl = ["curl", "--silent", "--fail", "--max-time", "5", ...(await memberListRequest(server))];
@@ -63,7 +63,7 @@ export async function etcdVoters(machine: number): Promise<readonly string[]> {
     .map(({ name }) => name.replace(/-[0-9a-f]{8}$/, ""));
 }
 
-/** WireGuard's own account of a machine: seconds since the epoch of each peer's last handshake, 0 for never. */
+/** Returns each peer's last handshake as WireGuard reports it, in Unix seconds; 0 means never. */
 export async function handshakes(machine: number): Promise<readonly number[]> {
   const lines = (await must(["shell", `m${machine}`, "--", "wg", "show", "cos0", "latest-handshakes"]))
     .trim()

@@ -1,8 +1,8 @@
 /**
- * Runs on a machine of the lab, by the package's own Node: creates objects by this machine's balancer at a steady rate until it
- * is told to end (SIGTERM), and prints which of them were acknowledged.
+ * Creates objects through the local API balancer at a steady rate until SIGTERM, and prints which were acknowledged. Runs on a
+ * lab machine, with the package's own Node.
  *
- *     node object-writer.ts stream 200     namespace, objects a second; standard input: `kubectl config view --raw --output=json`
+ *     node object-writer.ts stream 200     namespace, objects per second; stdin: `kubectl config view --raw --output=json`
  */
 import { Agent, request } from "node:https";
 import { json } from "node:stream/consumers";
@@ -18,10 +18,10 @@ interface Kubeconfig {
 }
 
 const TICK_MS = 5;
-/** As long as kubectl is given in these scenarios. */
+/** The same request timeout that these scenarios use for kubectl. */
 const TIMEOUT_MS = 4_000;
-/** More writes than this are not begun at a time: a user who gets no answer does not ask ever more. */
-const MOST_UNDER_WAY = 64;
+/** Limits concurrent writes, as a real client does not keep adding requests while it gets no response. */
+const MAX_IN_FLIGHT = 64;
 
 const [namespace = "", rate = ""] = process.argv.slice(2);
 const { clusters, users } = (await json(process.stdin)) as Kubeconfig;
@@ -30,7 +30,7 @@ const [{ user }] = users;
 const bytes = (base64: string): Buffer => Buffer.from(base64, "base64");
 const agent = new Agent({
   keepAlive: true,
-  maxSockets: MOST_UNDER_WAY,
+  maxSockets: MAX_IN_FLIGHT,
   ca: bytes(cluster["certificate-authority-data"]),
   cert: bytes(user["client-certificate-data"]),
   key: bytes(user["client-key-data"]),
@@ -39,30 +39,30 @@ const agent = new Agent({
 const acknowledged: number[] = [];
 const refused: Record<string, number> = {};
 let [lastAt, longestGapMs] = [performance.now(), 0];
-let isEnding = false;
-process.once("SIGTERM", () => (isEnding = true));
+let isStopping = false;
+process.once("SIGTERM", () => (isStopping = true));
 
-const underWay = new Set<Promise<void>>();
-const begunAt = performance.now();
+const inFlight = new Set<Promise<void>>();
+const startedAt = performance.now();
 let count = 0;
-while (!isEnding) {
-  for (const due = ((performance.now() - begunAt) / 1_000) * Number(rate); count < due; count += 1) {
-    if (underWay.size >= MOST_UNDER_WAY) refuse("not begun, for others have no answer yet");
-    else begin(count);
+while (!isStopping) {
+  for (const due = ((performance.now() - startedAt) / 1_000) * Number(rate); count < due; count += 1) {
+    if (inFlight.size >= MAX_IN_FLIGHT) countFailure("not started: too many writes in flight");
+    else startWrite(count);
   }
   await delay(TICK_MS);
 }
-await Promise.all(underWay);
+await Promise.all(inFlight);
 agent.destroy();
-const seconds = (performance.now() - begunAt) / 1_000;
+const seconds = (performance.now() - startedAt) / 1_000;
 console.log(JSON.stringify({ acknowledged, refused, seconds, longestGapMs }));
 
-function begin(number: number): void {
+function startWrite(number: number): void {
   const write: Promise<void> = create(`write-${number}`)
-    .then((status) => (status === 201 ? acknowledge(number) : refuse(String(status))))
-    .catch((error: NodeJS.ErrnoException) => refuse(error.code ?? error.name))
-    .finally(() => underWay.delete(write));
-  underWay.add(write);
+    .then((status) => (status === 201 ? acknowledge(number) : countFailure(String(status))))
+    .catch((error: NodeJS.ErrnoException) => countFailure(error.code ?? error.name))
+    .finally(() => inFlight.delete(write));
+  inFlight.add(write);
 }
 
 function acknowledge(number: number): void {
@@ -72,22 +72,22 @@ function acknowledge(number: number): void {
   acknowledged.push(number);
 }
 
-function refuse(why: string): void {
-  refused[why] = (refused[why] ?? 0) + 1;
+function countFailure(reason: string): void {
+  refused[reason] = (refused[reason] ?? 0) + 1;
 }
 
-/** Gives the answer's status once all of it is there. */
+/** Creates a ConfigMap, and returns the HTTP status once the whole response has arrived. */
 function create(name: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const url = `${cluster.server}/api/v1/namespaces/${namespace}/configmaps`;
     const headers = { "content-type": "application/json" };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const asked = request(url, { method: "POST", agent, headers, signal }, (answer) => {
-      answer
+    const outgoing = request(url, { method: "POST", agent, headers, signal }, (response) => {
+      response
         .resume()
-        .once("end", () => resolve(answer.statusCode))
+        .once("end", () => resolve(response.statusCode))
         .once("error", reject);
     });
-    asked.once("error", reject).end(JSON.stringify({ metadata: { name } }));
+    outgoing.once("error", reject).end(JSON.stringify({ metadata: { name } }));
   });
 }

@@ -7,7 +7,7 @@ import { findReadyServer } from "./ready-server.ts";
 const PAUSE_MS = 3000;
 /** How long the hub and slurmctld may need to recover after the API is back. */
 const RECOVERY_MS = 60_000;
-const MOST_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 let toleratedMs = 0;
 
@@ -38,14 +38,14 @@ export async function retryWhile<T>(
 /** For a check whose errors do not name their cause. Repeats it only if there was a moment without a ready server while it ran. */
 export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean) => Promise<T>): Promise<T> {
   let lastOutage = Number.NEGATIVE_INFINITY;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     if ((await findReadyServer(lab)) === undefined) lastOutage = performance.now();
   };
-  const ended = new AbortController();
+  const finished = new AbortController();
   const watch = async (): Promise<void> => {
-    while (!ended.signal.aborted)
-      await delay(PAUSE_MS, ended.signal)
-        .then(look)
+    while (!finished.signal.aborted)
+      await delay(PAUSE_MS, finished.signal)
+        .then(check)
         .catch(() => undefined);
   };
   const watching = watch();
@@ -57,14 +57,14 @@ export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean
       } catch (error) {
         // Bootstrap reports an outage some seconds after the first request fails.
         await delay(3 * PAUSE_MS);
-        if (lastOutage < started || count === MOST_ATTEMPTS) throw error;
+        if (lastOutage < started || count === MAX_ATTEMPTS) throw error;
         console.log(`        (repeating after an outage of the API: ${describeError(error)})`);
       }
       const deadline = performance.now() + toleratedMs;
       while (performance.now() < Math.min(lastOutage + RECOVERY_MS, deadline)) await delay(PAUSE_MS);
     }
   } finally {
-    ended.abort();
+    finished.abort();
     await watching;
   }
 }

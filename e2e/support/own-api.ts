@@ -1,8 +1,8 @@
 import type { Machine } from "@cluster-os/lab";
 
 /**
- * kubectl on one server, by its own balancer: what it printed, or undefined. It is answered by whichever API server this
- * machine reaches.
+ * Runs kubectl on one server through its local balancer, so any API server that the machine reaches may respond. Returns the
+ * output, or undefined on failure.
  */
 export async function kubectlOn(
   machine: Machine | undefined,
@@ -17,7 +17,7 @@ export async function kubectlOn(
 
 let written = 0;
 
-/** Whether the API takes a write on this server. */
+/** Whether the API accepts a write from this server. */
 export async function writes(machine: Machine | undefined): Promise<boolean> {
   written += 1;
   return (await kubectlOn(machine, ["create", "configmap", `written-${written}`])) !== undefined;

@@ -1,6 +1,6 @@
 import type { Machine } from "@cluster-os/lab";
 
-/** A program in a machine: a unit's main process, or one that runs in a pod of the machine's own. */
+/** A process on a machine: a unit's main process, or one that is found by its name. */
 export type Program =
   | "cluster-os-bootstrap"
   | "cluster-os-node-agent"
@@ -15,7 +15,7 @@ export type Program =
   | "kube-apiserver"
   | "wireguard-go";
 
-/** Ends a program as the kernel would, or freezes it. Gives the processes that heard it; none where it does not run. */
+/** Kills or freezes a process. Returns the PIDs that were signaled, or none if it does not run. */
 export async function signalProgram(
   machine: Machine,
   program: Program,
@@ -26,12 +26,12 @@ export async function signalProgram(
   return pids;
 }
 
-/** Lets frozen processes go on. */
+/** Resumes frozen processes. */
 export function thaw(machine: Machine, pids: readonly string[]): Promise<void> {
   return signal(machine, pids, "CONT");
 }
 
-/** Stops every program of a machine but its init, until {@link thawAll}. Its kernel goes on. */
+/** Freezes every process of a machine except init, until {@link thawAll}. The kernel keeps running. */
 export function freezeAll(machine: Machine): Promise<string> {
   return machine.run(["sh", "-c", "kill -s STOP -- -1"]);
 }
@@ -41,7 +41,7 @@ export function thawAll(machine: Machine): Promise<string> {
 }
 
 async function signal(machine: Machine, pids: readonly string[], name: string): Promise<void> {
-  // One that ended meanwhile hears nothing.
+  // Ignore failures: a process may have exited meanwhile.
   if (pids.length > 0) await machine.exec(["kill", `-${name}`, ...pids]);
 }
 

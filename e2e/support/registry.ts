@@ -44,7 +44,7 @@ export class RouterRegistry {
       [`${programs}/tinyproxy`, "-d", "-c"],
       `Listen ${LAN.router}\nPort ${PROXY_PORT}\nMaxClients 50\nLogLevel Connect\nLogFile "${log}"\n`,
     );
-    await eventually("the registry and the proxy answer", async () => {
+    await eventually("the registry and the proxy respond", async () => {
       await this.#curl(["--cacert", "ca.crt", `https://${TLS_REGISTRY}/v2/`]);
       await this.#curl(["--proxy", PROXY_URL, `http://${PLAIN_REGISTRY}/v2/`]);
     });

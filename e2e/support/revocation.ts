@@ -29,13 +29,13 @@ export async function isPeer(machines: readonly Machine[], key: string): Promise
   return peers.some((list) => list.includes(key));
 }
 
-/** Waits until every member uses a ring key that is newer than the first, and which the revoked node does not have. */
+/** Waits until every member uses a gossip key that is newer than the first, and which the revoked node does not have. */
 export async function expectNewRingKey(revoked: string): Promise<void> {
-  await timed("another ring key", async () => {
+  await timed("a new gossip key", async () => {
     const { number, stage, members } = await keyStatus();
     return number > 1 && stage === "active" && members.length > 0 && members.every((one) => one.isNewest);
   });
-  expect((await answerOf("the ring keys", keyStatus)).members.map(({ name }) => name)).to.not.include(
+  expect((await answerOf("the gossip keyring", keyStatus)).members.map(({ name }) => name)).to.not.include(
     revoked,
   );
 }
@@ -44,7 +44,7 @@ export async function expectNewRingKey(revoked: string): Promise<void> {
 export async function expectNewMungeKey(remaining: readonly Machine[], revoked: Machine): Promise<void> {
   const keyOf = async (machine: Machine) => (await machine.exec(["sha256sum", MUNGE_KEY])).stdout.trim();
   const old = await keyOf(revoked);
-  await timed("another key of SLURM", async () => {
+  await timed("a new munge key", async () => {
     const keys = new Set(await Promise.all(remaining.map(keyOf)));
     return keys.size === 1 && !keys.has("") && !keys.has(old);
   });

@@ -15,18 +15,18 @@ const LOGS = join(import.meta.dirname, "../../dist/logs");
  */
 export const SLOW_NODES = ["--config-line", "timeoutScale: 3"] as const;
 
-/** Boots so many bare machines in place of whatever the lab had, and waits until all are Ready. `options` are those of `cluster-os up`. */
+/** Replaces the lab's machines with new bare ones, and waits until all are Ready. `options` go to `cluster-os up`. */
 export async function bootAnew(machines: number, ...options: readonly string[]): Promise<string> {
   await must(["down"]);
   return must(["up", "--nodes", String(machines), "--timeout", "780", ...options]);
 }
 
 /**
- * For a scenario's `after`: ends its machines, unless `CLUSTER_OS_KEEP_LAB` keeps them to be looked at. Where a test or a `before` has failed, their
- * journals are kept in `dist/logs`: what fails seldom has to be understood from that one time.
+ * A scenario's `after` hook: removes the machines, unless `CLUSTER_OS_KEEP_LAB` is set. If a test or a `before` hook failed, it
+ * first saves the journals in `dist/logs`, because a rare failure has to be diagnosed from a single run.
  */
 export async function endLab(this: Mocha.Context): Promise<void> {
-  // Thousands of jobs leave 60,000 files: two minutes of removing on a busy host whose disk discards each block as it is freed.
+  // Thousands of jobs leave 60,000 files. Removing them takes two minutes on a busy host whose disk discards every freed block.
   this.timeout(5 * MINUTE_MS);
   const suite = this.test?.parent;
   if (suite && hasFailure(suite)) await keepJournals(suite);
@@ -45,7 +45,7 @@ function hasFailedTest({ tests, suites }: Mocha.Suite): boolean {
 }
 
 function hasFailure({ tests, suites }: Mocha.Suite): boolean {
-  // A test whose `before` has failed never begins, and has no state; one that is skipped is pending.
+  // A test whose `before` hook failed never starts and has no state. A skipped test is pending.
   const hasNotPassed = (test: Mocha.Test): boolean => !test.isPassed() && !test.isPending();
   return tests.some(hasNotPassed) || suites.some(hasFailure);
 }
@@ -56,23 +56,23 @@ function keepJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
 
 /** Saves the machines' journals in `dist/logs`. It never throws, because the caller must still remove the machines. */
 export async function saveJournals(scenario: string): Promise<void> {
-  const folder = join(LOGS, `${scenario}-${Math.round(Date.now() / 1000)}`);
+  const directory = join(LOGS, `${scenario}-${Math.round(Date.now() / 1000)}`);
   try {
     const machines = await new Lab({ name: LAB }).machines();
     if (machines.length === 0) return;
-    await mkdir(folder, { recursive: true });
+    await mkdir(directory, { recursive: true });
     for (const machine of machines)
       await writeFile(
-        join(folder, `${machine.name}.log`),
+        join(directory, `${machine.name}.log`),
         (await machine.logs({ stdout: "capture" })).stdout,
       );
-    console.log(`    the machines' journals are in ${folder}`);
+    console.log(`    the machines' journals are in ${directory}`);
   } catch (error) {
-    console.log(`    not all journals could be kept in ${folder}: ${describeError(error)}`);
+    console.log(`    not all journals could be saved in ${directory}: ${describeError(error)}`);
   }
 }
 
-let leastTimeoutMs = 0;
+let minTimeoutMs = 0;
 let everyMs = 500;
 
 /**
@@ -80,7 +80,7 @@ let everyMs = 500;
  * time between two checks.
  */
 export function waitAtLeast(timeoutMs: number, pauseMs = 500): void {
-  leastTimeoutMs = timeoutMs;
+  minTimeoutMs = timeoutMs;
   everyMs = pauseMs;
 }
 
@@ -91,7 +91,7 @@ export async function timed(
   timeoutMs = 2 * MINUTE_MS,
 ): Promise<void> {
   const started = performance.now();
-  await waitFor(condition, { what, timeoutMs: Math.max(timeoutMs, leastTimeoutMs), everyMs });
+  await waitFor(condition, { what, timeoutMs: Math.max(timeoutMs, minTimeoutMs), everyMs });
   console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
 }
 
@@ -104,7 +104,7 @@ export async function eventually(
   await timed(what, () => check().then(() => true), timeoutMs);
 }
 
-/** Waits until `read` returns a value instead of throwing or returning undefined. The caller then asserts on that first answer. */
+/** Waits until `read` returns a value instead of throwing or returning undefined. The caller then asserts on that first value. */
 export function answerOf<T>(what: string, read: () => Promise<T | undefined>): Promise<T> {
-  return waitFor(read, { what, timeoutMs: Math.max(MINUTE_MS, leastTimeoutMs), everyMs });
+  return waitFor(read, { what, timeoutMs: Math.max(MINUTE_MS, minTimeoutMs), everyMs });
 }

@@ -5,15 +5,15 @@ import { onMachine, slurmctldSaid, submit, TOOK_OVER } from "./slurm.ts";
 
 const UNIT = "slurm-burst";
 const STOP = "/run/slurm-burst.stop";
-const TOLD = "/run/slurm-burst.told";
+const ACKNOWLEDGED = "/run/slurm-burst.told";
 const SECONDS = 90;
-/** A loss that comes before anything was told shows nothing. */
-const TOLD_FIRST = 10;
+/** A controller failure proves nothing unless some jobs were acknowledged before it. */
+const MIN_ACKNOWLEDGED = 10;
 
-/** Submits a held job some ten times a second, and writes down each id with when it was asked for and told, in milliseconds. */
-const programFor = (name: string): string =>
+/** Submits about ten held jobs per second, and records each ID with its submission and acknowledgement times in milliseconds. */
+const scriptFor = (name: string): string =>
   [
-    `exec > ${TOLD}`,
+    `exec > ${ACKNOWLEDGED}`,
     `for i in $(seq ${SECONDS * 10}); do`,
     `if [ -e ${STOP} ]; then exit; fi`,
     "asked=$(date +%s%3N)",
@@ -22,25 +22,25 @@ const programFor = (name: string): string =>
     "done",
   ].join("\n");
 
-interface Told {
+interface Submission {
   readonly id: number;
-  readonly askedMs: number;
-  readonly toldMs: number;
+  readonly submittedMs: number;
+  readonly acknowledgedMs: number;
 }
 
-/** What became of the jobs that were told to somebody before a controller was lost. */
+/** What happened to the jobs that a controller acknowledged before it failed. */
 export interface Survival {
   readonly told: number;
   readonly lost: number;
-  /** How long before the lost controller's last answer the first of the lost ones was told, in seconds. */
+  /** Seconds from the acknowledgement of the first lost job to the failed controller's last acknowledgement. */
   readonly lostWithinSeconds: number;
-  /** How many were told by the one that took over, and are lost as well. */
+  /** How many jobs the new controller acknowledged that were lost too. */
   readonly lostLater: number;
-  /** All ids that were told, before and after. */
+  /** All acknowledged IDs, from before and after the failover. */
   readonly ids: readonly number[];
 }
 
-/** Ids that were told before slurmctld saved any job at all are given again. */
+/** Makes slurmctld save its jobs once. Without any saved jobs, a new controller reuses acknowledged IDs. */
 export async function haveJobsSaved(controller: Machine, user: Machine): Promise<void> {
   const id = await submit(user, "--hold", "--wrap=true");
   await timed("slurmctld has saved its jobs", async () => {
@@ -50,52 +50,59 @@ export async function haveJobsSaved(controller: Machine, user: Machine): Promise
 }
 
 /**
- * Submits jobs from a machine until it is asked what became of them; meanwhile the controller is to be lost, and `next` to take over.
- * The first ones have been told when this returns.
+ * Starts submitting jobs from a machine, and returns once the first are acknowledged. The caller then makes the controller fail.
+ * The returned function takes the new controller, stops the burst, and reports which jobs survived.
  */
 export async function startBurst(machine: Machine): Promise<(next: Machine) => Promise<Survival>> {
   const name = `burst-${machine.number}`;
-  await machine.run(["rm", "--force", STOP, TOLD]);
-  // In a unit of its own: what runs from outside is not resumed with the machine.
+  await machine.run(["rm", "--force", STOP, ACKNOWLEDGED]);
+  // Run in a transient unit, because a process that was started from outside does not resume with a frozen machine.
   const unit = ["systemd-run", "--quiet", "--collect", `--unit=${UNIT}`, "--"];
-  await machine.run([...unit, "sh", "-c", programFor(name)]);
+  await machine.run([...unit, "sh", "-c", scriptFor(name)]);
   await timed("the first jobs of the burst", async () => {
-    const { stdout } = await machine.exec(["cat", TOLD]);
-    return stdout.split("\n").length > TOLD_FIRST;
+    const { stdout } = await machine.exec(["cat", ACKNOWLEDGED]);
+    return stdout.split("\n").length > MIN_ACKNOWLEDGED;
   });
   return async (next) => {
     await machine.run(["touch", STOP]);
     await timed("the end of the burst", async () => {
       return (await machine.exec(["systemctl", "is-active", "--quiet", UNIT])).exitCode !== 0;
     });
-    const told = (await onMachine(machine.number, "cat", TOLD)).split("\n").map((line): Told => {
-      const [id, askedMs, toldMs] = line.split(" ").map(Number);
-      return { id: id ?? NaN, askedMs: askedMs ?? NaN, toldMs: toldMs ?? NaN };
-    });
-    const there = await onMachine(machine.number, "squeue", "--noheader", `--name=${name}`, "--format=%A");
+    const submissions = (await onMachine(machine.number, "cat", ACKNOWLEDGED))
+      .split("\n")
+      .map((line): Submission => {
+        const [id, submittedMs, acknowledgedMs] = line.split(" ").map(Number);
+        return { id: id ?? NaN, submittedMs: submittedMs ?? NaN, acknowledgedMs: acknowledgedMs ?? NaN };
+      });
+    const queued = await onMachine(machine.number, "squeue", "--noheader", `--name=${name}`, "--format=%A");
     await onMachine(machine.number, "scancel", `--name=${name}`);
     const tookOverMs = (await slurmctldSaid(next, TOOK_OVER)).at(-1) ?? NaN;
-    return survival(told, new Set(there.split("\n").map(Number)), tookOverMs);
+    return survival(submissions, new Set(queued.split("\n").map(Number)), tookOverMs);
   };
 }
 
-function survival(told: readonly Told[], there: ReadonlySet<number>, tookOverMs: number): Survival {
-  const before = told.filter(({ toldMs }) => toldMs < tookOverMs);
-  // One that was asked for before and told after, by a machine that was frozen in between, may be either controller's.
-  const after = told.filter(({ askedMs }) => askedMs > tookOverMs);
-  const isLost = ({ id }: Told): boolean => !there.has(id);
+function survival(
+  submissions: readonly Submission[],
+  queued: ReadonlySet<number>,
+  tookOverMs: number,
+): Survival {
+  const before = submissions.filter(({ acknowledgedMs }) => acknowledgedMs < tookOverMs);
+  // A job that was submitted before the takeover and acknowledged after it, on a machine that was frozen in between, may belong
+  // to either controller.
+  const after = submissions.filter(({ submittedMs }) => submittedMs > tookOverMs);
+  const isLost = ({ id }: Submission): boolean => !queued.has(id);
   const lost = before.filter(isLost);
-  const lastMs = before.at(-1)?.toldMs ?? 0;
+  const lastMs = before.at(-1)?.acknowledgedMs ?? 0;
   return {
     told: before.length,
     lost: lost.length,
-    lostWithinSeconds: (lastMs - (lost[0]?.toldMs ?? lastMs)) / 1000,
+    lostWithinSeconds: (lastMs - (lost[0]?.acknowledgedMs ?? lastMs)) / 1000,
     lostLater: after.filter(isLost).length,
-    ids: told.map(({ id }) => id),
+    ids: submissions.map(({ id }) => id),
   };
 }
 
-/** Those that are there more than once. */
+/** Returns the IDs that occur more than once. */
 export function repeated(ids: readonly number[]): readonly number[] {
   return ids.filter((id, at) => ids.indexOf(id) !== at);
 }

@@ -4,12 +4,12 @@ import { clusterOs } from "./cluster-os.ts";
 import { MINUTE_MS, timed } from "./scenario.ts";
 import { slurmCluster } from "./slurm.ts";
 
-/** munge changes at one instant; with auth/slurm the old key is believed for two minutes more. */
+/** munge switches keys at one instant. auth/slurm accepts the old key for two more minutes. */
 const ROTATION_MS = { munge: 2 * MINUTE_MS, slurm: 5 * MINUTE_MS } as const;
 
 /**
- * Asks for another key, and waits until it is the only one and all machines but one that is away (`away`, a node's name) sign with it.
- * Gives the key's generation.
+ * Requests a key rotation, and waits until the new key is the only one and every node except `away` signs with it. Returns the
+ * key's generation.
  */
 export async function exchange(
   value: string,
@@ -17,8 +17,8 @@ export async function exchange(
 ): Promise<number> {
   let before = 0;
   const annotation = `${ROTATE_KEYS_ANNOTATION}=${value}`;
-  // A server whose power was just cut is still waited for by those that ask it.
-  await timed("the API takes the wish", async () => {
+  // Requests to a server that has just lost power hang until they time out, so retry.
+  await timed("the API accepts the rotation request", async () => {
     before = (await slurmCluster()).status?.keys?.current ?? expect.fail("no key");
     const { exitCode } = await clusterOs([
       ...["kubectl", "annotate", "--overwrite"],

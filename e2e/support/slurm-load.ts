@@ -3,16 +3,16 @@ import { expect } from "chai";
 import { MINUTE_MS, timed } from "./scenario.ts";
 import { jobState, onMachine, submit, USER } from "./slurm.ts";
 
-const PROGRAM = "/run/slurm-load.py";
+const SCRIPT = "/run/slurm-load.py";
 const STOP = "/run/slurm-load.stop";
-/** What was submitted is done by then, though keys were exchanged for minutes. */
+/** The time for all submitted jobs to finish, even after minutes of key rotations. */
 const QUEUE_MS = 4 * MINUTE_MS;
-/** Each job takes a moment: a queue that is the same for so long stays so. */
+/** Each job is short, so a queue that does not change for this long is stuck. */
 const STUCK_MS = MINUTE_MS;
-/** What is submitted, by name; see {@link startLoad}. */
+/** The prefix of the submitted jobs' names; see {@link startLoad}. */
 const JOBS = "load";
 
-/** Runs commands one after the other, one each `everyMs`, until STOP is there, and then writes down how they ended. */
+/** Runs one command every `everyMs` until the STOP file exists, and then writes their results. */
 const SOURCE = `
 import collections, json, os, subprocess, sys, time
 order = json.loads(sys.argv[1])
@@ -32,18 +32,18 @@ export interface LoadResult {
   /** Commands that succeeded and that failed, by name. */
   readonly ok: Readonly<Record<string, number>>;
   readonly failed: Readonly<Record<string, number>>;
-  /** The first that failed on each machine, in SLURM's words. */
+  /** SLURM's error messages for the first failures on each machine. */
   readonly errors: readonly string[];
-  /** What became of the jobs that were submitted. */
+  /** What happened to the submitted jobs. */
   readonly jobs: {
     readonly submitted: number;
     readonly completed: number;
-    /** Those of which SLURM did not hear that they ended. */
+    /** Jobs whose completion slurmctld never registered. */
     readonly unfinished: number;
   };
 }
 
-interface Order {
+interface Workload {
   readonly result: string;
   readonly everyMs: number;
   readonly commands: readonly (readonly [name: string, argv: readonly string[]])[];
@@ -55,30 +55,26 @@ export interface Load {
 }
 
 /**
- * On every machine two commands a second: each fourth one an `sbatch`, of root or of a declared user, and `sinfo` and `squeue`
- * otherwise, so that three small machines keep up; one batch job with two steps a second, which runs all through; and one `srun` that
- * does. Nothing else runs.
+ * Starts two commands per second on every machine. Every fourth is an `sbatch` by root or a declared user, and the rest are
+ * `sinfo` and `squeue`, so that three small machines keep up. One batch job with two steps per second and one `srun` run
+ * throughout. No other job may be running.
  */
 export async function startLoad(machines: readonly Machine[], tag: string): Promise<Load> {
   const name = `${JOBS}-${tag}`;
   const results = { machine: "/run/slurm-load.json", steps: "/tmp/slurm-load-steps.json" };
   const [first] = machines;
-  const controlled = first ?? expect.fail("no machine");
+  const submitter = first ?? expect.fail("no machine");
   for (const { number } of machines) {
     await onMachine(number, "rm", "--force", STOP, ...Object.values(results));
-    await onMachine(number, "python3", "-c", `open("${PROGRAM}", "w").write(${JSON.stringify(SOURCE)})`);
+    await onMachine(number, "python3", "-c", `open("${SCRIPT}", "w").write(${JSON.stringify(SOURCE)})`);
   }
-  const steps: Order = { result: results.steps, everyMs: 500, commands: [["step", ["srun", "true"]]] };
-  const through = await submit(
-    controlled,
-    "--nodes=1",
-    `--wrap=python3 ${PROGRAM} '${JSON.stringify(steps)}'`,
-  );
+  const steps: Workload = { result: results.steps, everyMs: 500, commands: [["step", ["srun", "true"]]] };
+  const longJob = await submit(submitter, "--nodes=1", `--wrap=python3 ${SCRIPT} '${JSON.stringify(steps)}'`);
   const wait = `while [ ! -e ${STOP} ]; do sleep 0.2; done`;
-  await unit(controlled, unitOf("srun", through), ["srun", "--chdir=/tmp", "--nodes=1", "sh", "-c", wait]);
+  await unit(submitter, unitOf("srun", longJob), ["srun", "--chdir=/tmp", "--nodes=1", "sh", "-c", wait]);
   await timed("both run", async () => {
     const running = await onMachine(
-      controlled.number,
+      submitter.number,
       "squeue",
       "--noheader",
       "--states=RUNNING",
@@ -88,68 +84,68 @@ export async function startLoad(machines: readonly Machine[], tag: string): Prom
   });
   const quiet = ["--parsable", "--chdir=/tmp", "--output=/dev/null", `--job-name=${name}`, "--wrap=true"];
   const asUser = ["setpriv", `--reuid=${USER}`, `--regid=${USER}`, "--init-groups", "--reset-env"];
-  const questions: Order["commands"] = [
+  const queries: Workload["commands"] = [
     ["sinfo", ["sinfo", "--noheader"]],
     ["squeue", ["squeue", "--noheader"]],
     ["sinfo", ["sinfo", "--noheader"]],
   ];
-  const commands: Order["commands"] = [
+  const commands: Workload["commands"] = [
     ["sbatch", ["sbatch", ...quiet]],
-    ...questions,
+    ...queries,
     [`sbatch of ${USER}`, [...asUser, "sbatch", ...quiet]],
-    ...questions,
+    ...queries,
   ];
-  const order: Order = { result: results.machine, everyMs: 500, commands };
+  const workload: Workload = { result: results.machine, everyMs: 500, commands };
   for (const machine of machines)
-    await unit(machine, unitOf("commands", through), ["python3", PROGRAM, JSON.stringify(order)]);
-  return { stop: () => stopLoad(machines, { name, through, results }) };
+    await unit(machine, unitOf("commands", longJob), ["python3", SCRIPT, JSON.stringify(workload)]);
+  return { stop: () => stopLoad(machines, { name, longJob, results }) };
 }
 
 interface Running {
   readonly name: string;
-  /** The job that runs all through. */
-  readonly through: string;
+  /** The ID of the job that runs throughout. */
+  readonly longJob: string;
   readonly results: Readonly<Record<"machine" | "steps", string>>;
 }
 
 async function stopLoad(
   machines: readonly Machine[],
-  { name, through, results }: Running,
+  { name, longJob, results }: Running,
 ): Promise<LoadResult> {
-  const controlled = machines[0] ?? expect.fail("no machine");
+  const submitter = machines[0] ?? expect.fail("no machine");
   for (const { number } of machines) await onMachine(number, "touch", STOP);
   const found: Pick<LoadResult, "ok" | "failed" | "errors">[] = [];
   for (const machine of machines) found.push(await resultOf(machine, results.machine));
-  await timed("the job's end", async () => (await jobState(controlled, through)) === "COMPLETED");
+  await timed("the job's end", async () => (await jobState(submitter, longJob)) === "COMPLETED");
   for (const machine of machines)
     if ((await machine.exec(["test", "-e", results.steps])).exitCode === 0)
       found.push(await resultOf(machine, results.steps));
   await timed("the end of srun", async () => {
-    const { stdout } = await controlled.exec([
+    const { stdout } = await submitter.exec([
       "systemctl",
       "show",
       "--property=ActiveState,Result",
-      unitOf("srun", through),
+      unitOf("srun", longJob),
     ]);
     return stdout.includes("ActiveState=inactive") && stdout.includes("Result=success");
   });
-  const unfinished = await restOfQueue(controlled);
+  const unfinished = await drainQueue(submitter);
   const submitted = found.flatMap(({ ok }) =>
     Object.entries(ok).flatMap(([command, count]) => (command.startsWith("sbatch") ? [count] : [])),
   );
   return {
-    ok: added(found.map(({ ok }) => ok)),
-    failed: added(found.map(({ failed }) => failed)),
+    ok: sumCounts(found.map(({ ok }) => ok)),
+    failed: sumCounts(found.map(({ failed }) => failed)),
     errors: found.flatMap(({ errors }) => errors),
-    jobs: { submitted: total(submitted), completed: await completed(controlled, name), unfinished },
+    jobs: { submitted: total(submitted), completed: await completed(submitter, name), unfinished },
   };
 }
 
 /**
- * Waits until the queue is empty, or does not change any more: of a job whose end was told and not believed, SLURM says for ever that
- * it runs. Cancels what is left, and gives how many that are.
+ * Waits until the queue is empty or stuck: a job whose completion message was rejected stays RUNNING forever. Cancels the
+ * remaining jobs, and returns their number.
  */
-async function restOfQueue({ number }: Machine): Promise<number> {
+async function drainQueue({ number }: Machine): Promise<number> {
   let queue: readonly string[] = [];
   let sameSince = performance.now();
   await timed(
@@ -172,7 +168,7 @@ async function resultOf(
   path: string,
 ): Promise<Pick<LoadResult, "ok" | "failed" | "errors">> {
   let text = "";
-  await timed(`what came of it on ${machine.name}`, async () => {
+  await timed(`the load's result on ${machine.name}`, async () => {
     const { exitCode, stdout } = await machine.exec(["cat", path]);
     text = stdout;
     return exitCode === 0;
@@ -180,29 +176,31 @@ async function resultOf(
   return JSON.parse(text) as LoadResult;
 }
 
-/** By the list of jobs that have ended, which goes from controller to controller. */
+/** Counts completed jobs in the completion log, which is replicated between controllers. */
 async function completed({ number }: Machine, name: string): Promise<number> {
   const ended = (await onMachine(number, "slurm-completions")).split("\n");
   return ended.filter((line) => line.includes(` Name=${name} JobState=COMPLETED `)).length;
 }
 
-/** For a person: how many commands and jobs there were, and what failed. */
+/** Summarizes the commands, jobs and failures for the test's output. */
 export function describeLoad({ ok, failed, errors, jobs }: LoadResult): string {
   const counts = `${total(Object.values(ok))} commands succeeded, ${total(Object.values(failed))} failed`;
   const ended = `${jobs.completed} of ${jobs.submitted} jobs completed, ${jobs.unfinished} never ended`;
   return [`${counts}; ${ended}`, ...errors].join("\n          ");
 }
 
-/** Each load has units of its own: on a lab machine, systemd may keep the name of one that has ended, not having heard that it is empty. */
-function unitOf(part: "srun" | "commands", through: string): string {
-  return `slurm-load-${through}-${part}`;
+/**
+ * Each load has its own unit names: on a lab machine, systemd may miss that a unit's cgroup is empty, and keep the name in use.
+ */
+function unitOf(part: "srun" | "commands", longJob: string): string {
+  return `slurm-load-${longJob}-${part}`;
 }
 
 async function unit(machine: Machine, name: string, command: readonly string[]): Promise<void> {
   await onMachine(machine.number, "systemd-run", "--quiet", `--unit=${name}`, "--", ...command);
 }
 
-function added(all: readonly Readonly<Record<string, number>>[]): Readonly<Record<string, number>> {
+function sumCounts(all: readonly Readonly<Record<string, number>>[]): Readonly<Record<string, number>> {
   const sums: Record<string, number> = {};
   for (const counts of all)
     for (const [name, count] of Object.entries(counts)) sums[name] = (sums[name] ?? 0) + count;

@@ -11,7 +11,10 @@ const SLURM_STATE = "/var/lib/slurm/slurmctld";
 export const SAVED_JOBS = `${SLURM_STATE}/job_state`;
 const SLURM_REPLICA = "/var/lib/cluster-os/replicas/slurmctld";
 
-/** slurmctld saves a start within some fifteen seconds, see libs/slurm/src/unsaved.ts: in a later second, to be sure. */
+/**
+ * Whether slurmctld saved its jobs in a later second than this job's start. That takes up to about 15 s
+ * (libs/slurm/src/unsaved.ts).
+ */
 export async function isStartSaved(controller: Machine, id: string): Promise<boolean> {
   const { jobs } = JSON.parse(
     await onMachine(controller.number, "scontrol", "show", "job", id, "--json"),
@@ -51,7 +54,7 @@ export async function isSaved(controller: Machine, jobName: string): Promise<boo
   return (await controller.exec(["grep", "--quiet", "--text", jobName, SAVED_JOBS])).exitCode === 0;
 }
 
-/** The machines that keep what slurmctld saves, but its own. */
+/** Returns the machines other than the controller that have a replica of slurmctld's state. */
 export async function copiesBeside(lab: Lab, controller: Machine): Promise<readonly Machine[]> {
   const { replicas = [] } = (await slurmCluster()).status ?? {};
   const machines = await Promise.all(replicas.map(({ node }) => machineOf(lab, node)));

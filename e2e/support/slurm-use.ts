@@ -7,11 +7,11 @@ import { jobState, slurmCluster, slurmctld, submit } from "./slurm.ts";
 
 const EVERY_MS = 3000;
 
-/** Somebody who goes on using SLURM while something else fails. */
+/** A user who keeps submitting jobs during a fault. */
 export class SlurmUse {
   readonly #controller: Machine;
   readonly #user: Machine;
-  /** slurmctld's process, as it was before. */
+  /** slurmctld's PID and start time before the fault. */
   readonly #process: string;
   readonly #epoch: number | undefined;
 
@@ -36,21 +36,21 @@ export class SlurmUse {
     );
   }
 
-  /** Submits a job every few seconds. Each has to be taken, and to run. */
+  /** Submits a job every few seconds for `ms`. Each must be accepted and complete. */
   async goOn(ms: number): Promise<void> {
     const jobs: string[] = [];
     let longestMs = 0;
     for (const end = performance.now() + ms; performance.now() < end; await delay(EVERY_MS)) {
-      const begun = performance.now();
+      const started = performance.now();
       jobs.push(await submit(this.#user, "--wrap=true"));
-      longestMs = Math.max(longestMs, performance.now() - begun);
+      longestMs = Math.max(longestMs, performance.now() - started);
     }
     console.log(`        (${jobs.length} jobs submitted, the slowest in ${(longestMs / 1000).toFixed(1)} s)`);
     for (const job of jobs)
       await timed(`job ${job} has run`, async () => (await jobState(this.#user, job)) === "COMPLETED");
   }
 
-  /** slurmctld is the very process that it was, and nobody else was named. */
+  /** Fails if slurmctld has restarted or the controller epoch has changed. */
   async expectUnmoved(): Promise<void> {
     expect(await slurmctld(this.#controller.number)).to.equal(this.#process);
     expect((await slurmCluster()).status?.activeController?.epoch).to.equal(this.#epoch);

@@ -13,12 +13,12 @@ export function slurmCluster(): Promise<SlurmClusterObject> {
   return kubectlJson<SlurmClusterObject>("get", "slurmcluster", "default");
 }
 
-/** What a command prints on machine `number`; it has to succeed. */
+/** Runs a command that must succeed on machine `number`, and returns its trimmed output. */
 export async function onMachine(number: number, ...command: readonly string[]): Promise<string> {
   return (await (await labMachine(number)).run(command)).trim();
 }
 
-/** The same as a user declared in the spec, in their home directory. */
+/** Like {@link onMachine}, but as a user who is declared in the spec, in their home directory. */
 export function asUser(number: number, ...command: readonly string[]): Promise<string> {
   return onMachine(
     number,
@@ -40,21 +40,21 @@ export async function waitForUser(machines: readonly Machine[]): Promise<void> {
 
 /** Waits until SLURM has as many idle nodes as there are machines. */
 export async function waitForIdle(machines: readonly Machine[]): Promise<void> {
-  const asked = machines[0]?.number ?? 1;
-  await timed("all idle", async () => (await nodeStates(asked))?.["idle"] === machines.length);
+  const queried = machines[0]?.number ?? 1;
+  await timed("all idle", async () => (await nodeStates(queried))?.["idle"] === machines.length);
 }
 
-/** Submits a job on a machine, and gives its number. */
+/** Submits a job on a machine, and returns its ID. */
 export function submit(machine: Machine, ...args: readonly string[]): Promise<string> {
   return onMachine(machine.number, "sbatch", "--parsable", "--chdir=/tmp", ...args);
 }
 
-/** Repeats a SLURM command while slurmctld does not answer, if the scenario tolerates outages. */
+/** Repeats a SLURM command while slurmctld does not respond, if the scenario tolerates outages. */
 export function withController<T>(attempt: (isRepeat: boolean) => Promise<T>): Promise<T> {
   return retryWhile(isControllerUnavailable, attempt);
 }
 
-/** Like {@link submit}, but through an outage of slurmctld. A submission that got no answer does not cause a second job. */
+/** Like {@link submit}, but retries through an outage of slurmctld without submitting the job twice. */
 export function submitOnce(machine: Machine, ...args: readonly string[]): Promise<string> {
   const name = randomUUID();
   const squeue = ["squeue", "--noheader", "--states=all", `--name=${name}`, "--format=%i"];
@@ -64,13 +64,13 @@ export function submitOnce(machine: Machine, ...args: readonly string[]): Promis
   });
 }
 
-/** SLURM's word for what a job does, asked on a machine; undefined while nobody answers. */
+/** Returns a job's state as queried on a machine, or undefined while slurmctld does not respond. */
 export async function jobState(machine: Machine, id: string): Promise<string | undefined> {
   const job = await onMachine(machine.number, "scontrol", "show", "job", id).catch(() => "");
   return /JobState=([A-Z_]+)/.exec(job)?.[1];
 }
 
-/** How many nodes SLURM has, by state; undefined while it does not answer. */
+/** Counts SLURM's nodes by state. Returns undefined while slurmctld does not respond. */
 export async function nodeStates(number: number): Promise<Readonly<Record<string, number>> | undefined> {
   const sinfo = ["sinfo", "--noheader", "--Node", "--format=%N %T"];
   const lines = await onMachine(number, ...sinfo).catch(() => undefined);
@@ -82,8 +82,8 @@ export async function nodeStates(number: number): Promise<Readonly<Record<string
 }
 
 /**
- * Prints slurmctld's process id, and when it began in ticks since boot; fails where it does not run. The one that is meant is
- * the fencer's child: slurmctld has children of its own that bear its name.
+ * Prints slurmctld's PID and its start time in ticks since boot, or fails if it does not run. It selects the fencer's child,
+ * because slurmctld's own children have the same name.
  */
 const SLURMCTLD_PROGRAM = [
   "import subprocess",
@@ -96,25 +96,25 @@ export function slurmctld(number: number): Promise<string> {
   return onMachine(number, "python3", "-c", SLURMCTLD_PROGRAM);
 }
 
-/** The same, or undefined where it does not run. */
+/** Like {@link slurmctld}, but returns undefined if it does not run. */
 export async function findSlurmctld(machine: Machine): Promise<string | undefined> {
   const { exitCode, stdout } = await machine.exec(["python3", "-c", SLURMCTLD_PROGRAM]);
   return exitCode === 0 ? stdout.trim() : undefined;
 }
 
-/** What slurmctld writes down once it has read the state that it begins with. */
+/** What slurmctld logs once it has loaded its saved state. */
 export const TOOK_OVER = "Running as primary controller";
 
-/** What it writes down for each job that it took. */
+/** What slurmctld logs for each accepted job. */
 export const TOOK_A_JOB = "_slurm_rpc_submit_batch_job: JobId=";
 
-/** When slurmctld wrote lines with these words, in milliseconds; all machines of the lab have one clock. */
-export async function slurmctldSaid(machine: Machine, words: string): Promise<readonly number[]> {
-  const { stdout } = await machine.exec(["grep", "--fixed-strings", words, "/var/log/slurm/slurmctld.log"]);
+/** Returns when slurmctld logged lines with this text, in milliseconds. All lab machines share one clock. */
+export async function slurmctldSaid(machine: Machine, text: string): Promise<readonly number[]> {
+  const { stdout } = await machine.exec(["grep", "--fixed-strings", text, "/var/log/slurm/slurmctld.log"]);
   return [...stdout.matchAll(/^\[(.+?)\]/gm)].map(([, time = ""]) => Date.parse(time));
 }
 
-/** An MPI program that tells who takes part, from one place. */
+/** An MPI program whose rank 0 prints the number of hosts, the number of ranks and the sum of the ranks. */
 export const MPI_PROGRAM = [
   "from mpi4py import MPI",
   "import socket",

@@ -1,13 +1,15 @@
 import type { Machine } from "@cluster-os/lab";
 
-/** What is moved: folders, and how those that write there end and begin again. */
+/** The directories to move, and the commands that stop and start their writers. */
 interface Contents {
   readonly folders: readonly string[];
   readonly stop: string;
   readonly start: string;
 }
 
-/** What a server cannot do without: etcd's data, and what bootstrap promised to others. Nobody starts etcd while the kubelet is away. */
+/**
+ * A server's essential state: etcd's data and bootstrap's protocol state. The kubelet is stopped so that it cannot restart etcd.
+ */
 export const SERVER: Contents = {
   folders: ["/var/lib/etcd", "/var/lib/cluster-os/state"],
   stop: `systemctl stop cluster-os-bootstrap kubelet
@@ -16,7 +18,7 @@ while pidof etcd >/dev/null; do sleep 0.1; done`,
   start: "systemctl start kubelet cluster-os-bootstrap",
 };
 
-/** A machine's copy of what slurmctld saves. bootstrap would start node-agent again meanwhile. */
+/** A node's replica of slurmctld's state. node-agent is masked, because bootstrap would restart it. */
 export const SLURM_COPY: Contents = {
   folders: ["/var/lib/cluster-os/replicas"],
   stop: "systemctl mask --quiet --runtime --now cluster-os-node-agent",
@@ -26,7 +28,7 @@ systemctl start cluster-os-node-agent`,
 
 const DISK = "/run/small-disk";
 const FILLER = `${DISK}/filler`;
-/** Besides what is there: etcd lays out the next 64 MiB of its log in advance. */
+/** Free space on top of the existing data. etcd preallocates the next 64 MiB of its write-ahead log. */
 const SPARE_MIB = 100;
 
 const moveIn = ({ stop, start }: Contents): string => `set -eu
@@ -54,8 +56,8 @@ ${start}
 `;
 
 /**
- * A disk of a machine's own for what matters, so that it can be full without harm to the host. It is the machine's memory:
- * what is on it is gone with its power, and the disk with it.
+ * A small tmpfs for part of a machine's state, which a test can fill without harming the host. A power cut removes it and its
+ * contents.
  */
 export class SmallDisk {
   readonly #machine: Machine;
@@ -66,13 +68,13 @@ export class SmallDisk {
     this.#contents = contents;
   }
 
-  /** Moves a part of the machine's state there, with the daemons that write it stopped meanwhile. */
+  /** Moves the directories to the small disk. The daemons that write to them are stopped meanwhile. */
   static async moveIn(machine: Machine, contents: Contents): Promise<SmallDisk> {
     await machine.run(["sh", "-c", moveIn(contents), "sh", ...contents.folders]);
     return new SmallDisk(machine, contents);
   }
 
-  /** Leaves not a byte. */
+  /** Fills the disk completely. */
   async fill(): Promise<void> {
     const { stderr } = await this.#machine.exec(["dd", "if=/dev/zero", `of=${FILLER}`, "bs=64k"]);
     if (!stderr.includes("No space left on device")) throw new Error(`the disk was not filled: ${stderr}`);

@@ -5,20 +5,20 @@ import { LocalApiClient } from "@cluster-os/api/drivers";
 import type { Machine } from "@cluster-os/lab";
 import { execa } from "execa";
 
-/** What a thief with a node-agent's certificate may use: kubectl, on the machine that he took it from. */
+/** kubectl with a stolen node-agent certificate, on the machine that it was taken from. */
 export interface Thief {
-  /** Runs kubectl as that node-agent: its exit code and what it said. */
+  /** Runs kubectl as that node-agent. Returns the exit code and the combined output. */
   kubectl(args: readonly string[]): Promise<{ readonly exitCode: number; readonly said: string }>;
 }
 
 const KUBECONFIG = "/run/stolen.kubeconfig";
 
 /**
- * Takes a node-agent's access as somebody could who is root on its machine for a moment: asks bootstrap for a certificate of
- * its name, as the agent does, and keeps it.
+ * Obtains node-agent's credentials as anyone with brief root access to the machine could: requests a certificate for the node
+ * from bootstrap, as the agent does, and keeps it.
  */
 export async function steal(machine: Machine, nodeName: string): Promise<Thief> {
-  const { key, csr } = await makeRequest(nodeName);
+  const { key, csr } = await createCsr(nodeName);
   const client = new LocalApiClient({ socketPath: await machine.localApi() });
   const { certificatePem, caPem, server } = await client.agentCertificate({ csrPem: csr });
   const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -47,16 +47,16 @@ export async function steal(machine: Machine, nodeName: string): Promise<Thief> 
   };
 }
 
-async function makeRequest(nodeName: string): Promise<{ readonly key: string; readonly csr: string }> {
-  const folder = await mkdtemp(join(tmpdir(), "cluster-os-stolen-"));
+async function createCsr(nodeName: string): Promise<{ readonly key: string; readonly csr: string }> {
+  const directory = await mkdtemp(join(tmpdir(), "cluster-os-stolen-"));
   try {
-    const [key, csr] = [join(folder, "key"), join(folder, "csr")];
+    const [key, csr] = [join(directory, "key"), join(directory, "csr")];
     await execa("openssl", [
       ...["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"],
       ...["-subj", `/O=cluster-os:node-agents/CN=cluster-os:node:${nodeName}`, "-keyout", key, "-out", csr],
     ]);
     return { key: await readFile(key, "utf8"), csr: await readFile(csr, "utf8") };
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }

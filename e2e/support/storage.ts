@@ -15,7 +15,7 @@ export async function storageStatus(): Promise<SharedFilesystemStatus> {
   return (await kubectlJson<SharedFilesystemObject>("get", "sharedfilesystem", "default")).status ?? {};
 }
 
-/** Whether every file has three copies. */
+/** Whether every file has three replicas. */
 export async function isRedundant(): Promise<boolean> {
   const { conditions, replicas } = await storageStatus();
   return replicas === 3 && findCondition(conditions, "Redundant")?.status === "True";
@@ -31,7 +31,7 @@ export async function hasSharedHome(machine: Machine): Promise<boolean> {
   return mount.state === "Mounted" && home?.state === "Shared";
 }
 
-/** Asks Ceph itself, on one of these nodes that runs a monitor. Tests use it to look, never to repair. */
+/** Queries Ceph on one of these nodes that runs a monitor. Tests use it only to observe, never to repair. */
 export async function askCeph<T>(nodes: readonly LabNode[], ...command: readonly string[]): Promise<T> {
   for (const { machine, name } of nodes) {
     if ((await storageReport(machine)).monitor !== "InQuorum") continue;

@@ -2,26 +2,26 @@ import type { Machine } from "@cluster-os/lab";
 import { CHANGE_FIELD } from "@cluster-os/std";
 import { kubectlJson, must } from "./cluster-os.ts";
 
-/** By name of a thing: what becomes another one whenever that is written or made anew. */
+/** Maps the name of each item to a value that changes whenever the item is written or recreated. */
 export type Traces = Readonly<Record<string, string>>;
 
-/** What Cluster-OS keeps on a machine. */
+/** Fingerprints of what Cluster-OS manages on a machine. */
 export interface MachineTraces {
-  /** systemd's units that are active, by the ID of their run. */
+  /** The invocation IDs of the active systemd units. */
   readonly units: Traces;
-  /** Of /etc and Cluster-OS's own folder. */
+  /** The files in /etc and /var/lib/cluster-os. */
   readonly files: Traces;
-  /** Network interfaces but pods', and the mesh's peers. */
+  /** The network interfaces except those of pods, and the mesh's peers. */
   readonly links: Traces;
 }
 
-/** What slurmctld saves is copied whenever it likes. */
+/** Excludes the replicas of slurmctld's state, which can change at any time. */
 const FILES = ["/etc", "/var/lib/cluster-os", "-path", "/var/lib/cluster-os/replicas", "-prune", "-o"];
 
 export async function tracesOf(machine: Machine): Promise<MachineTraces> {
   const [units, files, links, peers] = await Promise.all([
     machine.run(["systemctl", "show", "--property=Id,ActiveState,InvocationID", "*.service", "*.socket"]),
-    // A file that goes while it is looked at is none.
+    // Ignore find's exit code: a file may be removed during the walk.
     machine.exec(["find", ...FILES, "-type", "f", "-printf", "%p\\t%i %T@\\n"]).then(({ stdout }) => stdout),
     machine.run(["ip", "-oneline", "link", "show"]),
     machine.run(["wg", "show", "cos0", "allowed-ips"]),
@@ -49,8 +49,8 @@ function unitsIn(text: string): Traces {
   return Object.fromEntries(units.filter(({ state }) => state === "active").map(({ id, run }) => [id, run]));
 }
 
-/** Kinds whose objects tell that somebody lives, or what happened; ClusterNodes have `differencesOfNodes`. */
-const LEFT_OUT = [
+/** Heartbeats, events and metrics change all the time. `differencesOfNodes` compares ClusterNodes. */
+const EXCLUDED_KINDS = [
   ...["leases.coordination.k8s.io", "events", "events.events.k8s.io", "componentstatuses"],
   ...["nodes.metrics.k8s.io", "pods.metrics.k8s.io"],
   "clusternodes.cluster-os.dev",
@@ -72,18 +72,18 @@ interface KubernetesObject {
   };
 }
 
-/** Every object of the API by what becomes another with each write that says something new. */
+/** Returns a fingerprint of every API object, which changes with each write that is more than a heartbeat. */
 export async function tracesOfObjects(): Promise<Traces> {
   const kinds = linesOf(await must(["kubectl", "api-resources", "--verbs=list", "--output=name"]));
   const { items } = await kubectlJson<{ readonly items: readonly KubernetesObject[] }>(
-    ...["get", "--all-namespaces", kinds.filter((kind) => !LEFT_OUT.includes(kind)).join(",")],
+    ...["get", "--all-namespaces", kinds.filter((kind) => !EXCLUDED_KINDS.includes(kind)).join(",")],
   );
-  // Tokens for a join end by themselves.
+  // Bootstrap tokens expire automatically.
   const kept = items.filter(({ metadata: { name } }) => !name.startsWith("bootstrap-token-"));
   return Object.fromEntries(
     kept.flatMap((object) => {
       const name = `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;
-      return [[name, traceOf(object)], ...transitionsOf(name, object)];
+      return [[name, fingerprintOf(object)], ...transitionsOf(name, object)];
     }),
   );
 }
@@ -100,11 +100,11 @@ function transitionsOf(
   ]);
 }
 
-function traceOf(object: KubernetesObject): string {
+function fingerprintOf(object: KubernetesObject): string {
   const { metadata, status, ...rest } = object;
   const { uid = "", resourceVersion = "", managedFields: _, ...named } = metadata;
   switch (object.kind) {
-    // Whether it is ready is asked anew whenever its kubelet begins.
+    // A pod's readiness is probed again whenever its kubelet restarts.
     case "Pod":
       return [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join(" ");
     // The kubelet writes it with every heartbeat.
@@ -128,7 +128,7 @@ function linesOf(text: string): readonly string[] {
 
 const JOURNALS = ["cluster-os-bootstrap", "cluster-os-node-agent"].map((unit) => `--unit=${unit}`);
 
-/** What bootstrap and node-agent changed of their machine since then (seconds since 1970), by their own logs. */
+/** Returns the changes that bootstrap and node-agent logged on this machine since `since`, in Unix seconds. */
 export async function changesSince(
   machine: Machine | undefined,
   since: number,
@@ -139,7 +139,7 @@ export async function changesSince(
   return (
     (journal ?? "")
       .split("\n")
-      // systemd says things of the unit as well.
+      // Skip systemd's own messages about the unit.
       .filter((line) => line.startsWith("{"))
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
       .filter((line) => CHANGE_FIELD in line)

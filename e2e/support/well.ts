@@ -5,19 +5,19 @@ import { isReady, type ClusterNodeObject } from "./nodes.ts";
 import { kubectlOn } from "./own-api.ts";
 import { MINUTE_MS, timed } from "./scenario.ts";
 
-/** A machine, and what its bootstrap says of it and of the others. */
+/** A machine, and the status that its bootstrap reports. */
 export interface Seen {
   readonly machine: Machine;
   readonly status: NodeStatus;
 }
 
-/** What a machine's bootstrap says; it answers without any API. */
+/** Returns the status that a machine's bootstrap reports, which does not need the Kubernetes API. */
 export async function statusOf(machine: Machine): Promise<NodeStatus> {
   const socketPath = await machine.localApi();
   return new LocalApiClient({ socketPath, patience: machine.slowness }).status();
 }
 
-/** The same of all machines that have power. Throws while one of them does not answer. */
+/** Returns the status of every running machine. Throws if one does not respond. */
 export async function statuses(lab: Lab): Promise<readonly Seen[]> {
   const machines = await lab.machines();
   const seen = machines.map(async (machine) =>
@@ -26,7 +26,7 @@ export async function statuses(lab: Lab): Promise<readonly Seen[]> {
   return (await Promise.all(seen)).flat();
 }
 
-/** Which machine that has power is what at present. */
+/** Groups the running machines by their current role. */
 export async function rolesOf(
   lab: Lab,
 ): Promise<{ readonly servers: readonly Machine[]; readonly workers: readonly Machine[] }> {
@@ -43,51 +43,51 @@ export async function etcdLeader(lab: Lab): Promise<Machine> {
   );
 }
 
-/** The machine whose bootstrap decides for all. */
+/** The machine whose bootstrap is the autopilot leader. */
 export async function autopilotLeader(lab: Lab): Promise<Machine> {
   return find(lab, ({ controlPlane }) => controlPlane.autopilot?.isLeader === true);
 }
 
 async function find(
   lab: Lab,
-  isMeant: (status: NodeStatus, all: readonly Seen[]) => boolean,
+  matches: (status: NodeStatus, all: readonly Seen[]) => boolean,
 ): Promise<Machine> {
   const seen = await statuses(lab);
-  const found = seen.find(({ status }) => isMeant(status, seen));
+  const found = seen.find(({ status }) => matches(status, seen));
   if (!found) throw new Error("there is no leader");
   return found.machine;
 }
 
-/** Whether three voters are well, by this server's word, and the node of that name is none of them. */
+/** Whether this server reports three healthy voters, none with this name, and no learners. */
 export async function haveVotersWithout(server: Machine | undefined, name: string): Promise<boolean> {
   const { voters = [], learners } = server ? (await statusOf(server)).controlPlane : {};
-  const areWell = voters.every((voter) => voter.healthy && voter.name !== name);
-  return voters.length === 3 && areWell && learners?.length === 0;
+  const areHealthy = voters.every((voter) => voter.healthy && voter.name !== name);
+  return voters.length === 3 && areHealthy && learners?.length === 0;
 }
 
 /**
- * Why the cluster is not as it should be when nothing is wrong with its machines; undefined when it is. Each machine is
- * asked, and the API after them: of a node that was away for a moment it does not know yet.
+ * Returns the first reason why the cluster is unhealthy, or undefined. Queries each machine before the API, because the API does
+ * not yet show that a node was briefly down.
  */
 export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
   const machines = (await lab.machines()).length;
   const seen = await statuses(lab);
   if (seen.length !== machines) return `${machines - seen.length} machines are off`;
   for (const { machine, status } of seen) {
-    const wrong = wrongOn(status, machines);
-    if (wrong !== undefined) return `${machine.name}: ${wrong}`;
+    const problem = problemOn(status, machines);
+    if (problem !== undefined) return `${machine.name}: ${problem}`;
   }
   const server = seen.find(({ status }) => status.controlPlane.autopilot !== undefined);
-  const answer = await kubectlOn(server?.machine, ["get", "clusternodes", "--output=json"]);
-  if (answer === undefined) return "the API does not respond";
-  const { items } = JSON.parse(answer) as { readonly items: readonly ClusterNodeObject[] };
+  const output = await kubectlOn(server?.machine, ["get", "clusternodes", "--output=json"]);
+  if (output === undefined) return "the API does not respond";
+  const { items } = JSON.parse(output) as { readonly items: readonly ClusterNodeObject[] };
   const unready = items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   return items.length === machines && unready.length === 0
     ? undefined
     : `${items.length} ClusterNodes, not Ready: ${unready.join(", ")}`;
 }
 
-function wrongOn(status: NodeStatus, machines: number): string | undefined {
+function problemOn(status: NodeStatus, machines: number): string | undefined {
   const { role, members, kubernetes, controlPlane } = status;
   if (members.alive !== machines) return `sees ${members.alive} of ${machines} members alive`;
   if (kubernetes.state !== "ready") return `Kubernetes is ${kubernetes.state}`;
@@ -100,14 +100,14 @@ function wrongOn(status: NodeStatus, machines: number): string | undefined {
   return autopilot.action === "nothing" ? undefined : `autopilot's next action is "${autopilot.action}"`;
 }
 
-/** Waits until nothing is wrong, and prints how long that took. */
+/** Waits until the cluster is healthy, and prints how long that took. */
 export async function becomeWell(lab: Lab, timeoutMs = 4 * MINUTE_MS): Promise<void> {
-  let wrong: string | undefined = "no node responded";
-  const isWell = async (): Promise<boolean> => {
-    wrong = await whatIsWrong(lab).catch((error: unknown) => String(error));
-    return wrong === undefined;
+  let problem: string | undefined = "no node responded";
+  const isHealthy = async (): Promise<boolean> => {
+    problem = await whatIsWrong(lab).catch((error: unknown) => String(error));
+    return problem === undefined;
   };
-  await timed("the cluster is healthy", isWell, timeoutMs).catch((cause: unknown) => {
-    throw new Error(`the cluster did not become healthy: ${wrong}`, { cause });
+  await timed("the cluster is healthy", isHealthy, timeoutMs).catch((cause: unknown) => {
+    throw new Error(`the cluster did not become healthy: ${problem}`, { cause });
   });
 }

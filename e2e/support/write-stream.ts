@@ -3,43 +3,43 @@ import { join } from "node:path";
 import type { Machine } from "@cluster-os/lab";
 import { kubectlOn } from "./own-api.ts";
 
-const PROGRAM = "/run/object-writer.ts";
+const SCRIPT = "/run/object-writer.ts";
 
-/** What became of a stream of writes. */
+/** The result of a stream of writes. */
 export interface Written {
   readonly acknowledged: readonly number[];
-  /** How many were not, by what was heard of them instead. */
+  /** The number of failed writes, by HTTP status or error. */
   readonly refused: Readonly<Record<string, number>>;
   readonly seconds: number;
-  /** Longest time between two acknowledged ones, in milliseconds. */
+  /** The longest time between two acknowledged writes, in milliseconds. */
   readonly longestGapMs: number;
 }
 
 export interface StreamOptions {
-  /** Where the writer runs. It uses this machine's balancer, and is to keep its power. */
+  /** Where the writer runs. It uses this machine's balancer, so the machine must stay powered on. */
   readonly from: Machine;
-  /** Has the administrator's access, which the writer borrows. */
+  /** The server whose admin kubeconfig the writer uses. */
   readonly server: Machine;
   readonly namespace: string;
   readonly perSecond: number;
 }
 
-/** Objects that are created without a pause, as by many users at once, while something happens to the cluster. */
+/** Creates objects continuously, like many concurrent users, while a test injects a fault. */
 export class WriteStream {
   readonly #options: StreamOptions;
-  readonly #ended: Promise<string>;
+  readonly #output: Promise<string>;
 
-  private constructor(options: StreamOptions, ended: Promise<string>) {
+  private constructor(options: StreamOptions, output: Promise<string>) {
     this.#options = options;
-    this.#ended = ended;
-    // Whoever stops it hears of a failure.
-    ended.catch(() => undefined);
+    this.#output = output;
+    // stop() reports a failure.
+    output.catch(() => undefined);
   }
 
   static async start(options: StreamOptions): Promise<WriteStream> {
     const { from, server, namespace, perSecond } = options;
     const source = await readFile(join(import.meta.dirname, "object-writer.ts"), "utf8");
-    await from.run(["tee", PROGRAM], { stdin: Buffer.from(source), stdout: "ignore" });
+    await from.run(["tee", SCRIPT], { stdin: Buffer.from(source), stdout: "ignore" });
     const access = await kubectlOn(server, ["config", "view", "--raw", "--output=json"]);
     await server.run([
       "kubectl",
@@ -48,11 +48,13 @@ export class WriteStream {
       "namespace",
       namespace,
     ]);
-    const command = ["/usr/lib/cluster-os/bin/node", PROGRAM, namespace, String(perSecond)];
+    const command = ["/usr/lib/cluster-os/bin/node", SCRIPT, namespace, String(perSecond)];
     return new WriteStream(options, from.run(command, { stdin: Buffer.from(access ?? "") }));
   }
 
-  /** Whether so many were written. Not whether a certain one was: while others have no answer, none is begun. */
+  /**
+   * Whether at least `count` objects exist. It checks no specific name, because writes are skipped while too many are in flight.
+   */
   async has(count: number): Promise<boolean> {
     const { server, namespace } = this.#options;
     const list = await kubectlOn(server, [
@@ -63,16 +65,16 @@ export class WriteStream {
   }
 
   async stop(): Promise<Written> {
-    await this.#options.from.exec(["pkill", "--signal=TERM", "--full", PROGRAM]);
-    return JSON.parse(await this.#ended) as Written;
+    await this.#options.from.exec(["pkill", "--signal=TERM", "--full", SCRIPT]);
+    return JSON.parse(await this.#output) as Written;
   }
 
-  /** Those of these writes that the API does not have. */
+  /** Returns the acknowledged writes that are missing from the API. */
   async missing({ acknowledged }: Written): Promise<readonly number[]> {
     const { server, namespace } = this.#options;
     const names = await kubectlOn(server, ["get", "configmaps", `--namespace=${namespace}`, "--output=name"]);
-    if (names === undefined) throw new Error("the API does not say what was written");
-    const there = new Set(names.split("\n"));
-    return acknowledged.filter((number) => !there.has(`configmap/write-${number}`));
+    if (names === undefined) throw new Error("cannot list the written objects");
+    const existing = new Set(names.split("\n"));
+    return acknowledged.filter((number) => !existing.has(`configmap/write-${number}`));
   }
 }

@@ -29,7 +29,7 @@ describe("outages in scenarios", () => {
     expect(await outcomeAfter(REFUSED, "Error from server (NotFound)")).to.include("NotFound");
   });
 
-  it("tells an absent slurmctld from a failed job", () => {
+  it("distinguishes an unavailable slurmctld from a failed job", () => {
     expect(isControllerUnavailable("Unable to contact slurm controller (connect failure)")).to.equal(true);
     expect(isControllerUnavailable("srun: error: task 0: Exited with exit code 1")).to.equal(false);
   });

@@ -6,41 +6,41 @@ import { execa } from "execa";
 import { extractRelease, LAST_RELEASE, releasedPackages } from "@cluster-os/tools/released-packages";
 
 describe("the released packages", () => {
-  let folder = "";
+  let directory = "";
 
   beforeEach("a repository without the release", async () => {
-    folder = await mkdtemp(join(tmpdir(), "released-packages-"));
-    await execa("git", ["init", "--quiet", folder]);
+    directory = await mkdtemp(join(tmpdir(), "released-packages-"));
+    await execa("git", ["init", "--quiet", directory]);
   });
 
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it("cannot be built without the commit, and the error says how to get it", async () => {
-    const error = await releasedPackages(folder, LAST_RELEASE, folder).catch((error: unknown) => error);
+    const error = await releasedPackages(directory, LAST_RELEASE, directory).catch((error: unknown) => error);
     expect(String(error)).to.include(LAST_RELEASE.commit).and.include("git fetch --unshallow");
-    expect(await readdir(folder)).to.deep.equal([".git"]);
+    expect(await readdir(directory)).to.deep.equal([".git"]);
   });
 
   it("are built with the checkout's script for the Debian tree", async () => {
-    const git = execa({ cwd: folder });
+    const git = execa({ cwd: directory });
     const script = "tools/root-tree/build.sh";
     const write = (word: string) =>
-      writeFile(join(folder, script), `#!/bin/sh\necho ${word}\n`, { mode: 0o755 });
-    await mkdir(join(folder, "tools/root-tree"), { recursive: true });
+      writeFile(join(directory, script), `#!/bin/sh\necho ${word}\n`, { mode: 0o755 });
+    await mkdir(join(directory, "tools/root-tree"), { recursive: true });
     await write("released");
     await git`git add tools`;
     await git`git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --message=release`;
     await write("current");
-    await extractRelease(folder, "HEAD", join(folder, "source"));
-    expect((await execa(join(folder, "source", script))).stdout).to.equal("current");
+    await extractRelease(directory, "HEAD", join(directory, "source"));
+    expect((await execa(join(directory, "source", script))).stdout).to.equal("current");
   });
 
   it("come from the cache in the order of installation", async () => {
-    const cached = join(folder, "release", LAST_RELEASE.commit);
+    const cached = join(directory, "release", LAST_RELEASE.commit);
     const suffixes = ["-kubernetes", "", "-slurm", "-storage", "-jupyter", "-environments"];
     const files = suffixes.map((suffix) => join(cached, `cluster-os${suffix}_0.1.0_amd64.deb`));
     await mkdir(cached, { recursive: true });
     for (const file of files) await writeFile(file, "");
-    expect(await releasedPackages(folder, LAST_RELEASE, folder)).to.deep.equal(files);
+    expect(await releasedPackages(directory, LAST_RELEASE, directory)).to.deep.equal(files);
   });
 });

@@ -29,14 +29,14 @@ describe("scenario selection", () => {
     expect(select(["slurm/basics", "slurm"], some)).to.deep.equal(["slurm/basics", "slurm/auth"]);
   });
 
-  it("refuses an unknown selector and lists the known ones", () => {
+  it("rejects an unknown selector and lists the known ones", () => {
     expect(() => select(["slurm", "slrum"], scenarios)).to.throw(
       SelectionError,
       /unknown selector "slrum".*Groups: all lab .*slurm: slurm\/auth /s,
     );
   });
 
-  it("refuses an empty selection", () => {
+  it("rejects an empty selection", () => {
     expect(() => select([], scenarios)).to.throw(SelectionError, "no selector");
   });
 

@@ -23,7 +23,8 @@ const ALLOWED_SKIPS: readonly AllowedSkip[] = [
     reason: "the vm stage tests kernel WireGuard in an emulated machine",
   },
   {
-    title: / as a Kubernetes cluster | takes work again$| when the last one gets its power back /,
+    title:
+      / as a Kubernetes cluster | when one reboots becomes Ready again$| when the last one is powered on /,
     stages: /^(vm|scenarios:vm.*)$/,
     reason: "the VM scenario has a short and a full variant, and each skips the other's tests",
   },

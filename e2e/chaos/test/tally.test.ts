@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { Tally } from "../tally.ts";
 
 describe("the tally of writes", () => {
-  it("counts each period by itself, and keeps the names of all acknowledged writes", () => {
+  it("counts each period separately, and keeps the names of all acknowledged writes", () => {
     const tally = new Tally(0);
     tally.acknowledge("a", 100);
     tally.refuse();

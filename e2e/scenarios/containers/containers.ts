@@ -10,7 +10,7 @@ import { LAB } from "../../support/cluster-os.ts";
 const REPOSITORY = join(import.meta.dirname, "../../..");
 const PROJECT = `cluster-os-${LAB}`;
 const IS_CGROUP_V2 = existsSync("/sys/fs/cgroup/cgroup.controllers");
-/** crun refuses a host that has both versions of cgroups. */
+/** crun rejects a host that has both versions of cgroups. */
 const ENGINE_OPTIONS = IS_CGROUP_V2 ? [] : ["--cgroup-manager=cgroupfs", "--runtime=runc"];
 
 /** Removed with the LAN. */
@@ -65,16 +65,16 @@ export class Containers {
 
   /** Never fails, because the containers must be removed in any case. */
   async saveJournals(): Promise<void> {
-    const folder = join(REPOSITORY, `dist/logs/containers-${Math.round(Date.now() / 1000)}`);
+    const directory = join(REPOSITORY, `dist/logs/containers-${Math.round(Date.now() / 1000)}`);
     const save = async (name: string): Promise<void> => {
-      await mkdir(folder, { recursive: true });
+      await mkdir(directory, { recursive: true });
       const journal = await this.run(name, "journalctl", "--no-pager", "--output=short-iso-precise").catch(
         String,
       );
-      await writeFile(join(folder, `${name}.log`), journal);
+      await writeFile(join(directory, `${name}.log`), journal);
     };
     await Promise.allSettled(this.names.map(save));
-    console.log(`    the containers' journals are in ${folder}`);
+    console.log(`    the containers' journals are in ${directory}`);
   }
 
   /** Removes the containers, their volumes and their networks, also those of a run that crashed. The image stays. */

@@ -7,7 +7,7 @@ import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/no
 import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { nodeStates, onMachine } from "../../support/slurm.ts";
 
-describe("servers that go", function () {
+describe("servers that leave or fail", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
@@ -15,39 +15,39 @@ describe("servers that go", function () {
   let leaverName = "";
   let worker: Machine;
   let workerName = "";
-  let witness: Machine;
+  let observer: Machine;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     await bootAnew(4);
-    const parts = await findParts(lab);
-    worker = parts.worker;
+    const machines = await findParts(lab);
+    worker = machines.worker;
     workerName = await nodeNameOf(worker.number);
-    [leaver, witness] = parts.servers as [Machine, Machine];
+    [leaver, observer] = machines.servers as [Machine, Machine];
     leaverName = await nodeNameOf(leaver.number);
   });
 
   after(endLab);
 
-  it("a server that leaves hands its place to the worker first: never fewer than three votes", async () => {
+  it("a leaving server first hands over to the worker, so there are never fewer than three voters", async () => {
     let fewest = 3;
     const leaving = must(["leave", `m${leaver.number}`]);
-    const looking = (async () => {
-      while (!(await isOver(leaving))) {
-        const voters = await etcdVoters(witness.number).catch((): readonly string[] => []);
+    const polling = (async () => {
+      while (!(await isSettled(leaving))) {
+        const voters = await etcdVoters(observer.number).catch((): readonly string[] => []);
         if (voters.length > 0) fewest = Math.min(fewest, voters.length);
       }
     })();
     const started = performance.now();
     expect(await leaving).to.include(`${leaverName} has left cluster`);
     console.log(`        (left: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
-    await looking;
+    await polling;
     expect(fewest).to.equal(3);
-    const voters = await etcdVoters(witness.number);
+    const voters = await etcdVoters(observer.number);
     expect(voters).to.have.length(3).and.include(workerName).and.not.include(leaverName);
   });
 
-  it("its ClusterNode says that it has left, and it is a member of gossip that said goodbye", async () => {
+  it("its ClusterNode and its gossip status both show that it has left", async () => {
     await timed("Member False, reason Left", async () => {
       const node = (await clusterNodes()).find(({ metadata }) => metadata.name === leaverName);
       return (
@@ -60,41 +60,41 @@ describe("servers that go", function () {
 
   it("SLURM drains it", async () => {
     const sinfo = ["sinfo", "--noheader", `--nodes=${leaverName}`, "--format=%E"];
-    const reason = (): Promise<string> => onMachine(witness.number, ...sinfo).catch(() => "");
+    const reason = (): Promise<string> => onMachine(observer.number, ...sinfo).catch(() => "");
     await timed("the drain", async () => (await reason()).includes("the node has left the cluster"));
   });
 
-  it("comes back as a worker", async () => {
+  it("rejoins as a worker", async () => {
     await must(["join", `m${leaver.number}`]);
     await timed("all are Ready", () => allReady(4));
-    expect(await etcdVoters(witness.number)).to.not.include(leaverName);
-    await timed("all are idle", async () => (await nodeStates(witness.number))?.["idle"] === 4);
+    expect(await etcdVoters(observer.number)).to.not.include(leaverName);
+    await timed("all are idle", async () => (await nodeStates(observer.number))?.["idle"] === 4);
   });
 
-  it("is drained for maintenance: another worker takes its place, and it goes on as a worker", async () => {
+  it("a drained server is replaced by a worker, and keeps running as a worker", async () => {
     const drained = await machineOf(lab, workerName);
     await must(["drain", `m${drained.number}`]);
-    const voters = await etcdVoters(witness.number);
+    const voters = await etcdVoters(observer.number);
     expect(voters).to.have.length(3).and.include(leaverName).and.not.include(workerName);
     await must(["drain", `m${drained.number}`, "--end"]);
   });
 
-  it("two of three are lost for good: nothing half-works, and recover brings the API back", async () => {
-    const voters = await etcdVoters(witness.number);
-    const witnessName = await nodeNameOf(witness.number);
+  it("after two of three fail permanently, writes fail until recover restores the API", async () => {
+    const voters = await etcdVoters(observer.number);
+    const witnessName = await nodeNameOf(observer.number);
     await must(["kubectl", "create", "configmap", "before", "--namespace=default"]);
-    const lost = voters.filter((name) => name !== witnessName);
-    for (const name of lost) await (await machineOf(lab, name)).kill();
-    await timed("they are known to have failed", async () => {
-      const { stdout } = await clusterOs(["recover", `m${witness.number}`]);
+    const failed = voters.filter((name) => name !== witnessName);
+    for (const name of failed) await (await machineOf(lab, name)).kill();
+    await timed("the failures are detected", async () => {
+      const { stdout } = await clusterOs(["recover", `m${observer.number}`]);
       return stdout.includes("would be restored");
     });
-    const refused = await clusterOs(["kubectl", "create", "configmap", "refused", "--request-timeout=5s"]);
-    expect(refused.exitCode).to.not.equal(0);
+    const rejected = await clusterOs(["kubectl", "create", "configmap", "refused", "--request-timeout=5s"]);
+    expect(rejected.exitCode).to.not.equal(0);
     const started = performance.now();
-    expect(await must(["recover", `m${witness.number}`, "--yes"])).to.include("etcd was restored");
+    expect(await must(["recover", `m${observer.number}`, "--yes"])).to.include("etcd was restored");
     console.log(`        (recovered: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
-    await timed("the API writes", async () => {
+    await timed("the API accepts writes", async () => {
       const { exitCode } = await clusterOs([
         "kubectl",
         "create",
@@ -105,14 +105,14 @@ describe("servers that go", function () {
       return exitCode === 0;
     });
     await must(["kubectl", "get", "configmap", "before", "after", "--namespace=default"]);
-    expect(await etcdVoters(witness.number)).to.deep.equal([witnessName]);
-    await timed("the roles are of the next generation", async () => (await plan()).epoch >= 1_000_000);
+    expect(await etcdVoters(observer.number)).to.deep.equal([witnessName]);
+    await timed("the roles epoch has advanced", async () => (await plan()).epoch >= 1_000_000);
   });
 
-  it("who was thought lost and returns becomes a server again only by autopilot, in the one cluster", async () => {
+  it("failed servers that return rejoin the same cluster, and only autopilot promotes them again", async () => {
     for (const machine of await lab.machines())
       if (!(await machine.status()).isRunning) await machine.start();
-    await timed("three voters", async () => (await etcdVoters(witness.number)).length === 3, 5 * MINUTE_MS);
+    await timed("three voters", async () => (await etcdVoters(observer.number)).length === 3, 5 * MINUTE_MS);
     await timed("all are Ready", () => allReady(4));
   });
 });
@@ -121,8 +121,8 @@ async function plan(): Promise<AutopilotStatus> {
   return JSON.parse(await must(["plan", "-o", "json"])) as AutopilotStatus;
 }
 
-/** Whether it has ended, after a moment. */
-function isOver(work: Promise<unknown>): Promise<boolean> {
+/** Whether the promise settles within half a second. */
+function isSettled(work: Promise<unknown>): Promise<boolean> {
   const moment = new Promise<boolean>((resolve) => setTimeout(() => resolve(false), 500));
   return Promise.race([
     work.then(

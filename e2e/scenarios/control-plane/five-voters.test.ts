@@ -5,11 +5,11 @@ import { kubectlOn } from "../../support/own-api.ts";
 import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
 
-describe("seven machines have five voters", function () {
+describe("a cluster of seven nodes with five voters", function () {
   this.timeout(12 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let lost: readonly Machine[] = [];
+  let failed: readonly Machine[] = [];
 
   before("seven machines boot", async function () {
     this.timeout(20 * MINUTE_MS);
@@ -20,27 +20,27 @@ describe("seven machines have five voters", function () {
 
   after(endLab);
 
-  it("two are lost at once, etcd's leader among them: writes go on, and both workers take their places", async () => {
+  it("two servers fail at once, including etcd's leader: writes continue, and both workers replace them", async () => {
     const leader = await etcdLeader(lab);
     const { servers } = await rolesOf(lab);
-    const [second, witness] = servers.filter(({ number }) => number !== leader.number) as [Machine, Machine];
+    const [second, observer] = servers.filter(({ number }) => number !== leader.number) as [Machine, Machine];
     await must(["kubectl", "create", "configmap", "kept"]);
-    lost = [leader, second];
-    await Promise.all(lost.map((machine) => machine.kill()));
+    failed = [leader, second];
+    await Promise.all(failed.map((machine) => machine.kill()));
     const write = ["label", "configmap", "kept", "written=by-three", "--overwrite"];
-    await timed("a write", async () => (await kubectlOn(witness, write)) !== undefined);
-    await timed("the loss is seen", async () => (await healthyVoters(witness)) < 5);
-    await timed("five voters again", async () => (await healthyVoters(witness)) === 5, 8 * MINUTE_MS);
+    await timed("a write", async () => (await kubectlOn(observer, write)) !== undefined);
+    await timed("the failure is detected", async () => (await healthyVoters(observer)) < 5);
+    await timed("five voters again", async () => (await healthyVoters(observer)) === 5, 8 * MINUTE_MS);
   });
 
   it("both return, as workers", async () => {
-    for (const machine of lost) await machine.start();
+    for (const machine of failed) await machine.start();
     await becomeWell(lab, 8 * MINUTE_MS);
     const { workers } = await rolesOf(lab);
-    expect(workers.map(({ name }) => name)).to.have.members(lost.map(({ name }) => name));
+    expect(workers.map(({ name }) => name)).to.have.members(failed.map(({ name }) => name));
   });
 
-  it("a maximum of three in the cluster's configuration makes workers of two", async () => {
+  it("a maximum of three servers in the ClusterConfiguration demotes two to workers", async () => {
     const patch = JSON.stringify({ spec: { servers: { maximum: 3 } } });
     await must(["kubectl", "patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]);
     await timed("three servers", async () => (await rolesOf(lab)).servers.length === 3, 6 * MINUTE_MS);

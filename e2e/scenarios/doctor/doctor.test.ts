@@ -16,13 +16,12 @@ const MINUTE_MS = 60_000;
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
 const BOOTSTRAP = "cluster-os-bootstrap";
 const STATE = "/var/lib/cluster-os";
-/** What makes a machine the member that it is. */
+/** The state directories that hold a node's identity and membership. */
 const COPIED = ["identity", "state"] as const;
 const FAKETIME = "/run/systemd/system/cluster-os-bootstrap.service.d/faketime.conf";
 
 /**
- * What a person breaks, and what doctor says of it. Two machines that wait for each other are enough for most of it, and
- * need no Kubernetes.
+ * Typical setup mistakes and doctor's findings for them. Most need only two nodes that wait for each other, and no Kubernetes.
  */
 describe("doctor names the cause", function () {
   this.timeout(3 * MINUTE_MS);
@@ -32,17 +31,17 @@ describe("doctor names the cause", function () {
   before("two machines boot, with different join keys", async function () {
     this.timeout(15 * MINUTE_MS);
     await must(["down"]);
-    // Its machines go on when it stops waiting: what they form is taken apart below.
-    // The tests below build their own routers and broken networks on the bare link.
+    // The machines keep running after `up` times out; their state is wiped below. The tests build their own routers and broken
+    // networks on the bare link.
     await clusterOs(["up", "--nodes", "2", "--network", "link-local", "--timeout", "1"]);
-    await begin(1, keys[0]);
-    await begin(2, keys[1]);
+    await resetWithKey(1, keys[0]);
+    await resetWithKey(2, keys[1]);
   });
 
   after(endLab);
 
-  /** Makes it a machine that has no cluster yet and is given this key. */
-  async function begin(number: number, key: string): Promise<Machine> {
+  /** Reboots a machine with this join key and without any cluster state. */
+  async function resetWithKey(number: number, key: string): Promise<Machine> {
     const machine = await lab.machine(number);
     await machine.kill();
     await machine.place(CONFIG, `joinKey: ${key}\nexpect: 2\n`, 0o600);
@@ -59,7 +58,7 @@ describe("doctor names the cause", function () {
   }
 
   /** The first machine with that role. */
-  async function having(role: NodeStatus["role"]): Promise<Machine | undefined> {
+  async function firstWithRole(role: NodeStatus["role"]): Promise<Machine | undefined> {
     const machines = await lab.machines();
     const roles = await Promise.all(machines.map(async (one) => (await status(one)).role));
     return machines[roles.indexOf(role)];
@@ -70,13 +69,13 @@ describe("doctor names the cause", function () {
     expect(await found("m2", "other-join-key")).to.include({ severity: "error" });
   });
 
-  it("an unplugged cable, and nothing of what follows from it", async () => {
+  it("an unplugged cable, without the findings that follow from it", async () => {
     await lab.unplug(1);
     expect((await found("m1", "link-down")).what).to.equal("eth0 has no link");
     expect((await examine("m1")).map(({ kind }) => kind)).not.to.include("nobody-heard");
     await lab.heal();
     await waitFor(async () => !(await examine("m1")).some(({ kind }) => kind === "link-down"), {
-      what: "the end of the finding",
+      what: "the finding clears",
       timeoutMs: 10_000,
     });
   });
@@ -89,7 +88,7 @@ describe("doctor names the cause", function () {
     await machine.run(["systemctl", "start", BOOTSTRAP]);
   });
 
-  it("multicast that is filtered", async () => {
+  it("filtered multicast", async () => {
     const machine = await lab.machine(1);
     await machine.run(["nft", "add", "table", "inet", "filtered"]);
     await machine.run([
@@ -114,7 +113,7 @@ describe("doctor names the cause", function () {
     await machine.run(["nft", "delete", "table", "inet", "filtered"]);
   });
 
-  it("a network that keeps its clients apart, as access points and guest networks do", async () => {
+  it("client isolation, as on access points and guest networks", async () => {
     const machine = await lab.machine(1);
     await actAsRouter("br0");
     await machine.run(["systemctl", "stop", BOOTSTRAP]);
@@ -131,7 +130,7 @@ describe("doctor names the cause", function () {
     await found("m1", "other-join-key");
   });
 
-  it("a cable in the wrong network, while the card for the right one is switched off", async () => {
+  it("a cable in the wrong network, while the interface for the right one is down", async () => {
     const machine = await lab.machine(1);
     await lab.partition([[1]]);
     await actAsRouter("br1");
@@ -146,46 +145,46 @@ describe("doctor names the cause", function () {
     await lab.heal();
   });
 
-  it("a clock an hour off: the machines are one cluster and mesh, and make no certificates until it is right", async function () {
+  it("a clock that is an hour off: the nodes form a cluster and a mesh, but issue no certificates until it is corrected", async function () {
     this.timeout(9 * MINUTE_MS);
-    const late = await lab.machine(2);
-    // With its other key it would be a problem that the first one remembers.
-    await late.run(["systemctl", "stop", BOOTSTRAP]);
-    const machine = await begin(1, keys[0]);
-    await late.run(["mkdir", "-p", FAKETIME.slice(0, FAKETIME.lastIndexOf("/"))]);
+    const skewedMachine = await lab.machine(2);
+    // Otherwise the first node would remember this node's different join key as a problem.
+    await skewedMachine.run(["systemctl", "stop", BOOTSTRAP]);
+    const machine = await resetWithKey(1, keys[0]);
+    await skewedMachine.run(["mkdir", "-p", FAKETIME.slice(0, FAKETIME.lastIndexOf("/"))]);
     const settings = [
       "LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
       "FAKETIME=+1h",
       "DONT_FAKE_MONOTONIC=1",
     ];
     const dropIn = ["[Service]", ...settings.map((one) => `Environment=${one}`), ""].join("\n");
-    await late.run(["find", "/var/lib/cluster-os", "-mindepth", "1", "-delete"]);
-    await late.run(["tee", FAKETIME], { stdin: Buffer.from(dropIn) });
-    await late.run(["tee", CONFIG], { stdin: Buffer.from(`joinKey: ${keys[0]}\nexpect: 2\n`) });
-    await late.run(["systemctl", "daemon-reload"]);
-    await late.run(["systemctl", "start", BOOTSTRAP]);
+    await skewedMachine.run(["find", "/var/lib/cluster-os", "-mindepth", "1", "-delete"]);
+    await skewedMachine.run(["tee", FAKETIME], { stdin: Buffer.from(dropIn) });
+    await skewedMachine.run(["tee", CONFIG], { stdin: Buffer.from(`joinKey: ${keys[0]}\nexpect: 2\n`) });
+    await skewedMachine.run(["systemctl", "daemon-reload"]);
+    await skewedMachine.run(["systemctl", "start", BOOTSTRAP]);
 
-    for (const one of [machine, late]) {
+    for (const one of [machine, skewedMachine]) {
       await waitFor(async () => (await status(one)).members.alive === 2 || undefined, {
-        what: "two living members",
+        what: "two live members",
         timeoutMs: MINUTE_MS,
       });
     }
-    // Of two machines one serves, and the other's clock is held against its.
-    const worker = await waitFor(() => having("worker"), { what: "a worker", timeoutMs: MINUTE_MS });
+    // One of the two nodes is the server, and the worker's clock is compared with the server's.
+    const worker = await waitFor(() => firstWithRole("worker"), { what: "a worker", timeoutMs: MINUTE_MS });
     const skewed = await found(worker.name, "clock-skew", MINUTE_MS);
     expect(skewed).to.include({ severity: "error" });
     expect(skewed.what).to.match(/^this clock is 60 min (ahead of|behind) n-/);
     await waitFor(async () => (await status(worker)).problems.find(({ kind }) => kind === "clock-skew"), {
-      what: "the worker's turn, which it puts off",
+      what: "the worker postpones its join",
       timeoutMs: 4 * MINUTE_MS,
       everyMs: 1000,
     });
     expect((await status(worker)).kubernetes.state).to.equal("waiting");
 
-    await late.run(["rm", FAKETIME]);
-    await late.run(["systemctl", "daemon-reload"]);
-    await late.run(["systemctl", "restart", BOOTSTRAP]);
+    await skewedMachine.run(["rm", FAKETIME]);
+    await skewedMachine.run(["systemctl", "daemon-reload"]);
+    await skewedMachine.run(["systemctl", "restart", BOOTSTRAP]);
     await waitFor(async () => (await status(worker)).kubernetes.state === "ready" || undefined, {
       what: "the worker in Kubernetes",
       timeoutMs: 3 * MINUTE_MS,
@@ -194,47 +193,47 @@ describe("doctor names the cause", function () {
     expect((await status(worker)).problems).to.deep.equal([]);
   });
 
-  it("frames larger than the network carries, for which the mesh then sends smaller packets", async () => {
-    // Where every frame of full size is dropped, the pings to it each wait for two seconds.
+  it("an MTU above the path's, for which the mesh then lowers its own", async () => {
+    // If all full-size frames are dropped, each path MTU probe waits two seconds.
     const setFrames = async (bytes: number): Promise<void> => {
       for (const number of [1, 2])
         await (await lab.machine(number)).run(["ip", "link", "set", "eth0", "mtu", String(bytes)]);
     };
     const narrowPaths = async () => (await examine("m1")).filter(({ kind }) => kind === "path-too-narrow");
-    expect(await narrowPaths(), "while all is as it should be").to.deep.equal([]);
+    expect(await narrowPaths(), "before the change").to.deep.equal([]);
     await setFrames(9000);
-    const mended = await waitFor(
+    const finding = await waitFor(
       async () => (await narrowPaths()).find(({ what }) => what.includes("is limited to 1420 bytes")),
-      { what: "the end of packets that do not arrive", timeoutMs: 2 * MINUTE_MS, everyMs: 500 },
+      { what: "the lowered mesh MTU", timeoutMs: 2 * MINUTE_MS, everyMs: 500 },
     );
-    expect(mended).to.include({ severity: "warning" });
-    expect(mended.what).to.match(/^packets of 8920 bytes do not reach n-[a-z2-7]{10} /);
+    expect(finding).to.include({ severity: "warning" });
+    expect(finding.what).to.match(/^packets of 8920 bytes do not reach n-[a-z2-7]{10} /);
     expect(await (await lab.machine(1)).run(["cat", "/sys/class/net/cos0/mtu"])).to.equal("1420\n");
     await setFrames(1500);
     await waitFor(async () => (await narrowPaths()).length === 0, {
-      what: "the end of the finding",
+      what: "the finding clears",
       timeoutMs: MINUTE_MS,
     });
   });
 
-  it("a disk that was cloned: both machines say so, the one that started last stays, and the other members see nobody go", async () => {
-    const [server, original] = [await having("server"), await having("worker")];
-    if (!server || !original) throw new Error("the two are no cluster");
-    const copy = await lab.add(`joinKey: ${keys[1]}\nexpect: 2\n`);
-    await copy.waitBooted();
-    await copy.run(["systemctl", "stop", BOOTSTRAP]);
-    await copy.run(["find", STATE, "-mindepth", "1", "-delete"]);
-    for (const part of COPIED)
-      await cp(join(await original.path(STATE), part), join(await copy.path(STATE), part), {
+  it("a cloned disk: both hosts report it, the one that started last stays, and the other members see no failure", async () => {
+    const [server, original] = [await firstWithRole("server"), await firstWithRole("worker")];
+    if (!server || !original) throw new Error("the two nodes have not formed a cluster");
+    const clone = await lab.add(`joinKey: ${keys[1]}\nexpect: 2\n`);
+    await clone.waitBooted();
+    await clone.run(["systemctl", "stop", BOOTSTRAP]);
+    await clone.run(["find", STATE, "-mindepth", "1", "-delete"]);
+    for (const directory of COPIED)
+      await cp(join(await original.path(STATE), directory), join(await clone.path(STATE), directory), {
         recursive: true,
       });
-    await copy.run(["systemctl", "start", BOOTSTRAP]);
+    await clone.run(["systemctl", "start", BOOTSTRAP]);
 
     expect((await found(original.name, "identity-yielded", MINUTE_MS)).severity).to.equal("error");
     expect((await found(original.name, "duplicate-identity")).severity).to.equal("error");
-    // Who has given way says seldom that it is there.
-    expect((await found(copy.name, "duplicate-identity", 2 * MINUTE_MS)).severity).to.equal("error");
-    expect((await examine(copy.name)).map(({ kind }) => kind)).to.not.include("identity-yielded");
+    // The host that has yielded announces itself only rarely.
+    expect((await found(clone.name, "duplicate-identity", 2 * MINUTE_MS)).severity).to.equal("error");
+    expect((await examine(clone.name)).map(({ kind }) => kind)).to.not.include("identity-yielded");
     const { members } = await status(server);
     expect(members).to.include({ alive: 2, failed: 0 });
   });

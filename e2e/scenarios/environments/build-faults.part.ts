@@ -8,7 +8,7 @@ import { applyEnvironment, TinyEnvironment } from "./tiny-environment.ts";
 /** A port of the lab's router on which nothing listens. */
 const CLOSED = `${LAN.router}:81`;
 
-/** Each fault, what the status has to say, and how to ask for a version 2 that has it. */
+/** Each fault, the text that the status must contain, and a function that requests a version 2 with that fault. */
 const FAULTS: readonly (readonly [string, string, (tiny: TinyEnvironment) => Promise<void>])[] = [
   [
     "a spec that cannot be solved",
@@ -16,7 +16,7 @@ const FAULTS: readonly (readonly [string, string, (tiny: TinyEnvironment) => Pro
     (tiny) => applyEnvironment(tiny.name, tiny.file(2)),
   ],
   [
-    "a channel that does not answer",
+    "a channel that does not respond",
     CLOSED,
     (tiny) => applyEnvironment(tiny.name, tiny.file(2, `http://${CLOSED}/channel`)),
   ],

@@ -28,7 +28,7 @@ export function nodeFaults(cluster: EnvironmentsCluster): void {
       "count=2",
       "conv=notrunc",
     ]);
-    await eventually("an intact copy", async () => {
+    await eventually("an intact image", async () => {
       expect(await machine.run(["sha256sum", image])).to.equal(intact);
       await tiny.expectDefault(1);
     });
@@ -69,18 +69,18 @@ export function nodeFaults(cluster: EnvironmentsCluster): void {
     await eventually("the module loads", () => tiny.expectDefault(1, [machine]));
   });
 
-  it("another node finishes the build of a lost node, which gets the version when it returns", async () => {
+  it("another node finishes the build of a failed node, which gets the version when it returns", async () => {
     const tiny = new TinyEnvironment(cluster);
     await tiny.deploy(1);
     await tiny.request({ version: 2, postLink: "sleep 60" });
     const { buildNode = "" } = await waitForStage(tiny.name, ["Installing"]);
-    const lost = await machineOf(cluster.lab, buildNode);
-    await lost.kill();
-    const survivors = cluster.machines.filter(({ number }) => number !== lost.number);
+    const failed = await machineOf(cluster.lab, buildNode);
+    await failed.kill();
+    const survivors = cluster.machines.filter(({ number }) => number !== failed.number);
     await tiny.expectDefault(1, survivors);
     await waitForVersion(tiny.name);
     await tiny.expectDefault(2, survivors);
-    await lost.start();
-    await eventually("it has the new version", () => tiny.expectDefault(2, [lost]), 8 * MINUTE_MS);
+    await failed.start();
+    await eventually("it has the new version", () => tiny.expectDefault(2, [failed]), 8 * MINUTE_MS);
   });
 }

@@ -7,48 +7,52 @@ import { allReady } from "../../support/nodes.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 const CERTIFICATE = "/etc/kubernetes/pki/etcd/peer.crt";
-/** A third of this is more than kubeadm's year, so that what there is has to be renewed. */
-const LIFE_HOURS = 30_000;
+/** A third of this is more than kubeadm's one year, so all existing certificates become due for renewal. */
+const LIFETIME_HOURS = 30_000;
 
-/** Certificates of the three servers, which their machines renew by themselves. Everything is at rest. */
+/** Tests the automatic renewal of the three servers' certificates. The cluster must be idle. */
 export function describeCertificates(servers: () => readonly Machine[], nodes: number): void {
-  it("servers renew their certificates when two thirds of their life are over, one after the other", async function () {
+  it("servers renew their certificates one at a time, after two thirds of their lifetime", async function () {
     this.timeout(15 * MINUTE_MS);
     const before = await readySince();
     const processes = await Promise.all(servers().map(processesOf));
-    const patch = JSON.stringify({ spec: { certificateLife: `${LIFE_HOURS}h` } });
+    const patch = JSON.stringify({ spec: { certificateLife: `${LIFETIME_HOURS}h` } });
     await must(["kubectl", "patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]);
     await timed(
-      "all have new ones",
-      async () => (await Promise.all(servers().map(hoursLeft))).every((hours) => hours > LIFE_HOURS - 24),
+      "all servers have new certificates",
+      async () => (await Promise.all(servers().map(hoursLeft))).every((hours) => hours > LIFETIME_HOURS - 24),
       10 * MINUTE_MS,
     );
-    await timed("all through", async () => (await Promise.all(servers().map(isThrough))).every(Boolean));
+    await timed("all renewals are complete", async () =>
+      (await Promise.all(servers().map(isRenewalComplete))).every(Boolean),
+    );
     for (const [at, machine] of servers().entries()) {
       const now = await processesOf(machine);
       for (const [program, pid] of processes[at] ?? [])
         expect(now.get(program)).to.be.a("string").and.not.equal(pid);
     }
-    // Each began, with etcd, after the one before had ended, with the scheduler.
-    const turns = (await Promise.all(servers().map(turnOf))).sort((one, other) => one.from - other.from);
-    for (const [at, { from }] of turns.slice(1).entries()) expect(from).to.be.above(turns[at]?.to ?? 0);
+    // Each server restarted etcd, its first pod, only after the previous server had restarted the scheduler, its last.
+    const periods = (await Promise.all(servers().map(restartPeriodOf))).sort(
+      (one, other) => one.from - other.from,
+    );
+    for (const [at, { from }] of periods.slice(1).entries()) expect(from).to.be.above(periods[at]?.to ?? 0);
     await timed("all Ready", () => allReady(nodes));
     expect(await readySince()).to.deep.equal(before);
   });
 
-  it("the audit log tells of it, once of each, and is whole", async () => {
+  it("the audit log has one entry per server, and verifies", async () => {
     const renewals = async () => {
       const log = await must(["audit"]);
       return log
         .split("\n")
         .flatMap((line) => /(n-[a-z2-7]{10}) renewed its certificates/.exec(line)?.[1] ?? []);
     };
-    await timed("all are entered", async () => (await renewals()).length === servers().length);
+    await timed("all renewals are logged", async () => (await renewals()).length === servers().length);
     expect(new Set(await renewals())).to.have.property("size", servers().length);
     await must(["audit", "verify"]);
   });
 
-  it("everything goes by the new ones", async () => {
+  it("etcd and the API use the new certificates", async () => {
     for (const machine of servers()) {
       const shown = await machine.run([
         ...[
@@ -63,8 +67,8 @@ export function describeCertificates(servers: () => readonly Machine[], nodes: n
         ...["-key", "/etc/kubernetes/pki/etcd/healthcheck-client.key", "-verify_return_error"],
       ]);
       const [pem = ""] = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/.exec(shown) ?? [];
-      expect(hoursUntil(new X509Certificate(pem).validTo)).to.be.above(LIFE_HOURS - 24);
-      // The API servers have just restarted, and a balancer closes its connections to one that answers a probe late.
+      expect(hoursUntil(new X509Certificate(pem).validTo)).to.be.above(LIFETIME_HOURS - 24);
+      // The API servers have just restarted, and a balancer closes its connections to one that responds to a probe late.
       await eventually("the API accepts the new admin certificate", () =>
         machine.run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "get", "--raw=/readyz"]),
       );
@@ -81,20 +85,20 @@ function hoursUntil(date: string): number {
   return (Date.parse(date) - Date.now()) / 3_600_000;
 }
 
-/** Process IDs of what is started with certificates. */
+/** Returns the PIDs of the processes that load the certificates at startup. */
 async function processesOf(machine: Machine): Promise<ReadonlyMap<string, string>> {
   const programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
   const ids = programs.map(async (one) => [one, (await machine.run(["pidof", one])).trim()] as const);
   return new Map(await Promise.all(ids));
 }
 
-/** What is kept while a renewal is under way is gone. */
-async function isThrough(machine: Machine): Promise<boolean> {
+/** The renewal record exists only while a renewal is in progress. */
+async function isRenewalComplete(machine: Machine): Promise<boolean> {
   return (await machine.exec(["test", "-e", "/etc/kubernetes/pki/renewal.json"])).exitCode !== 0;
 }
 
-/** When a machine's programs were told of their certificates, the first and the last, in seconds since 1970. */
-async function turnOf(machine: Machine): Promise<{ readonly from: number; readonly to: number }> {
+/** Returns when the manifests of the first and the last restarted pod were changed, in Unix seconds. */
+async function restartPeriodOf(machine: Machine): Promise<{ readonly from: number; readonly to: number }> {
   const at = async (pod: string): Promise<number> =>
     Number(await machine.run(["stat", "--format=%.3Z", `/etc/kubernetes/manifests/${pod}.yaml`]));
   return { from: await at("etcd"), to: await at("kube-scheduler") };

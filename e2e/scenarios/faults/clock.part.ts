@@ -9,18 +9,18 @@ import { timed } from "../../support/scenario.ts";
 import { autopilotLeader, becomeWell, rolesOf, statusOf } from "../../support/well.ts";
 
 const HOUR_MS = 3_600_000;
-/** Longer than any Lease that judges a machine or a leader lives without being renewed. */
+/** Longer than the duration of any node or leader Lease. */
 const LEASES_MS = 20_000;
 
-/** The clock of the server that decides for all, as its daemons see it. */
+/** Steps the clock that the autopilot leader's daemons see. */
 export function describeClock(lab: Lab): void {
-  it("a server's clock is set an hour ahead, and back: nobody loses a role, and no node its readiness", async () => {
+  it("a server's clock jumps an hour ahead and back: no node loses its role or its readiness", async () => {
     const server = await autopilotLeader(lab);
     const other = (await rolesOf(lab)).servers.find(({ number }) => number !== server.number);
     try {
       await takeClock(server);
       await becomeWell(lab);
-      // It leads on, so that its clock is in the Lease by which the others judge it.
+      // The server remains the leader, so the Lease that the others evaluate has timestamps from its clock.
       const before = { ready: await readySince(), roles: await epoch(server) };
       for (const [offset, aheadMs] of [
         ["+1h", HOUR_MS],
@@ -31,7 +31,7 @@ export function describeClock(lab: Lab): void {
         await delay(LEASES_MS);
         expect(await writes(server), "a write on it").to.equal(true);
         expect(await readySince()).to.deep.equal(before.ready);
-        expect(await epoch(server), "decisions about roles").to.equal(before.roles);
+        expect(await epoch(server), "the roles epoch").to.equal(before.roles);
       }
     } finally {
       await giveClockBack(server);
@@ -44,7 +44,7 @@ async function epoch(server: Machine): Promise<number | undefined> {
   return (await statusOf(server)).controlPlane.autopilot?.epoch;
 }
 
-/** How far from now the last renewal of its agent's Lease is, in milliseconds, as another server reads it. */
+/** Returns how far the renewal time in its node-agent's Lease is from now, in milliseconds, as read on another server. */
 async function renewedAt(server: Machine, reader: Machine | undefined): Promise<number> {
   const { name } = await statusOf(server);
   const lease = await kubectlOn(reader, [

@@ -4,19 +4,19 @@ import { findParts, type Parts } from "../../support/machines.ts";
 import { bootAnew, endLab, MINUTE_MS } from "../../support/scenario.ts";
 import { describeDaemons } from "./daemons.part.ts";
 
-describe("each daemon and operator begins anew, on a cluster that is as it should be", function () {
+describe("restarts of each daemon and operator on a healthy cluster", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let parts: Parts;
+  let machines: Parts;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     await bootAnew(4);
-    parts = await findParts(lab);
+    machines = await findParts(lab);
   });
 
   after(endLab);
 
-  describeDaemons(() => parts);
+  describeDaemons(() => machines);
 });

@@ -6,13 +6,13 @@ import { timed } from "../../support/scenario.ts";
 import { SERVER, SmallDisk } from "../../support/small-disk.ts";
 import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
 
-/** As much as one object may hold, nearly: etcd has room within its files for many small ones. */
+/** Nearly the maximum size of an object. Small objects would fit into the free space inside etcd's files. */
 const LARGE = "/run/large";
-const AT_A_TIME = [1, 2, 3, 4];
+const WRITERS = [1, 2, 3, 4];
 
-/** A server whose disk is full while people write, etcd's leader at that. */
+/** Fills the disk of etcd's leader while objects are being written. */
 export function describeDisk(lab: Lab): void {
-  it("a server's disk is full: the others go on, doctor names it, and with room it is well again", async () => {
+  it("a server's disk is full: the others continue, doctor reports it, and the server recovers once there is space", async () => {
     const server = await etcdLeader(lab);
     const other = (await rolesOf(lab)).servers.find(({ number }) => number !== server.number);
     if (!other) throw new Error("there is one server only");
@@ -22,13 +22,13 @@ export function describeDisk(lab: Lab): void {
       const { name } = await statusOf(server);
       await disk.fill();
       await other.run(["sh", "-c", `head --bytes=700000 /dev/urandom | base64 >${LARGE}`]);
-      await timed("its etcd has ended", async () => {
-        await Promise.all(AT_A_TIME.map(() => writeMuch(other)));
+      await timed("its etcd has exited", async () => {
+        await Promise.all(WRITERS.map(() => writeLargeObject(other)));
         const { voters } = (await statusOf(other)).controlPlane;
         return voters.find((voter) => voter.name === name)?.healthy === false;
       });
       await timed("a write on another server", () => writes(other));
-      await timed("a write on itself, by the others", () => writes(server));
+      await timed("a write on the full server, through the other API servers", () => writes(server));
       expect((await clusterOs(["doctor", server.name])).stdout).to.include("has 0 MiB left of");
       await disk.free();
       await becomeWell(lab);
@@ -42,10 +42,10 @@ export function describeDisk(lab: Lab): void {
 
 let written = 0;
 
-async function writeMuch(server: Machine): Promise<void> {
+async function writeLargeObject(server: Machine): Promise<void> {
   written += 1;
   const name = `large-${written}`;
-  // Refused while etcd elects a leader; there are more.
+  // A write may fail during etcd's leader election. The caller retries.
   await kubectlOn(server, ["create", "configmap", name, `--from-file=${LARGE}`]);
   await kubectlOn(server, ["label", "configmap", name, "large="]);
 }

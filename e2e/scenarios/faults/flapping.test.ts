@@ -7,10 +7,10 @@ import { writes } from "../../support/own-api.ts";
 import { bootAnew, endLab, MINUTE_MS } from "../../support/scenario.ts";
 import { becomeWell, rolesOf, statusOf } from "../../support/well.ts";
 
-const HALF_MS = 10_000;
-const FOR_MS = 5 * MINUTE_MS;
+const HALF_PERIOD_MS = 10_000;
+const DURATION_MS = 5 * MINUTE_MS;
 
-describe("a worker's cable is loose", function () {
+describe("a worker's link flaps", function () {
   this.timeout(4 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
@@ -28,34 +28,34 @@ describe("a worker's cable is loose", function () {
 
   after(endLab);
 
-  it("out and in every ten seconds for five minutes: no role moves, no other node notices, and writes go on", async function () {
-    this.timeout(FOR_MS + 5 * MINUTE_MS);
-    const before = await others();
-    const refusals: string[] = [];
-    const until = performance.now() + FOR_MS;
+  it("every ten seconds for five minutes: no role changes, no other node is affected, and writes continue", async function () {
+    this.timeout(DURATION_MS + 5 * MINUTE_MS);
+    const before = await stableState();
+    const failures: string[] = [];
+    const until = performance.now() + DURATION_MS;
     let times = 0;
     for (; performance.now() < until; times += 1) {
       await lab.unplug(worker.number);
-      await hold(refusals);
+      await writeOnEachServer(failures);
       await lab.heal();
-      await hold(refusals);
+      await writeOnEachServer(failures);
     }
-    console.log(`        (out and in ${times} times)`);
+    console.log(`        (flapped ${times} times)`);
     expect(times).to.be.greaterThan(10);
-    expect(refusals, "writes that were refused").to.deep.equal([]);
-    expect(await others()).to.deep.equal(before);
+    expect(failures, "failed writes").to.deep.equal([]);
+    expect(await stableState()).to.deep.equal(before);
     await becomeWell(lab);
   });
 
-  /** Ten seconds, in which each server is asked to write once. */
-  async function hold(refusals: string[]): Promise<void> {
-    const until = performance.now() + HALF_MS;
-    for (const server of servers) if (!(await writes(server))) refusals.push(server.name);
+  /** Writes once on each server, and waits for the rest of the ten seconds. */
+  async function writeOnEachServer(failures: string[]): Promise<void> {
+    const until = performance.now() + HALF_PERIOD_MS;
+    for (const server of servers) if (!(await writes(server))) failures.push(server.name);
     await delay(Math.max(0, until - performance.now()));
   }
 
-  /** Who serves by which decision, and since when each of the others is Ready. */
-  async function others(): Promise<unknown> {
+  /** Returns the servers, the roles epoch, and each other node's last Ready transition. */
+  async function stableState(): Promise<unknown> {
     const { name } = await statusOf(worker);
     const [server] = servers;
     const { autopilot } = (await statusOf(server ?? worker)).controlPlane;

@@ -11,19 +11,19 @@ const GOSSIP_PORT = 8686;
 const PER_SECOND = 20_000;
 const SECONDS = 30;
 const FLOODER = "/run/flooder.ts";
-/** What bootstrap counts of datagrams that it did not act on. Noise that begins like nothing it knows it does not count. */
-const REFUSALS = [
+/** bootstrap's counters of rejected datagrams. It does not count datagrams with an unknown header. */
+const REJECTION_COUNTERS = [
   "formation.refused",
   ...["malformed", "foreign", "unknownKey", "unopened", "forged", "replayed"].map(
-    (why) => `membership.${why}`,
+    (reason) => `membership.${reason}`,
   ),
 ];
 
-/** Garbage for one machine of a cluster that runs: part of the scenario that has one. */
-export function describeFlood(parts: () => Parts): void {
-  it("nobody is held dead by anybody, and nobody becomes a member by it", async function () {
+/** Adds a test that floods one node of a running cluster with invalid datagrams. */
+export function describeFlood(byRole: () => Parts): void {
+  it("no member is declared failed, and no new member appears", async function () {
     this.timeout(3 * MINUTE_MS);
-    const { servers, worker } = parts();
+    const { servers, worker } = byRole();
     const [target] = servers;
     if (!target) throw new Error("there is no server");
     const machines = [...servers, worker];
@@ -34,34 +34,34 @@ export function describeFlood(parts: () => Parts): void {
 
     const address = `${await cableAddressOf(target.name)}%eth0`;
     const args = [address, GOSSIP_PORT, PER_SECOND, SECONDS].map(String);
-    const said = await worker.run(["/usr/lib/cluster-os/bin/node", FLOODER, ...args]);
-    const { sent, beacons } = JSON.parse(said) as { readonly sent: number; readonly beacons: number };
+    const output = await worker.run(["/usr/lib/cluster-os/bin/node", FLOODER, ...args]);
+    const { sent, beacons } = JSON.parse(output) as { readonly sent: number; readonly beacons: number };
 
     const after = await countsOf(target);
     const of = (name: keyof Counts): number => after[name] - before[name];
     console.log(
-      `        (${sent} datagrams from ${beacons} beacons and noise: ${of("refused")} refused, ${of("dropped")} dropped ` +
-        `by the kernel, ${of("refutations")} times it had to say that it lives)`,
+      `        (${sent} datagrams from ${beacons} beacons and noise: ${of("refused")} rejected, ${of("dropped")} dropped ` +
+        `by the kernel, ${of("refutations")} refuted suspicions)`,
     );
-    expect(beacons, "beacons to change").to.be.greaterThan(0);
-    // A host with other work carries fewer than were asked for; these are a flood still.
+    expect(beacons, "captured beacons").to.be.greaterThan(0);
+    // A busy host sends fewer than requested, but a fifth is still a flood.
     expect(sent, "datagrams").to.be.greaterThan((PER_SECOND * SECONDS) / 5);
-    expect(of("refused"), "refused by bootstrap").to.be.greaterThan(0);
-    // A quarter is noise, and what the network loses on its way nobody counts.
-    expect(of("refused") + of("dropped"), "those that arrived").to.be.greaterThan(0.5 * sent);
-    // Who lost its answers may be suspected for a moment still; that must end well.
+    expect(of("refused"), "rejected by bootstrap").to.be.greaterThan(0);
+    // A quarter is uncounted noise, and packets that the network drops are not counted either.
+    expect(of("refused") + of("dropped"), "datagrams that arrived").to.be.greaterThan(0.5 * sent);
+    // A node whose acks were dropped may still be suspected briefly, but must recover.
     const areAlive = async (): Promise<boolean> => {
       const found = await Promise.all(machines.map(statusOf));
       return found.every(({ members }) => members.alive === machines.length && members.failed === 0);
     };
-    await timed("every machine takes all for alive", areAlive);
-    expect((await Promise.all(machines.map((one) => deathsSince(one, since)))).flat()).to.deep.equal([]);
+    await timed("every node sees all members alive", areAlive);
+    expect((await Promise.all(machines.map((one) => failuresSince(one, since)))).flat()).to.deep.equal([]);
   });
 }
 
 interface Counts {
   readonly refused: number;
-  /** By the kernel, since the process did not come to read them. */
+  /** Dropped by the kernel, because the process did not read them in time. */
   readonly dropped: number;
   readonly refutations: number;
 }
@@ -74,14 +74,14 @@ async function countsOf(machine: Machine): Promise<Counts> {
     Number(count),
   );
   return {
-    refused: REFUSALS.reduce((sum, name) => sum + (counters[name] ?? 0), 0),
+    refused: REJECTION_COUNTERS.reduce((sum, name) => sum + (counters[name] ?? 0), 0),
     dropped: drops.reduce((sum, count) => sum + count, 0),
     refutations: counters["membership.refutations"] ?? 0,
   };
 }
 
-/** Lines of bootstrap's log in which a member failed. */
-async function deathsSince(machine: Machine, since: string): Promise<readonly string[]> {
+/** Returns the lines of bootstrap's log that report a failed member. */
+async function failuresSince(machine: Machine, since: string): Promise<readonly string[]> {
   const journal = await machine.run([
     ...["journalctl", "--unit=cluster-os-bootstrap", `--since=@${since}`, "--output=cat", "--quiet"],
   ]);

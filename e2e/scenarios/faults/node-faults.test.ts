@@ -18,39 +18,39 @@ describe("a cluster of three servers and a worker", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let parts: Parts;
+  let machines: Parts;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     await bootAnew(4);
-    parts = await findParts(lab);
+    machines = await findParts(lab);
   });
 
   after(endLab);
 
-  describe("the worker loses its power", () => {
+  describe("the worker loses power", () => {
     let name = "";
 
-    let lostAt = 0;
+    let failedAt = 0;
 
-    it("its ClusterNode is no longer Ready; the others do not notice", async () => {
-      name = await nodeNameOf(parts.worker.number);
+    it("its ClusterNode is no longer Ready, and the others are not affected", async () => {
+      name = await nodeNameOf(machines.worker.number);
       await deployOn(name);
       await timed("a pod on it", async () => (await deployedOn()) === name);
-      await parts.worker.kill();
-      lostAt = performance.now();
+      await machines.worker.kill();
+      failedAt = performance.now();
       await timed("no longer Ready", async () => !isReady(await clusterNode(name)));
       expect((await clusterNodes()).filter(isReady)).to.have.length(3);
     });
 
-    it("within a minute of the loss, another machine runs what it ran of a Deployment", async () => {
+    it("its Deployment pod runs on another node within a minute", async () => {
       const isMoved = async (): Promise<boolean> => ![undefined, name].includes(await deployedOn());
-      await timed("another pod", isMoved, lostAt + MINUTE_MS - performance.now());
-      console.log(`        (since the loss: ${((performance.now() - lostAt) / 1000).toFixed(1)} s)`);
+      await timed("another pod", isMoved, failedAt + MINUTE_MS - performance.now());
+      console.log(`        (since the power cut: ${((performance.now() - failedAt) / 1000).toFixed(1)} s)`);
     });
 
-    it("it comes back by itself", async () => {
-      await parts.worker.start();
+    it("it rejoins automatically", async () => {
+      await machines.worker.start();
       await timed("Ready again", async () => isReady(await clusterNode(name)));
     });
   });
@@ -58,10 +58,10 @@ describe("a cluster of three servers and a worker", function () {
   describe("the worker leaves", () => {
     let name = "";
 
-    it("its work ends, it is said to have left, and Kubernetes forgets its Node", async () => {
-      name = await nodeNameOf(parts.worker.number);
-      expect(await must(["leave", parts.worker.name])).to.include(`${name} has left`);
-      await timed("said to have left", async () => {
+    it("it is marked as Left, and its Node is deleted", async () => {
+      name = await nodeNameOf(machines.worker.number);
+      expect(await must(["leave", machines.worker.name])).to.include(`${name} has left`);
+      await timed("Member False, reason Left", async () => {
         const member = findCondition((await clusterNode(name))?.status?.conditions, "Member");
         return member?.status === "False" && member.reason === "Left";
       });
@@ -70,24 +70,24 @@ describe("a cluster of three servers and a worker", function () {
     });
 
     it("it stays out through a reboot", async () => {
-      await parts.worker.kill();
-      await parts.worker.start();
-      await parts.worker.waitBooted();
-      const { stdout } = await parts.worker.exec(["systemctl", "is-active", "cluster-os-bootstrap"]);
+      await machines.worker.kill();
+      await machines.worker.start();
+      await machines.worker.waitBooted();
+      const { stdout } = await machines.worker.exec(["systemctl", "is-active", "cluster-os-bootstrap"]);
       expect(stdout.trim()).to.equal("inactive");
     });
 
-    it("it comes back when it is asked to, under its old name and index", async () => {
+    it("it rejoins on request, with its old name and index", async () => {
       const before = await clusterNode(name);
-      await must(["join", parts.worker.name]);
+      await must(["join", machines.worker.name]);
       await timed("Ready again", async () => isReady(await clusterNode(name)));
       const after = await clusterNode(name);
       expect(after?.status?.index).to.equal(before?.status?.index);
       expect(await nodes()).to.include(name);
     });
 
-    it("a server is not let go while autopilot may not hand its place over", async () => {
-      const [server] = parts.servers;
+    it("a server cannot leave while autopilot is paused", async () => {
+      const [server] = machines.servers;
       await must(["pause", "a test"]);
       await timed("paused", async () => (await must(["plan", "-o", "json"])).includes('"pause": "a test"'));
       const { exitCode, stderr } = await clusterOs(["leave", server?.name ?? ""]);
@@ -98,64 +98,64 @@ describe("a cluster of three servers and a worker", function () {
   });
 
   describe("a server is cut off from the others", () => {
-    it("the majority goes on, and says so; the minority takes no writes", async () => {
-      const [lost, ...others] = parts.servers;
-      const name = await nodeNameOf(lost?.number ?? 0);
-      const rest = [...others, parts.worker].map((machine) => machine.name).join(",");
-      await must(["partition", `${lost?.name}|${rest}`]);
+    it("the majority continues and reports the server as not Ready, and the minority accepts no writes", async () => {
+      const [isolated, ...others] = machines.servers;
+      const name = await nodeNameOf(isolated?.number ?? 0);
+      const rest = [...others, machines.worker].map((machine) => machine.name).join(",");
+      await must(["partition", `${isolated?.name}|${rest}`]);
       await timed("a write by the majority", () => writes(others[0]));
-      await timed("the lost one is not Ready", async () => {
+      await timed("the isolated server is not Ready", async () => {
         const seen = await kubectlOn(others[0], ["get", "clusternode", name, "--output=json"]);
         return seen !== undefined && !isReady(JSON.parse(seen) as never);
       });
-      expect(await writes(lost)).to.equal(false);
+      expect(await writes(isolated)).to.equal(false);
     });
 
-    it("it heals", async () => {
+    it("the cluster recovers when the partition heals", async () => {
       await must(["heal"]);
       await timed("all Ready", () => allReady(4));
-      // A node is Ready by way of any API server: that says nothing of its own.
+      // A node can become Ready through any API server, so that does not show that its own is up.
       await timed("three API servers in their Service", async () => (await apiEndpoints()) === 3);
     });
   });
 
-  describe("a daemon is restarted, and killed, on a cluster that is as it should be", () =>
-    describeDaemons(() => parts, MOST_DELICATE));
+  describe("a daemon is restarted and killed on a healthy cluster", () =>
+    describeDaemons(() => machines, MOST_DELICATE));
 
-  describe("a machine throws garbage at another's gossip port", () => describeFlood(() => parts));
+  describe("a node floods another's gossip port with invalid datagrams", () => describeFlood(() => machines));
 
-  describe("no API server answers for a minute", () => {
-    it("SLURM takes jobs all the while, no node loses its readiness, and the API takes writes again", async function () {
+  describe("no API server responds for a minute", () => {
+    it("SLURM accepts jobs throughout, no node loses its readiness, and the API accepts writes again", async function () {
       this.timeout(8 * MINUTE_MS);
-      await timed("SLURM is well", async () => (await nodeStates(1))?.["idle"] === 4);
+      await timed("SLURM is healthy", async () => (await nodeStates(1))?.["idle"] === 4);
       const slurm = await SlurmUse.begin(lab);
       const before = await readySince();
       const freeze = (machine: Machine) => signalProgram(machine, "kube-apiserver", "STOP");
-      const frozen = await Promise.all(parts.servers.map(freeze));
+      const frozen = await Promise.all(machines.servers.map(freeze));
       try {
-        expect(await writes(parts.servers[0])).to.equal(false);
+        expect(await writes(machines.servers[0])).to.equal(false);
         await slurm.goOn(MINUTE_MS);
       } finally {
-        await Promise.all(parts.servers.map((machine, at) => thaw(machine, frozen[at] ?? [])));
+        await Promise.all(machines.servers.map((machine, at) => thaw(machine, frozen[at] ?? [])));
       }
-      await timed("a write", () => writes(parts.servers[0]));
+      await timed("a write", () => writes(machines.servers[0]));
       await timed("all Ready", () => allReady(4));
-      // A node that nobody could hear of is not a node that was silent.
+      // Heartbeats that were missed during the API outage must not count against a node.
       await delay(20_000);
       expect(await readySince()).to.deep.equal(before);
       await slurm.expectUnmoved();
     });
   });
 
-  // A suite of its own: mocha runs tests that stand in none before all suites.
-  describe("after all of that", () => {
-    it("SLURM, whose controller was moved by much of it, still knows every node", async () => {
-      await timed("every node takes jobs", async () => (await nodeStates(1))?.["idle"] === 4);
+  // A suite of its own, because mocha runs a suite's tests before its nested suites.
+  describe("after all these faults", () => {
+    it("SLURM still knows every node, although its controller has moved", async () => {
+      await timed("every node is idle", async () => (await nodeStates(1))?.["idle"] === 4);
     });
   });
 
-  describe("somebody applies a wrong object", () => {
-    const wrong: readonly (readonly [string, object, string])[] = [
+  describe("an invalid object is applied", () => {
+    const invalid: readonly (readonly [string, object, string])[] = [
       [
         "a misspelt field",
         { spec: { unschedulabel: true } },
@@ -164,8 +164,8 @@ describe("a cluster of three servers and a worker", function () {
       ["a value of another type", { spec: { unschedulable: "yes" } }, "spec.unschedulable"],
       ["a role with capitals", { spec: { roles: ["Worker"] } }, "spec.roles[0]"],
     ];
-    for (const [what, change, message] of wrong) {
-      it(`${what} is refused in words that name it`, async () => {
+    for (const [what, change, message] of invalid) {
+      it(`${what} is rejected with a message that names it`, async () => {
         const [node] = await clusterNodes();
         const { apiVersion, kind, metadata } = node ?? expect.fail("no ClusterNode");
         const object = { apiVersion, kind, metadata: { name: metadata.name }, ...change };
@@ -191,7 +191,7 @@ async function nodes(): Promise<readonly string[]> {
   return items.map(({ metadata }) => metadata.name);
 }
 
-/** How many API servers stand behind the Service `kubernetes`. */
+/** Counts the API servers behind the Service `kubernetes`. */
 async function apiEndpoints(): Promise<number> {
   const get = ["get", "endpointslice", "kubernetes", "--namespace=default"];
   return (await kubectlJson<{ readonly endpoints: readonly unknown[] }>(...get)).endpoints.length;

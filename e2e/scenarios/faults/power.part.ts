@@ -9,16 +9,16 @@ import { copiesBeside, isFailoverReady, isReplicated, isStartSaved } from "../..
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
 import { becomeWell, rolesOf, statuses } from "../../support/well.ts";
 
-type Way = "at once" | "one after the other";
+type Timing = "at once" | "one after the other";
 
-/** All machines without power, and with it again. */
+/** Cuts the power of all machines, and restores it. */
 export function describePower(lab: Lab): void {
-  const ways = [
+  const timings = [
     ["at once", "one after the other"],
     ["one after the other", "at once"],
   ] as const;
-  for (const [off, on] of ways) {
-    it(`all lose their power ${off}, and get it back ${on}: they are the same cluster, with all that was in it`, async function () {
+  for (const [off, on] of timings) {
+    it(`all nodes lose power ${off}, and regain it ${on}: the cluster keeps its identity and its data`, async function () {
       this.timeout(12 * MINUTE_MS);
       const object = `before-${off}`.replaceAll(" ", "-");
       const before = await identities(lab);
@@ -27,8 +27,8 @@ export function describePower(lab: Lab): void {
       const machines = await lab.machines();
       const login = machines[0] ?? expect.fail("no machine");
       const job = await startJob(lab, login);
-      await inSomeOrder("off", machines, off, (machine) => machine.kill());
-      await inSomeOrder("on", machines, on, (machine) => machine.start());
+      await inRandomOrder("off", machines, off, (machine) => machine.kill());
+      await inRandomOrder("on", machines, on, (machine) => machine.start());
       await becomeWell(lab);
       expect(await identities(lab)).to.deep.equal(before);
       const [next] = (await rolesOf(lab)).servers;
@@ -36,7 +36,7 @@ export function describePower(lab: Lab): void {
       const hasFailed = async (): Promise<void> => {
         expect(await jobState(login, job)).to.be.oneOf(["NODE_FAIL", "FAILED"]);
       };
-      await eventually("SLURM ends the job that the power cut killed", hasFailed, 4 * MINUTE_MS);
+      await eventually("SLURM fails the job that the power cut killed", hasFailed, 4 * MINUTE_MS);
     });
   }
 }
@@ -55,19 +55,19 @@ async function startJob(lab: Lab, login: Machine): Promise<string> {
   return id;
 }
 
-async function inSomeOrder(
+async function inRandomOrder(
   what: string,
   machines: readonly Machine[],
-  way: Way,
-  act: (machine: Machine) => Promise<void>,
+  timing: Timing,
+  action: (machine: Machine) => Promise<void>,
 ): Promise<void> {
   const order = shuffled(systemRng, machines);
-  console.log(`        (${what} ${way}: ${order.map(({ name }) => name).join(", ")})`);
-  if (way === "at once") await Promise.all(order.map(act));
-  else for (const machine of order) await act(machine);
+  console.log(`        (${what} ${timing}: ${order.map(({ name }) => name).join(", ")})`);
+  if (timing === "at once") await Promise.all(order.map(action));
+  else for (const machine of order) await action(machine);
 }
 
-/** Who each machine is, and of which cluster. */
+/** Returns each machine's node identity and cluster ID. */
 async function identities(lab: Lab): Promise<unknown> {
   return (await statuses(lab)).map(({ machine, status: { nodeId, clusterId, index, address } }) => ({
     machine: machine.name,

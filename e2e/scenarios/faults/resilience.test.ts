@@ -9,19 +9,19 @@ import { describePower } from "./power.part.ts";
 import { describeSplits } from "./splits.part.ts";
 import { describeStream } from "./stream.part.ts";
 
-/** Five machines are three servers and two workers; of three each one serves. */
+/** Five machines become three servers and two workers. With three, all are servers. */
 const MACHINES = Number(process.env["CLUSTER_OS_NODES"] ?? 5);
 /** Long enough for a server that boots later than the others, short enough to wait for. */
 const GRACE = "30s";
 
-describe(`${MACHINES} machines keep what they acknowledged`, function () {
+describe(`a cluster of ${MACHINES} nodes loses no acknowledged write`, function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
 
   before(`${MACHINES} machines boot`, async function () {
     this.timeout(15 * MINUTE_MS);
-    // Machines that an earlier run was to leave are taken again.
+    // Reuse the machines that an earlier run kept.
     if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
     const up = ["up", "--nodes", String(MACHINES), "--failed-server-grace", GRACE, "--timeout", "780"];
     await must(up);
@@ -30,22 +30,22 @@ describe(`${MACHINES} machines keep what they acknowledged`, function () {
 
   after(endLab);
 
-  afterEach("a scenario that failed leaves no fault to the next one", async function () {
+  afterEach("remove the faults of a failed test", async function () {
     if (this.currentTest?.state !== "failed") return;
     await lab.heal();
     for (const machine of await lab.machines()) await machine.start();
   });
 
-  // Each leaves a cluster that is well, whoever serves then.
+  // Each part leaves the cluster healthy, but possibly with other servers.
   describeStream(lab);
   describeSplits(lab, MACHINES);
   describeClock(lab);
   describeDisk(lab);
   describePower(lab);
 
-  describe("certificates are to be renewed", () => {
+  describe("certificate renewal", () => {
     let servers: readonly Machine[] = [];
-    before("who serves", async () => {
+    before("find the servers", async () => {
       ({ servers } = await rolesOf(lab));
     });
     describeCertificates(() => servers, MACHINES);

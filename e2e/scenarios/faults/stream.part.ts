@@ -7,10 +7,10 @@ import { WriteStream } from "../../support/write-stream.ts";
 
 const PER_SECOND = 200;
 
-/** Processes of the control plane that end while many objects are written. */
+/** Kills control-plane processes while many objects are being written. */
 export function describeStream(lab: Lab): void {
-  describe(`${PER_SECOND} objects are written a second`, () => {
-    it("none that was acknowledged is lost with etcd's leader, an API server, or a server's power", async () => {
+  describe(`${PER_SECOND} objects are written per second`, () => {
+    it("no acknowledged write is lost when etcd's leader or an API server is killed, or a server loses power", async () => {
       const leader = await etcdLeader(lab);
       const { servers, workers } = await rolesOf(lab);
       const [other, last] = servers.filter(({ number }) => number !== leader.number) as [Machine, Machine];
@@ -21,35 +21,35 @@ export function describeStream(lab: Lab): void {
         namespace: "stream",
         perSecond: PER_SECOND,
       });
-      await timed("the stream flows", () => stream.has(PER_SECOND));
-      await killed(leader, "etcd");
-      await killed(other, "kube-apiserver");
-      await withoutPower((await etcdLeader(lab)).number === other.number ? other : leader, last);
+      await timed("the first writes", () => stream.has(PER_SECOND));
+      await killAndRecover(leader, "etcd");
+      await killAndRecover(other, "kube-apiserver");
+      await powerCycle((await etcdLeader(lab)).number === other.number ? other : leader, last);
       const written = await stream.stop();
       const { acknowledged, refused, seconds, longestGapMs } = written;
       console.log(
-        `        (${acknowledged.length} acknowledged in ${seconds.toFixed(0)} s, none for ` +
-          `${(longestGapMs / 1000).toFixed(1)} s at the longest; not so: ${JSON.stringify(refused)})`,
+        `        (${acknowledged.length} acknowledged in ${seconds.toFixed(0)} s, longest gap ` +
+          `${(longestGapMs / 1000).toFixed(1)} s; failed: ${JSON.stringify(refused)})`,
       );
-      // A host with other work carries fewer than were asked for; these are many still.
+      // A busy host writes fewer than requested, but a fifth is still enough.
       expect(acknowledged.length, "acknowledged").to.be.greaterThan((PER_SECOND * seconds) / 5);
       expect(await stream.missing(written)).to.deep.equal([]);
     });
   });
 
-  async function withoutPower(machine: Machine, witness: Machine): Promise<void> {
+  async function powerCycle(machine: Machine, observer: Machine): Promise<void> {
     const { name } = await statusOf(machine);
     await machine.kill();
     await timed("etcd's leader is one of the others", async () => {
-      const { leader } = (await statusOf(witness)).controlPlane;
+      const { leader } = (await statusOf(observer)).controlPlane;
       return leader !== undefined && leader !== name;
     });
     await machine.start();
     await becomeWell(lab);
   }
 
-  /** Ends it as the kernel would; whoever looks after it has to start it again. */
-  async function killed(machine: Machine, program: Program): Promise<void> {
+  /** Kills a process with SIGKILL, and waits until its supervisor has restarted it and the cluster is healthy. */
+  async function killAndRecover(machine: Machine, program: Program): Promise<void> {
     const pids = await signalProgram(machine, program, "KILL");
     expect(pids, program).to.have.length(1);
     await timed(`${program} runs again`, async () => {

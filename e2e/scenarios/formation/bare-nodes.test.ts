@@ -42,7 +42,7 @@ describe("bare nodes become a cluster", function () {
   after(endLab);
 
   describe("up", () => {
-    it("lets the machines find each other and become Ready, and shows it", () => {
+    it("shows the nodes discovering each other and becoming Ready", () => {
       expect(printed.match(/^ +[0-9]+\.[0-9] s {2}n-[a-z2-7]{10} is Ready$/gm)).to.have.length(3);
       expect(printed).to.match(/^NAME +ROLES +CPU +MEMORY +GPU +ADDRESS +READY/m);
       expect(printed).to.include("Try next:");
@@ -67,7 +67,7 @@ describe("bare nodes become a cluster", function () {
       }
     });
 
-    it("has three voters, as etcd says and as status says", async () => {
+    it("has three voters, according to both etcd and status", async () => {
       const names = await Promise.all(MACHINES.map(nodeNameOf));
       expect(await etcdVoters(1)).to.have.members(names);
       const { controlPlane } = ClusterStatus.parse(JSON.parse(await must(["status", "-o", "json"])));
@@ -85,14 +85,14 @@ describe("bare nodes become a cluster", function () {
       }
     });
 
-    it("finds the machines running when it is typed again", async () => {
+    it("finds the running machines when it is run again", async () => {
       const stdout = await must(["up", "--nodes", "3"]);
       expect(stdout).to.include("found 3 machines running");
     });
   });
 
   describe("a Service", () => {
-    it("answers by its name, from a pod on another node", expectServiceAcrossNodes);
+    it("responds by its name to a pod on another node", expectServiceAcrossNodes);
   });
 
   describeFirewall();
@@ -105,21 +105,21 @@ describe("bare nodes become a cluster", function () {
       const input = "one\n\ttwo\u00e9\nno end of line";
       expect(await must(["shell", "2", "--", "cat"], { input })).to.equal(input);
     });
-    it("takes a node's name", async () => {
+    it("accepts a node's name", async () => {
       const name = await nodeNameOf(3);
       expect(await must(["shell", name, "--", "hostname"])).to.equal(`${name}\n`);
     });
-    it("keeps standard error apart", async () => {
+    it("keeps standard error separate", async () => {
       const { stdout, stderr } = await clusterOs(["shell", "m2", "--", "sh", "-c", "echo out; echo err >&2"]);
       expect({ stdout, stderr }).to.deep.equal({ stdout: "out\n", stderr: "err\n" });
     });
   });
 
-  describe("when the first machine loses its power", () => {
-    let lost = "";
+  describe("when the first machine loses power", () => {
+    let failed = "";
 
-    it("the API takes writes again within 20 seconds", async function () {
-      lost = await nodeNameOf(1);
+    it("the API accepts writes again within 20 seconds", async function () {
+      failed = await nodeNameOf(1);
       await must(["kubectl", "create", "configmap", "from-before"]);
       const killedAt = performance.now();
       await must(["kill", "1"]);
@@ -130,49 +130,49 @@ describe("bare nodes become a cluster", function () {
         { what: "a write to the API", timeoutMs: MINUTE_MS },
       );
       const seconds = (performance.now() - killedAt) / 1000;
-      console.log(`        (the API took a write after ${seconds.toFixed(1)} s)`);
+      console.log(`        (the API accepted a write after ${seconds.toFixed(1)} s)`);
       expect(seconds).to.be.lessThan(20);
     });
 
-    it("its ClusterNode is no longer Ready, and the others stay", async () => {
+    it("its ClusterNode is no longer Ready, and the others stay Ready", async () => {
       const nodes = await waitFor(
         async () => {
           const seen = await clusterNodes();
-          return isReady(seen.find(({ metadata }) => metadata.name === lost)) ? undefined : seen;
+          return isReady(seen.find(({ metadata }) => metadata.name === failed)) ? undefined : seen;
         },
-        { what: `the end of ${lost}'s readiness`, timeoutMs: 2 * MINUTE_MS, everyMs: 1000 },
+        { what: `${failed} is not Ready`, timeoutMs: 2 * MINUTE_MS, everyMs: 1000 },
       );
       expect(nodes.filter(isReady)).to.have.length(2);
     });
 
-    it("status says what happened", async () => {
+    it("status reports the failure", async () => {
       const stdout = await waitFor(
         async () => {
           const text = await must(["status"]);
-          return text.includes(`the others see ${lost} as failed`) ? text : undefined;
+          return text.includes(`the others see ${failed} as failed`) ? text : undefined;
         },
         { what: "failed in status", timeoutMs: MINUTE_MS, everyMs: 1000 },
       );
-      expect(stdout).to.include(`m1 (${lost}) is off; start it: npx cluster-os start m1`);
+      expect(stdout).to.include(`m1 (${failed}) is off; start it: npx cluster-os start m1`);
       expect(stdout).to.include("2 of 3 voters are healthy");
     });
 
-    it("kubectl and the log of the dead machine still work", async () => {
+    it("kubectl still works, and the log of the stopped machine is readable", async () => {
       expect(await must(["kubectl", "get", "configmap", "from-before", "--output=name"])).to.equal(
         "configmap/from-before\n",
       );
-      expect(await must(["logs", "m1", "-n", "5"])).to.include(lost);
+      expect(await must(["logs", "m1", "-n", "5"])).to.include(failed);
     });
 
-    it("comes back by itself when it is given power", async () => {
+    it("rejoins automatically when it is powered on", async () => {
       await must(["start", "1"]);
       await waitFor(() => allReady(MACHINES.length), {
-        what: `${lost} as Ready`,
+        what: `${failed} as Ready`,
         timeoutMs: 4 * MINUTE_MS,
         everyMs: 1000,
       });
-      expect(await nodeNameOf(1)).to.equal(lost);
-      // Ready is said of its kubelet, which starts its etcd only then.
+      expect(await nodeNameOf(1)).to.equal(failed);
+      // Ready reflects the kubelet, which starts etcd only afterwards.
       await waitFor(
         async () =>
           ClusterStatus.parse(JSON.parse(await must(["status", "-o", "json"]))).controlPlane.voters.filter(
@@ -187,15 +187,15 @@ describe("bare nodes become a cluster", function () {
     });
   });
 
-  describe("a machine that comes later, with the same file", () => describeLaterMachine(lab));
+  describe("a machine that boots later with the same config file", () => describeLaterMachine(lab));
 
   describeSecrets([1, 2, 4]);
 
-  describe("a machine that must not get in", () => {
+  describe("a host that must not join", () => {
     let outsider = "";
     const key = (): string => Buffer.from(systemRng.bytes(32)).toString("base64");
 
-    it("has another join key: it stays out and says why", async () => {
+    it("with another join key: it stays out and reports why", async () => {
       const machine = await lab.add(`joinKey: ${key()}\nexpect: 3\n`);
       const problem = await waitFor(
         async () => {
@@ -204,7 +204,7 @@ describe("bare nodes become a cluster", function () {
             .split("\n")
             .find((line) => line.includes(`${machine.name} (`) && line.includes("another join key"));
         },
-        { what: `${machine.name}'s complaint`, timeoutMs: MINUTE_MS, everyMs: 1000 },
+        { what: `${machine.name}'s problem in status`, timeoutMs: MINUTE_MS, everyMs: 1000 },
       );
       expect(problem).to.match(/ed25519:[0-9a-f]{64} is on this network with another join key/);
       outsider = machine.name;
@@ -215,7 +215,7 @@ describe("bare nodes become a cluster", function () {
       expect(await clusterNodes()).to.have.length(4);
     });
 
-    it("was given a file with an unknown field: it says which, and what was meant", async () => {
+    it("with an unknown field in its config file: it names the field and suggests the right one", async () => {
       const machine = await lab.add(`joinKey: ${key()}\nexpct: 3\n`);
       const log = await logOf(machine.name, "expct");
       expect(log).to.include("there is no field expct").and.include("did you mean expect?");
@@ -225,7 +225,7 @@ describe("bare nodes become a cluster", function () {
       ).to.equal(1);
     });
 
-    it("has a damaged identity: it refuses to start and does not make another", async () => {
+    it("with a damaged identity: it does not start, and does not generate another", async () => {
       const path = "/var/lib/cluster-os/identity/ed25519.pem";
       await must(["shell", outsider, "--", "systemctl", "stop", "cluster-os-bootstrap"]);
       await must(["shell", outsider, "--", "sh", "-c", `cat >${path}`], { input: "damaged\n" });
@@ -242,18 +242,18 @@ describe("bare nodes become a cluster", function () {
       await expectCleanTeardown(lab, bare);
     });
 
-    it("succeeds when there is nothing to end", async () => {
+    it("succeeds when nothing is running", async () => {
       expect(await must(["down"])).to.include("down already");
     });
   });
 });
 
-async function logOf(machine: string, word: string): Promise<string> {
+async function logOf(machine: string, text: string): Promise<string> {
   return waitFor(
     async () => {
       const { stdout } = await clusterOs(["logs", machine]);
-      return stdout.includes(word) ? stdout : undefined;
+      return stdout.includes(text) ? stdout : undefined;
     },
-    { what: `"${word}" in the log of ${machine}`, timeoutMs: MINUTE_MS, everyMs: 1000 },
+    { what: `"${text}" in the log of ${machine}`, timeoutMs: MINUTE_MS, everyMs: 1000 },
   );
 }

@@ -7,14 +7,14 @@ import { answerOn, cableAddressOf, give, isAnswered, meshAddressOf } from "../..
 const PORT = 5000;
 const MINUTE_MS = 60_000;
 
-/** The firewall of running machines: part of the scenario that has them. */
+/** Adds the firewall tests to a scenario with a running cluster. */
 export function describeFirewall(): void {
   describe("the firewall", () => {
     const report = async () => FirewallReport.parse(JSON.parse(await must(["firewall", "m1", "-o", "json"])));
 
     before(() => answerOn("m1", PORT));
 
-    it("is in place on every machine, as planned", async () => {
+    it("is installed on every node, as planned", async () => {
       for (const machine of ["m1", "m2", "m3"]) {
         expect(await must(["firewall", machine]))
           .to.include("firewall: on\n")
@@ -23,17 +23,17 @@ export function describeFirewall(): void {
       }
     });
 
-    it("keeps a program of a machine from the cable, and not from the mesh", async () => {
+    it("blocks a node's port on the LAN, but not on the mesh", async () => {
       expect(await isAnswered("m2", await meshAddressOf("m1"), PORT)).to.equal(true);
-      expect(await isAnswered("m2", await onCable("m1"), PORT)).to.equal(false);
-      const refused = (await report()).rules.find(({ rule }) => rule.endsWith("# everything else"));
-      expect(refused?.packets).to.be.greaterThan(0);
+      expect(await isAnswered("m2", await scopedAddressOf("m1"), PORT)).to.equal(false);
+      const dropped = (await report()).rules.find(({ rule }) => rule.endsWith("# everything else"));
+      expect(dropped?.packets).to.be.greaterThan(0);
     });
 
-    it("keeps the cluster's own addresses from the cable: the API answers on the mesh only", async () => {
-      const [mesh, cable] = [await meshAddressOf("m1"), await cableAddressOf("m1")];
+    it("blocks mesh addresses that are routed over the LAN, so the API is reachable only on the mesh", async () => {
+      const [mesh, linkLocal] = [await meshAddressOf("m1"), await cableAddressOf("m1")];
       const route = ["shell", "m2", "--", "ip", "route"];
-      await must([...route, "add", `${mesh}/32`, "via", "inet6", cable, "dev", "eth0"]);
+      await must([...route, "add", `${mesh}/32`, "via", "inet6", linkLocal, "dev", "eth0"]);
       expect(await isAnswered("m2", mesh, PORT)).to.equal(false);
       await must([...route, "delete", `${mesh}/32`, "dev", "eth0"]);
       expect(await isAnswered("m2", mesh, PORT)).to.equal(true);
@@ -42,9 +42,9 @@ export function describeFirewall(): void {
     it("shows in a dry run what a declared port would change, and opens it at the next start", async () => {
       await give("m1", `openPorts: ["${PORT}/tcp"]`);
       expect(await must(["firewall", "m1", "--dry-run"])).to.include(`+ input: tcp dport ${PORT} accept`);
-      expect(await isAnswered("m2", await onCable("m1"), PORT)).to.equal(false);
+      expect(await isAnswered("m2", await scopedAddressOf("m1"), PORT)).to.equal(false);
       await must(["shell", "m1", "--", "systemctl", "restart", "cluster-os-bootstrap.service"]);
-      const address = await onCable("m1");
+      const address = await scopedAddressOf("m1");
       await waitFor(() => isAnswered("m2", address, PORT), {
         what: "the declared port",
         timeoutMs: MINUTE_MS,
@@ -52,7 +52,7 @@ export function describeFirewall(): void {
       });
     });
 
-    it("comes back when somebody removes it", async () => {
+    it("is restored after it is deleted", async () => {
       await must(["shell", "m1", "--", "nft", "delete", "table", "inet", "cluster_os"]);
       await waitFor(async () => (await report()).isInPlace, {
         what: "the table",
@@ -63,7 +63,7 @@ export function describeFirewall(): void {
   });
 }
 
-/** As a machine on the same cable has to write it. */
-async function onCable(machine: string): Promise<string> {
+/** Returns a machine's link-local address with brackets and zone, as a neighbor has to write it. */
+async function scopedAddressOf(machine: string): Promise<string> {
   return `[${await cableAddressOf(machine)}%eth0]`;
 }

@@ -8,11 +8,11 @@ import { isFailoverReady } from "../../support/slurm-state.ts";
 
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
 
-/** A cluster of this many machines has so many voters. */
+/** The expected number of voters for each cluster size. */
 const SIZES = [
   { machines: 2, voters: 1 },
   { machines: 3, voters: 3 },
-  // Five voters are for seven machines and more.
+  // Five voters need at least seven nodes.
   { machines: 5, voters: 3 },
 ] as const;
 
@@ -22,7 +22,7 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
   const lab = new Lab({ name: LAB });
   let config = "";
   const written: string[] = [];
-  const gone: number[] = [];
+  const departed: number[] = [];
 
   before("one machine boots", async function () {
     this.timeout(15 * MINUTE_MS);
@@ -43,27 +43,27 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
       while ((await lab.machines()).length < machines) await lab.add(config);
       await timed("all are Ready", () => areReady(machines), 8 * MINUTE_MS);
       await timed(`${voters} voters`, () => haveVoters(voters), 8 * MINUTE_MS);
-      await timed("autopilot is content", () => isContent(voters), 2 * MINUTE_MS);
+      await timed("autopilot has settled", () => isSettled(voters), 2 * MINUTE_MS);
       await write(`at-${machines}`);
     });
 
   it("two servers that leave, etcd's leader first, hand their votes to the workers", async () => {
     for (let left = 0; left < 2; left += 1) {
       const leader = await leaderMachine();
-      gone.push(leader.number);
+      departed.push(leader.number);
       await timed(`m${leader.number} has left`, async () =>
         /has left/.test(await must(["leave", leader.name])),
       );
       await timed("three voters", () => haveVoters(3), 4 * MINUTE_MS);
     }
-    await timed("autopilot is content", () => isContent(3), 2 * MINUTE_MS);
+    await timed("autopilot has settled", () => isSettled(3), 2 * MINUTE_MS);
     const names = (await clusterNodes()).filter(isReady).map(({ metadata }) => metadata.name);
     expect(names).to.have.length(3);
   });
 
-  it("SLURM's state has followed to the three that are left", () => timed("three copies", isFailoverReady));
+  it("SLURM's state has moved to the three remaining nodes", () => timed("three replicas", isFailoverReady));
 
-  it("what was written at each size is there", async () => {
+  it("the objects that were written at each size still exist", async () => {
     for (const name of written)
       expect(await must(["kubectl", "get", "configmap", name, "--output=name"])).to.include(name);
   });
@@ -73,9 +73,9 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
     written.push(name);
   }
 
-  /** By any server's own word; whoever serves no more, or not yet, has none. */
+  /** Checks the voter count on the first node whose etcd responds. Former and future servers have none. */
   async function haveVoters(count: number): Promise<boolean> {
-    for (const { number } of (await lab.machines()).filter((one) => !gone.includes(one.number))) {
+    for (const { number } of (await lab.machines()).filter((one) => !departed.includes(one.number))) {
       const voters = await etcdVoters(number).catch((): readonly string[] => []);
       if (voters.length > 0) return voters.length === count;
     }
@@ -87,7 +87,7 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
     const { leader = "" } = controlPlane;
     for (const machine of await lab.machines())
       if ((await machine.run(["hostname"])).trim() === leader) return machine;
-    return expect.fail(`nobody is etcd's leader ${leader}`);
+    return expect.fail(`no machine matches etcd's leader ${leader}`);
   }
 });
 
@@ -96,7 +96,7 @@ async function areReady(count: number): Promise<boolean> {
   return nodes.length === count && nodes.every(isReady);
 }
 
-async function isContent(wanted: number): Promise<boolean> {
+async function isSettled(wanted: number): Promise<boolean> {
   const { exitCode } = await clusterOs(["kubectl", "get", "--raw=/readyz"]);
   const { action, wanted: now } = await plan();
   return exitCode === 0 && action === "nothing" && now === wanted;

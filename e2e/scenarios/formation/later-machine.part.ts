@@ -5,13 +5,16 @@ import { must } from "../../support/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady, meshAddressOf, nodeNameOf } from "../../support/nodes.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 
-/** A fourth machine with the same file as the other three, and a zone. Their files let in whoever has the join key. */
+/**
+ * Adds a fourth machine with the same config file as the other three, plus a zone. The file admits any host that has the join
+ * key.
+ */
 export function describeLaterMachine(lab: Lab): void {
   let machine: Machine;
   let name = "";
 
-  it("waits for a person while the ClusterConfiguration says so, whatever the servers' files say", async () => {
-    await letIn("Approve");
+  it("waits for approval while the ClusterConfiguration requires it, whatever the servers' config files say", async () => {
+    await setAdmissionMode("Approve");
     const file = await must(["shell", "m1", "--", "cat", "/etc/cluster-os/cluster-os.yaml"]);
     machine = await lab.add(`${file}zone: room-2\n`);
     await timed("it waits", async () => {
@@ -22,7 +25,7 @@ export function describeLaterMachine(lab: Lab): void {
   });
 
   it("is admitted once the join key is enough again, and becomes a worker", async () => {
-    await letIn("Open");
+    await setAdmissionMode("Open");
     const find = async () => (await clusterNodes()).find(({ metadata }) => metadata.name === name);
     await timed("Ready", async () => isReady(await find()), 3 * MINUTE_MS);
     const node = (await find()) ?? expect.fail("it is gone");
@@ -37,14 +40,14 @@ export function describeLaterMachine(lab: Lab): void {
     await timed("the label", async () => (await must(["kubectl", ...inZone])) === `node/${name}\n`);
   });
 
-  it("leaves the control plane as it is, which the ClusterConfiguration says", async () => {
+  it("does not change the control plane, as the ClusterConfiguration reports", async () => {
     const show = ["kubectl", "get", "clusterconfiguration", "--output=wide"];
     const settled = /^cluster +Open +3 +3 +True .*the control plane needs no changes/m;
     await timed("settled", async () => settled.test(await must(show)));
   });
 }
 
-async function letIn(mode: ClusterConfigurationSpec["admission"]["mode"]): Promise<void> {
+async function setAdmissionMode(mode: ClusterConfigurationSpec["admission"]["mode"]): Promise<void> {
   const patch = JSON.stringify({ spec: { admission: { mode } } });
   await must(["kubectl", "patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]);
 }

@@ -4,14 +4,14 @@ import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
-describe("two pairs of machines that do not hear each other while they boot", function () {
+describe("two pairs of machines that are partitioned from each other while they boot", function () {
   this.timeout(8 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
   let left: readonly Machine[] = [];
   let right: readonly Machine[] = [];
 
-  beforeEach("each pair founds a cluster", async () => {
+  beforeEach("each pair bootstraps a cluster", async () => {
     await must(["down"]);
     // A partition would leave the router on one side only, so neither pair has one.
     await must(["up", "--nodes", "2", "--expect", "0", "--network", "link-local", "--no-wait"]);
@@ -33,54 +33,54 @@ describe("two pairs of machines that do not hear each other while they boot", fu
 
   after(endLab);
 
-  it("are one cluster soon after they hear each other, where nobody uses one of the two", async () => {
+  it("merge soon after they discover each other, if one of the clusters is unused", async () => {
     await kubectl(left, ["create", "configmap", "mine", "--from-literal=kept=yes"]);
-    const [stays, goes] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
+    const [surviving, dissolved] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
     const server = await serverOf(right);
     await must(["heal"]);
-    await timed("the empty one takes in nothing new", () => isRefused(server));
+    await timed("the unused cluster rejects new objects", () => rejectsWrites(server));
     await timed(
-      "all are in the other one",
-      async () => (await clustersOf([...left, ...right])).join() === stays,
+      "all nodes are in the surviving cluster",
+      async () => (await clustersOf([...left, ...right])).join() === surviving,
       4 * MINUTE_MS,
     );
     await timed("all are Ready", () => areReady(left, 4), 4 * MINUTE_MS);
     expect(await kubectl(left, ["get", "configmap", "mine", "--output=jsonpath={.data.kept}"])).to.equal(
       "yes",
     );
-    expect(await auditOf(left)).to.include(`cluster ${goes} has dissolved into ${stays}`);
-    // What the server had is there, for a person.
-    expect(await server.run(["ls", "/var/lib/cluster-os/set-aside"])).to.include(`cluster-${goes}`);
+    expect(await auditOf(left)).to.include(`cluster ${dissolved} has dissolved into ${surviving}`);
+    // The server's state is archived for the administrator.
+    expect(await server.run(["ls", "/var/lib/cluster-os/set-aside"])).to.include(`cluster-${dissolved}`);
   });
 
-  it("stay two clusters where both are in use, until a person gives one up", async () => {
+  it("stay separate if both are in use, until an administrator dissolves one", async () => {
     for (const pair of [left, right]) await kubectl(pair, ["create", "configmap", "mine"]);
-    const [stays, goes] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
+    const [surviving, dissolved] = [await clusterOf(left[0]!), await clusterOf(right[0]!)];
     const server = await serverOf(right);
     await must(["heal"]);
-    await timed("both say so", async () => {
+    await timed("both report TwoClustersInUse", async () => {
       const reason = "--output=jsonpath={.status.conditions[?(@.type=='OnlyCluster')].reason}";
-      const told = await Promise.all(
+      const reported = await Promise.all(
         [left, right].map((pair) => kubectl(pair, ["get", "cc", "cluster", reason])),
       );
-      return told.every((one) => one === "TwoClustersInUse");
+      return reported.every((one) => one === "TwoClustersInUse");
     });
     for (const pair of [left, right])
       expect(await kubectl(pair, ["get", "events"])).to.include("TwoClustersInUse");
     expect((await clusterOs(["doctor"])).stdout).to.include("cluster-os dissolve");
-    expect(await clustersOf([...left, ...right])).to.have.members([stays, goes]);
+    expect(await clustersOf([...left, ...right])).to.have.members([surviving, dissolved]);
     expect(await must(["dissolve", server.name, "--yes"])).to.include("dissolves");
     await timed(
-      "all are in the other one",
-      async () => (await clustersOf([...left, ...right])).join() === stays,
+      "all nodes are in the surviving cluster",
+      async () => (await clustersOf([...left, ...right])).join() === surviving,
       4 * MINUTE_MS,
     );
     await timed("all are Ready", () => areReady(left, 4), 4 * MINUTE_MS);
-    expect(await auditOf(left)).to.include(`cluster ${goes} has dissolved into ${stays}`);
+    expect(await auditOf(left)).to.include(`cluster ${dissolved} has dissolved into ${surviving}`);
   });
 });
 
-/** What a machine says of its cluster; undefined while it is in none, or says nothing. */
+/** Returns the cluster status on a machine, or undefined if it has no cluster or does not respond. */
 async function statusOf(machine: Machine): Promise<ClusterStatus | undefined> {
   const { exitCode, stdout } = await machine.exec(["cluster-os", "status", "-o", "json"]);
   return exitCode === 0 ? (JSON.parse(stdout) as ClusterStatus) : undefined;
@@ -90,16 +90,16 @@ async function clusterOf(machine: Machine): Promise<string | undefined> {
   return (await statusOf(machine))?.clusterId;
 }
 
-/** The clusters that they are in, each once. */
+/** Returns the distinct cluster IDs of these machines. */
 async function clustersOf(machines: readonly Machine[]): Promise<readonly (string | undefined)[]> {
   return [...new Set(await Promise.all(machines.map(clusterOf)))];
 }
 
-/** The first that serves of machines of one cluster. */
+/** Returns the first server among machines of one cluster. */
 async function serverOf(machines: readonly Machine[]): Promise<Machine> {
   for (const machine of machines)
     if ((await machine.exec(["test", "-e", "/etc/kubernetes/admin.conf"])).exitCode === 0) return machine;
-  throw new Error(`none of ${machines.map(({ name }) => name).join(", ")} serves`);
+  throw new Error(`none of ${machines.map(({ name }) => name).join(", ")} is a server`);
 }
 
 /** The audit log of their cluster. */
@@ -107,20 +107,20 @@ async function auditOf(machines: readonly Machine[]): Promise<string> {
   return (await serverOf(machines)).run(["cluster-os", "audit"]);
 }
 
-/** What kubectl prints on a server of theirs. */
+/** Runs kubectl on one of their servers, and returns its output. */
 async function kubectl(machines: readonly Machine[], args: readonly string[]): Promise<string> {
   return (await serverOf(machines)).run(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args]);
 }
 
-/** Whether the cluster of these machines has so many nodes that are Ready. */
+/** Whether the cluster of these machines has exactly `count` Ready nodes. */
 async function areReady(machines: readonly Machine[], count: number): Promise<boolean> {
   const column = "--output=jsonpath={.items[*].status.conditions[?(@.type=='Ready')].status}";
-  const told = await kubectl(machines, ["get", "clusternodes", column]).catch(() => "");
-  return told.split(" ").filter((status) => status === "True").length === count;
+  const reported = await kubectl(machines, ["get", "clusternodes", column]).catch(() => "");
+  return reported.split(" ").filter((status) => status === "True").length === count;
 }
 
-async function isRefused(server: Machine): Promise<boolean> {
-  const words = ["create", "configmap", "late", "--dry-run=server"];
-  const { stderr } = await server.exec(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...words]);
+async function rejectsWrites(server: Machine): Promise<boolean> {
+  const args = ["create", "configmap", "late", "--dry-run=server"];
+  const { stderr } = await server.exec(["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", ...args]);
   return stderr.includes("is dissolving into another one");
 }

@@ -186,14 +186,14 @@ function disruptive(): void {
 
   it("the database follows the controller after a power cut, with its records", async function () {
     this.timeout(12 * MINUTE_MS);
-    const [lost, login] = cluster.three(await controller());
+    const [failed, login] = cluster.three(await controller());
     const earlier = await submit("--wrap='exit 5'");
     await expectRecord(earlier, "FAILED|5:0");
     // The next controller requeues a job whose end it has not received, which changes the record.
-    await login.machine.run(["scancel", await awaitSave(lost.machine, login.machine)]);
-    for (const copy of await copiesBeside(cluster.lab, lost.machine))
-      await timed("the job's end is replicated", () => isReplicated(lost.machine, copy));
-    await lost.machine.kill();
+    await login.machine.run(["scancel", await awaitSave(failed.machine, login.machine)]);
+    for (const replica of await copiesBeside(cluster.lab, failed.machine))
+      await timed("the job's end is replicated", () => isReplicated(failed.machine, replica));
+    await failed.machine.kill();
     try {
       let during = "";
       // As root, whose home is local: /home may still be stalled.
@@ -205,7 +205,7 @@ function disruptive(): void {
       await expectRecord(earlier, "FAILED|5:0", login);
       await expectRecord(during, "COMPLETED|0:0", login);
     } finally {
-      await lost.machine.start();
+      await failed.machine.start();
       await cluster.becomeHealthy();
     }
     const servers = await Promise.all(cluster.machines.map((machine) => machine.exec(["pidof", "mariadbd"])));

@@ -1,4 +1,4 @@
-/** Nodes that leave and return by themselves, and MPI on the LAN. The storage scenario covers a failed /home mount. */
+/** Nodes that leave and return automatically, and MPI on the LAN. The storage scenario covers a failed /home mount. */
 import { MPI_NETWORK_PATH, MPI_PORTS } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";

@@ -6,7 +6,7 @@ import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import type { JupyterCluster } from "./cluster.ts";
 
 export function access(cluster: JupyterCluster): void {
-  it("one node answers for cluster-os.local by mDNS, and every node serves the page", async () => {
+  it("one node responds for cluster-os.local by mDNS, and every node serves the page", async () => {
     const addresses = await Promise.all(cluster.nodes.map(({ machine }) => lanAddressOf(machine)));
     await eventually("an answer", async () => {
       const answers = await cluster.hub.client.call("askMdns", { name: FRONT_DOOR_HOST });

@@ -40,7 +40,7 @@ export class JupyterCluster {
       await bootAnew(3, "--features", "jupyter", ...SLOW_NODES);
   }
 
-  /** Starts machines that are off, and waits until all have /home and the hub answers. */
+  /** Starts machines that are off, and waits until all have /home and the hub responds. */
   async becomeReady(): Promise<void> {
     const machines = await this.lab.machines();
     for (const machine of machines) if (!(await machine.status()).isRunning) await machine.start();

@@ -33,20 +33,26 @@ export function failover(cluster: JupyterCluster): void {
   });
 
   it("the page returns after the hub's node loses power, and notebooks on other nodes keep running", async () => {
-    await timed("the shared files have all their copies", isRedundant, 5 * MINUTE_MS);
-    const lost = cluster.node((await hubPod()).spec.nodeName);
-    const survivor = cluster.nodes.find((node) => node !== lost) ?? expect.fail("there is only one node");
+    await timed("the shared files have all their replicas", isRedundant, 5 * MINUTE_MS);
+    const failed = cluster.node((await hubPod()).spec.nodeName);
+    const survivor = cluster.nodes.find((node) => node !== failed) ?? expect.fail("there is only one node");
     // Keeps both kinds of server off the node.
-    await kubectl("cordon", lost.name);
-    await cluster.machine.run(["scontrol", "update", `nodename=${lost.name}`, "state=drain", "reason=test"]);
+    await kubectl("cordon", failed.name);
+    await cluster.machine.run([
+      "scontrol",
+      "update",
+      `nodename=${failed.name}`,
+      "state=drain",
+      "reason=test",
+    ]);
     const users = await startNotebooks().finally(async () => {
-      await cluster.machine.exec(["scontrol", "update", `nodename=${lost.name}`, "state=resume"]);
-      await kubectl("uncordon", lost.name);
+      await cluster.machine.exec(["scontrol", "update", `nodename=${failed.name}`, "state=resume"]);
+      await kubectl("uncordon", failed.name);
     });
     await timed("SLURM is ready for a failover", isFailoverReady);
-    const lostAddress = await lanAddressOf(lost.machine);
+    const failedAddress = await lanAddressOf(failed.machine);
 
-    await lost.machine.kill();
+    await failed.machine.kill();
     // This prints the time until the page is back. The target is two minutes.
     const { url, client } = await reachHub(cluster.lab, survivor.machine, 8 * MINUTE_MS);
     for (const user of users) await expectSameKernel(user.at(url));
@@ -55,7 +61,7 @@ export function failover(cluster: JupyterCluster): void {
       async () => {
         expect(await client.call("askMdns", { name: FRONT_DOOR_HOST }))
           .to.have.length(1)
-          .and.not.include(lostAddress);
+          .and.not.include(failedAddress);
       },
       3 * MINUTE_MS,
     );

@@ -46,7 +46,7 @@ export async function stopServer(page: Page): Promise<void> {
   await page.waitForLoadState("networkidle");
   await page.click("#stop");
   await page.locator("#stop").waitFor({ state: "hidden" });
-  // The hub answers before a slow stop has ended, and shows the form only afterwards.
+  // The hub responds before a slow stop has finished, and shows the form only afterwards.
   const showsForm = async (): Promise<boolean> => {
     await page.goto(new URL("/hub/spawn", page.url()).href);
     return page.isVisible("#spawn_form");

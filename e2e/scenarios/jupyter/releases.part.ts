@@ -21,7 +21,7 @@ export function releases(cluster: JupyterCluster): void {
       .and.not.include(first);
   });
 
-  it("a failed release is reported in Helm's words, and the page stays", async () => {
+  it("a failed release is reported with Helm's message, and the page stays up", async () => {
     await patch("jupyterhub", JUPYTERHUB_NAME, {
       spec: { values: { hub: { resources: { limits: { memory: "plenty" } } } } },
     });

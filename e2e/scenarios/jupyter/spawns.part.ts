@@ -23,22 +23,22 @@ export function spawns(cluster: JupyterCluster): void {
   // One release for all of these tests.
   beforeEach("the hub has the profiles", () => cluster.useProfiles(PROFILES));
 
-  async function expectRefusal(profile: string, why: RegExp): Promise<void> {
+  async function expectRejection(profile: string, reason: RegExp): Promise<void> {
     const user = await cluster.newUser("refused");
     const { isReady, message } = await user.tryStart(profile);
     expect(isReady).to.equal(false);
-    expect(message).to.match(why);
+    expect(message).to.match(reason);
     await cluster.expectNothingLeft(user);
   }
 
-  for (const [what, profile, why] of [
+  for (const [what, profile, reason] of [
     ["an unknown profile", "absent", /profile/i],
     ["a missing image", "no-image", /registry\.local\/absent:1/],
     ["a pod that is larger than any node", "huge-pod", /cpu/i],
     ["a job that is larger than any node", "huge-job", /cpu|node configuration|processors/i],
     ["an unknown partition", "no-partition", /partition/i],
   ] as const) {
-    it(`${what} is explained and leaves nothing behind`, () => expectRefusal(profile, why));
+    it(`${what} is explained and leaves nothing behind`, () => expectRejection(profile, reason));
   }
 
   it("a partition that is down is explained and leaves nothing behind", async () => {
@@ -47,7 +47,7 @@ export function spawns(cluster: JupyterCluster): void {
     const set = (state: string) =>
       cluster.machine.run(["scontrol", "update", `partitionname=${partition}`, `state=${state}`]);
     await set("down");
-    await expectRefusal("slurm", /partition.*down/is).finally(() => set("up"));
+    await expectRejection("slurm", /partition.*down/is).finally(() => set("up"));
   });
 
   it("a profile's texts stay text on the page and in the job", async () => {

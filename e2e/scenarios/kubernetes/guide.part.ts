@@ -42,7 +42,7 @@ export function guide(cluster: KubernetesCluster): void {
     ada = undefined;
   });
 
-  it("the web application answers on the LAN, and its files outlive the pod", async () => {
+  it("the web application responds on the LAN, and its files outlive the pod", async () => {
     const client = await newUser();
     const { manifest, commands } = await readWalkThrough();
     const externalIp = ["get", "service/web", "-o=jsonpath={.status.loadBalancer.ingress[0].ip}"];

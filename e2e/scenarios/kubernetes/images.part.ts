@@ -36,7 +36,7 @@ export function images(cluster: KubernetesCluster): void {
     );
   });
 
-  it("refuses a damaged archive and changes nothing", async () => {
+  it("rejects a damaged archive and changes nothing", async () => {
     const state = async () => [
       await must(["image", "list"]),
       await archives.references(),

@@ -96,7 +96,7 @@ export class TestNamespace {
     });
   }
 
-  /** Waits until the Service has exactly these addresses, and each answers the laptop. */
+  /** Waits until the Service has exactly these addresses, and each responds to the laptop. */
   async answersOn(service: string, port: number, expected: readonly string[]): Promise<void> {
     await eventually(`${service} answers on ${expected.join(", ")}`, async () => {
       const addresses = await this.read(`service/${service}`, ".status.loadBalancer.ingress[*].ip");

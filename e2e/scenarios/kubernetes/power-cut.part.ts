@@ -13,13 +13,13 @@ const PORT = 8092;
 
 export function powerCut(cluster: KubernetesCluster): void {
   let address: string;
-  let lost: LabNode;
+  let failed: LabNode;
   let survivors: readonly LabNode[];
   let isOff = false;
 
   async function powerOn(): Promise<void> {
     if (!isOff) return;
-    await lost.machine.start();
+    await failed.machine.start();
     isOff = false;
     await cluster.becomeHealthy();
   }
@@ -35,9 +35,9 @@ export function powerCut(cluster: KubernetesCluster): void {
     await ns.expose("web", PORT);
     await ns.answersOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
     address = await apiAddressOf(ns.client);
-    [lost, ...survivors] = cluster.three(await cluster.soleHolderOf(address));
+    [failed, ...survivors] = cluster.three(await cluster.soleHolderOf(address));
     isOff = true;
-    await lost.machine.kill();
+    await failed.machine.kill();
   });
 
   it("the unchanged kubeconfig keeps working, for kubectl and helm", async () => {
@@ -53,21 +53,21 @@ export function powerCut(cluster: KubernetesCluster): void {
   it("the node returns, and copies the image that was imported meanwhile", async () => {
     const file = await images.save(await tarOf(ociFiles(await images.with("late"), IMAGE_NAME)));
     await eventually("the node counts as down", () =>
-      ns.run("wait", `node/${lost.name}`, "--for=condition=Ready=Unknown", "--timeout=10s"),
+      ns.run("wait", `node/${failed.name}`, "--for=condition=Ready=Unknown", "--timeout=10s"),
     );
-    expect(await must(["image", "import", file])).to.match(new RegExp(`${lost.name} lacks .* it is down`));
+    expect(await must(["image", "import", file])).to.match(new RegExp(`${failed.name} lacks .* it is down`));
     await powerOn();
     const allHaveIt = async (): Promise<void> => {
       for (const listed of await images.references()) expect(listed).to.contain("pinned");
     };
     await eventually("all nodes have the image", allHaveIt);
-    expect(await images.messageIn(IMAGE_NAME, lost)).to.equal("late");
+    expect(await images.messageIn(IMAGE_NAME, failed)).to.equal("late");
   });
 
   it("one node has the address after the return, and the Service has all addresses", async () => {
     await powerOn();
     await cluster.soleHolderOf(address);
-    await ns.run("wait", `node/${lost.name}`, "--for=condition=Ready", WAIT);
+    await ns.run("wait", `node/${failed.name}`, "--for=condition=Ready", WAIT);
     await ns.answersOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
   });
 }

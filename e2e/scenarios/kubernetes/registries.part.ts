@@ -32,7 +32,7 @@ export function registries(cluster: KubernetesCluster): void {
   });
   after(() => registry.stop());
 
-  it("refuses malformed mirrors, CAs and proxies", async () => {
+  it("rejects malformed mirrors, CAs and proxies", async () => {
     for (const [spec, message] of [
       [{ proxy: { url: "proxy.example.test:3128" } }, "http or https URL"],
       [{ registries: { mirrors: [{ registry: "https://example.test", urls: [PROXY_URL] }] } }, "a host"],

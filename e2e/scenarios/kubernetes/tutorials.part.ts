@@ -37,7 +37,7 @@ export function tutorials(cluster: KubernetesCluster): void {
     });
   });
 
-  it("a LoadBalancer Service answers on every node's LAN address until it is deleted", async () => {
+  it("a LoadBalancer Service responds on every node's LAN address until it is deleted", async () => {
     const rule = new RegExp(`${PORT}.*a LoadBalancer Service`);
     const firewalls = () => cluster.onAll("nft", "list", "table", "inet", "cluster_os");
     await ns.expose("web", PORT);

@@ -27,12 +27,12 @@ describe("monitoring (disruptive)", function () {
   const cluster = new JupyterCluster();
   let server: LabNode, victim: LabNode;
 
-  async function ask<T>(path: string): Promise<T> {
+  async function request<T>(path: string): Promise<T> {
     const url = `http://${server.meshAddress}:${MONITORING_PORTS.prometheus}/api/v1/${path}`;
     return (JSON.parse(await server.machine.run(["busybox", "wget", "-qO-", url])) as { data: T }).data;
   }
   const query = async (expression: string) =>
-    (await ask<{ result: unknown[] }>(`query?query=${encodeURIComponent(expression)}`)).result;
+    (await request<{ result: unknown[] }>(`query?query=${encodeURIComponent(expression)}`)).result;
   const setMonitoring = (monitoring: true | null) =>
     eventually("the setting", () => patch("clusterconfiguration", "cluster", { spec: { monitoring } }));
 
@@ -53,7 +53,7 @@ describe("monitoring (disruptive)", function () {
   describe("with all nodes on", () => {
     it("Prometheus scrapes every target", async () => {
       await eventually("all targets are up", async () => {
-        const { activeTargets } = await ask<{ activeTargets: Target[] }>("targets");
+        const { activeTargets } = await request<{ activeTargets: Target[] }>("targets");
         const down = activeTargets.filter(({ health }) => health !== "up");
         expect(down, down.map((one) => `${one.scrapeUrl}: ${one.lastError}`).join("; ")).to.be.empty;
         expect(activeTargets.map(({ labels }) => labels.job)).to.include.members(JOBS);

@@ -8,7 +8,10 @@ import { bootAnew, endLab, eventually, MINUTE_MS } from "../../support/scenario.
 
 /** Inside 10.86.0.0/16, the mesh network of the default plan. */
 const SUBNET = "10.86.5.0/24";
-/** Longer than two nodes take to find each other over link-local addresses, and well within the founders' wait for a lease. In seconds. */
+/**
+ * Longer than two nodes take to discover each other over link-local addresses, and well within the initial members' wait for a
+ * lease. In seconds.
+ */
 const LEASE_DELAY_S = 6;
 
 describe("a LAN inside the default address plan, whose leases arrive late", function () {
@@ -46,6 +49,6 @@ describe("a LAN inside the default address plan, whose leases arrive late", func
     } finally {
       await machine.run(["ip", "address", "delete", `${prefix}.7/24`, "dev", "eth0"]);
     }
-    await eventually("the end of the finding", expectNoFinding);
+    await eventually("the finding clears", expectNoFinding);
   });
 });

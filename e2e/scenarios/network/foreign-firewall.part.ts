@@ -32,7 +32,7 @@ export function describeForeignFirewall({ lab, node }: LanCluster): void {
       // Fails if the node has removed the table, which is not its own.
       await machine.run(["nft", "delete", "table", "inet", "site"]);
     }
-    await eventually("the end of the finding", expectNoFinding);
+    await eventually("the finding clears", expectNoFinding);
     await becomeWell(lab);
   });
 }

@@ -49,7 +49,7 @@ export function describeJobs({ lab, nodes }: LanCluster): void {
     ["srun", ["srun", "--mpi=pmix", ...ON_ALL_NODES]],
     ["mpirun", ["salloc", "--quiet", ...ON_ALL_NODES, "mpirun"]],
   ] as const) {
-    it(`an mpi4py ring over three nodes ends under ${name}`, async () => {
+    it(`an mpi4py ring over three nodes completes under ${name}`, async () => {
       const printed = await asUser(1, ...launcher, "python3", "-c", RING);
       const [bytes, ...hosts] = printed.split("\n").at(-1)?.split(" ") ?? [];
       expect(Number(bytes)).to.equal(2 ** 20);

@@ -11,24 +11,24 @@ import { steal, type Thief } from "../../support/stolen.ts";
 
 const DEPLOYMENT = "deployment/clusternode-operator";
 
-describe("what the operator keeps in order", function () {
+describe("clusternode-operator", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let parts: Parts;
+  let machines: Parts;
   let worker = "";
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     await bootAnew(4);
-    parts = await findParts(lab);
-    worker = await nodeNameOf(parts.worker.number);
+    machines = await findParts(lab);
+    worker = await nodeNameOf(machines.worker.number);
   });
 
   after(endLab);
 
   describe("its two replicas", () => {
-    it("run on two machines", async () => {
+    it("run on two nodes", async () => {
       await inNamespace(["rollout", "status", DEPLOYMENT, "--timeout=120s"]);
       expect(new Set(await podNodes())).to.have.length(2);
     });
@@ -47,29 +47,29 @@ describe("what the operator keeps in order", function () {
   });
 
   describe("kubectl", () => {
-    it("is root's on a server without an option, and on a worker without rights", async () => {
+    it("works for root on a server without options, and has no permissions on a worker", async () => {
       const get = ["kubectl", "get", "clusternode", worker, "--output=name"];
-      const [server = expect.fail("no servers")] = parts.servers;
+      const [server = expect.fail("no servers")] = machines.servers;
       expect((await server.exec(get)).stdout.trim()).to.equal(`clusternode.cluster-os.dev/${worker}`);
-      expect((await parts.worker.exec(get)).exitCode).to.equal(1);
+      expect((await machines.worker.exec(get)).exitCode).to.equal(1);
     });
 
-    it("changes a spec, and the Node follows", async () => {
+    it("changes a spec, which is applied to the Node", async () => {
       const taint = { key: "room", value: "b", effect: "PreferNoSchedule" };
       await changeSpec(worker, { labels: { rack: "r1" }, taints: [taint], unschedulable: true });
-      await timed("the Node follows", async () => {
+      await timed("the Node is updated", async () => {
         const { metadata, spec } = await kubectlJson<Node>("get", "node", worker);
         const isTainted = spec.taints?.some(({ key, value }) => key === "room" && value === "b") ?? false;
         return metadata.labels["rack"] === "r1" && isTainted && spec.unschedulable === true;
       });
       await changeSpec(worker, { labels: null, taints: null, unschedulable: null });
-      await timed("and back", async () => {
+      await timed("the Node is reverted", async () => {
         const { metadata, spec } = await kubectlJson<Node>("get", "node", worker);
         return !("rack" in metadata.labels) && spec.taints === undefined && spec.unschedulable !== true;
       });
     });
 
-    it("is told what was done, by events", async () => {
+    it("shows the changes as events", async () => {
       const { items } = await kubectlJson<Events>(
         "get",
         "events",
@@ -79,100 +79,103 @@ describe("what the operator keeps in order", function () {
       expect(reasons).to.include.members(["Cordoned", "Uncordoned", "LabelsChanged", "TaintsChanged"]);
     });
 
-    it("explains what the fields are", async () => {
+    it("explains the fields", async () => {
       const text = await must(["kubectl", "explain", "clusternode.spec.unschedulable"]);
       expect(text).to.match(/DESCRIPTION:\s+\w+/);
     });
   });
 
-  describe("its leader is killed", () => {
-    it("the process: a spec that is changed meanwhile is followed, and no node is thought lost", async () => {
+  describe("its leader fails", () => {
+    it("killed: a spec change in the meantime is applied, and no node loses its readiness", async () => {
       const before = await readySince();
       const { machine, holder } = await leader();
       const pid = (await machine.run(["pgrep", "-f", "[c]lusternode-operator.js"])).trim();
       await machine.run(["kill", "-KILL", pid]);
       await changeSpec(worker, { labels: { killed: "process" } });
-      await timed("the Node follows", async () => (await labelsOf(worker))["killed"] === "process");
+      await timed("the Node is updated", async () => (await labelsOf(worker))["killed"] === "process");
       expect((await leaderLease()).spec.holderIdentity).to.not.equal(holder);
       expect(await readySince()).to.deep.equal(before);
     });
 
-    it("it is only frozen, and goes on when the other one leads: it ends itself", async () => {
+    it("frozen, and resumed after the other replica has taken over: it exits", async () => {
       const { machine, holder } = await leader();
       const pid = (await machine.run(["pgrep", "-f", "[c]lusternode-operator.js"])).trim();
       await machine.run(["kill", "-STOP", pid]);
       await changeSpec(worker, { labels: { killed: "frozen" } });
-      await timed("another one leads", async () => (await leaderLease()).spec.holderIdentity !== holder);
-      // At once: a minute later the kubelet ends it, and it has no time to say anything.
+      await timed(
+        "the other replica leads",
+        async () => (await leaderLease()).spec.holderIdentity !== holder,
+      );
+      // Resume it at once: after a minute the kubelet would kill it before it could log anything.
       await machine.run(["kill", "-CONT", pid]);
-      await timed("the Node follows", async () => (await labelsOf(worker))["killed"] === "frozen");
-      await timed("it has ended", async () => (await machine.exec(["kill", "-0", pid])).exitCode !== 0);
+      await timed("the Node is updated", async () => (await labelsOf(worker))["killed"] === "frozen");
+      await timed("it has exited", async () => (await machine.exec(["kill", "-0", pid])).exitCode !== 0);
       const pod = holder.split("_")[0] ?? "";
-      await timed("it said why", async () =>
+      await timed("it logged the reason", async () =>
         (await inNamespace(["logs", pod, "--previous"])).includes("lost leadership"),
       );
       expect((await leaderLease()).spec.holderIdentity).to.not.equal(holder);
     });
 
-    it("its machine: the other one says so, and goes on", async () => {
+    it("its node loses power: the other replica marks the node as not Ready, and keeps reconciling", async () => {
       const { machine } = await leader();
-      const lost = (await machine.run(["hostname"])).trim();
+      const failed = (await machine.run(["hostname"])).trim();
       await machine.kill();
       await timed("not Ready", async () => {
-        const seen = (await clusterNodes()).find(({ metadata }) => metadata.name === lost);
+        const seen = (await clusterNodes()).find(({ metadata }) => metadata.name === failed);
         return !isReady(seen);
       });
       await changeSpec(worker, { labels: { killed: "machine" } });
-      await timed("the Node follows", async () => (await labelsOf(worker))["killed"] === "machine");
+      await timed("the Node is updated", async () => (await labelsOf(worker))["killed"] === "machine");
       await machine.start();
       await timed("Ready again", () => allReady(4));
       await inNamespace(["rollout", "status", DEPLOYMENT, "--timeout=120s"]);
     });
   });
 
-  describe("somebody has a node-agent's certificate", () => {
+  describe("a stolen node-agent certificate", () => {
     let thief: Thief;
     let other = "";
 
-    before("it is taken", async () => {
-      other = await nodeNameOf(parts.servers[0]?.number ?? 0);
-      thief = await steal(parts.worker, worker);
+    before("the certificate is issued", async () => {
+      other = await nodeNameOf(machines.servers[0]?.number ?? 0);
+      thief = await steal(machines.worker, worker);
     });
 
-    it("it is valid: it reads its own ClusterNode", async () => {
+    it("is valid, and reads its own ClusterNode", async () => {
       expect((await thief.kubectl(["get", "clusternode", worker])).said).to.include(worker);
     });
 
     const merge = (patch: object): readonly string[] => ["--type=merge", `--patch=${JSON.stringify(patch)}`];
     const forbidden: readonly (readonly [string, () => readonly string[]])[] = [
       [
-        "another's status",
+        "another node's status",
         () => ["patch", "clusternode", other, "--subresource=status", ...merge({ status: {} })],
       ],
-      ["another's object", () => ["get", "clusternode", other]],
-      ["all objects", () => ["get", "clusternodes"]],
+      ["another node's ClusterNode", () => ["get", "clusternode", other]],
+      ["all ClusterNodes", () => ["get", "clusternodes"]],
       ["its own spec", () => ["patch", "clusternode", worker, ...merge({ spec: { roles: ["server"] } })]],
       [
-        "another's Lease",
+        "another node's Lease",
         () => ["patch", "lease", `node-${other}`, "-n", "cluster-os", ...merge({ spec: {} })],
       ],
       ["the operator's Lease", () => ["get", "lease", "clusternode-operator", "-n", "cluster-os"]],
       ["secrets", () => ["get", "secrets", "--all-namespaces"]],
       ["pods", () => ["get", "pods", "--all-namespaces"]],
-      ["making pods", () => ["run", "intruder", "--image=registry.local/cluster-os/probe"]],
+      ["creating pods", () => ["run", "intruder", "--image=registry.local/cluster-os/probe"]],
       ["Kubernetes Nodes", () => ["get", "nodes"]],
       ["certificate requests", () => ["get", "certificatesigningrequests"]],
       ["roles", () => ["get", "clusterrolebindings"]],
     ];
     for (const [what, args] of forbidden) {
-      it(`${what}: refused`, async () => {
+      it(`${what}: denied`, async () => {
         const { exitCode, said } = await thief.kubectl(args());
         expect(exitCode).to.equal(1);
         expect(said).to.include("(Forbidden)");
       });
     }
 
-    it("its own readiness: refused by the admission policy", async () => {
+    it("its own readiness: denied by the admission policy", async () => {
       const condition = {
         type: "Ready",
         status: "True",
@@ -189,19 +192,19 @@ describe("what the operator keeps in order", function () {
     });
   });
 
-  describe("a machine is removed", () => {
-    it("its objects go, and its index rests", async () => {
+  describe("a ClusterNode is deleted", () => {
+    it("the node's objects are removed, and its index is quarantined", async () => {
       const index = (await clusterNodes()).find(({ metadata }) => metadata.name === worker)?.status?.index;
-      await parts.worker.kill();
+      await machines.worker.kill();
       await must(["kubectl", "delete", "clusternode", worker, "--timeout=60s"]);
       expect((await clusterNodes()).map(({ metadata }) => metadata.name)).to.not.include(worker);
-      const gone = [
+      const removed = [
         ["node", worker],
         ["lease", `node-${worker}`, "--namespace=cluster-os"],
         ["clusterrole", `cluster-os:node:${worker}`],
         ["clusterrolebinding", `cluster-os:node:${worker}`],
       ];
-      for (const object of gone) {
+      for (const object of removed) {
         const { exitCode, stderr } = await clusterOs(["kubectl", "get", ...object]);
         expect([exitCode, stderr], object.join(" ")).to.satisfy(
           ([code, text]: [number, string]) => code === 1 && text.includes("(NotFound)"),
@@ -211,11 +214,11 @@ describe("what the operator keeps in order", function () {
       expect(metadata.labels["cluster-os.dev/resting"]).to.equal("true");
     });
 
-    // The last: a deletion that was taken cannot be taken back.
-    it("one that serves and is alive stays, and it says why", async () => {
-      const name = await nodeNameOf(parts.servers[0]?.number ?? 0);
+    // This test comes last, because a deletion cannot be undone.
+    it("a live server is not removed, and its status explains why", async () => {
+      const name = await nodeNameOf(machines.servers[0]?.number ?? 0);
       await must(["kubectl", "delete", "clusternode", name, "--wait=false"]);
-      await timed("it says why", async () => {
+      await timed("the reason StillServes", async () => {
         const found = (await clusterNodes()).find(({ metadata }) => metadata.name === name);
         const applied = findCondition(found?.status?.conditions, "SpecApplied");
         return applied?.reason === "StillServes" && isReady(found);
@@ -227,8 +230,8 @@ describe("what the operator keeps in order", function () {
   async function leader(): Promise<{ readonly machine: Machine; readonly holder: string }> {
     const { spec } = await leaderLease();
     const pod = spec.holderIdentity.split("_")[0] ?? "";
-    const { spec: placed } = await inNamespaceJson<Pod>("get", "pod", pod);
-    return { machine: await machineOf(lab, placed.nodeName), holder: spec.holderIdentity };
+    const { spec: podSpec } = await inNamespaceJson<Pod>("get", "pod", pod);
+    return { machine: await machineOf(lab, podSpec.nodeName), holder: spec.holderIdentity };
   }
 });
 
@@ -266,7 +269,7 @@ function leaderLease(): Promise<{ readonly spec: { readonly holderIdentity: stri
   return inNamespaceJson("get", "lease", "clusternode-operator");
 }
 
-/** The nodes on which the operator's replicas stand. */
+/** Returns the nodes that run the operator's replicas. */
 async function podNodes(): Promise<readonly string[]> {
   const { items } = await inNamespaceJson<{ readonly items: readonly Pod[] }>(
     "get",

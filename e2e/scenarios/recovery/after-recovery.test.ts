@@ -10,34 +10,34 @@ import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../sup
 import { takeSnapshot } from "../../support/snapshots.ts";
 import { autopilotLeader, becomeWell, etcdLeader, rolesOf } from "../../support/well.ts";
 
-describe("a cluster that went on after its last snapshot, and is recovered from that", function () {
+describe("a cluster that changed after its last snapshot, and is restored from it", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
   let survivor: Machine;
-  let lost: readonly Machine[];
-  let later: Machine;
+  let failed: readonly Machine[];
+  let fourth: Machine;
   let held = "";
   let joinKey = "";
 
   before(
-    "a job waits, a fourth machine joins, the join key changes, and two servers burn",
+    "a job is queued, a fourth node joins, the join key is rotated, and two servers are destroyed",
     async function () {
       this.timeout(20 * MINUTE_MS);
       await bootAnew(3);
       await timed("all idle", async () => (await nodeStates(1))?.["idle"] === 3);
-      await timed("three copies", isFailoverReady);
-      // The one that remembers most of an API that will be no more.
+      await timed("three replicas", isFailoverReady);
+      // The autopilot leader has the most cached state of the API that the restore will discard.
       survivor = await autopilotLeader(lab);
-      lost = (await lab.machines()).filter(({ number }) => number !== survivor.number);
+      failed = (await lab.machines()).filter(({ number }) => number !== survivor.number);
       held = await submit(survivor, "--hold", "--wrap=true");
       const snapshot = await takeSnapshot(lab, survivor);
-      later = await lab.add(await survivor.run(["cat", "/etc/cluster-os/cluster-os.yaml"]));
+      fourth = await lab.add(await survivor.run(["cat", "/etc/cluster-os/cluster-os.yaml"]));
       await becomeWell(lab);
       joinKey = await must(["join-key", "rotate"]);
-      for (const machine of lost) await machine.kill();
+      for (const machine of failed) await machine.kill();
       const recover = ["recover", survivor.name, "--from", snapshot];
-      await timed("it would be done", async () =>
+      await timed("the dry run succeeds", async () =>
         (await clusterOs(recover)).stdout.includes("would be restored"),
       );
       await must([...recover, "--yes"]);
@@ -46,20 +46,20 @@ describe("a cluster that went on after its last snapshot, and is recovered from 
 
   after(endLab);
 
-  it("has the later machine again", async () => {
-    const name = await nodeNameOf(later.number);
+  it("registers the node that joined after the snapshot again", async () => {
+    const name = await nodeNameOf(fourth.number);
     const wait = ["wait", "--for=condition=Ready", "--timeout=1s", `node/${name}`, `clusternode/${name}`];
     await timed("it is Ready", async () => (await kubectlOn(survivor, wait)) !== undefined);
   });
 
-  it("replaces the join key that the snapshot did not have, and its audit log goes on without a gap", async () => {
+  it("rotates the join key that the snapshot did not have, and continues the audit log without a gap", async () => {
     expect(await must(["join-key", "rotate"])).to.not.equal(joinKey);
     await timed("the audit log is intact", async () => (await clusterOs(["audit", "verify"])).exitCode === 0);
   });
 
-  it("says what to type for SLURM, which then goes on from the one copy that is left", async () => {
+  it("shows the command that lets SLURM resume from the one remaining replica", async () => {
     let command = "";
-    await timed("it is said", async () => {
+    await timed("the command in the status", async () => {
       const { message = "" } =
         findCondition((await slurmCluster()).status?.conditions, "StateReplicated") ?? {};
       command = /kubectl annotate .*/.exec(message)?.[0] ?? "";
@@ -67,28 +67,28 @@ describe("a cluster that went on after its last snapshot, and is recovered from 
     });
     await must(command.split(" "));
     await timed(
-      "its state is kept again",
+      "its state is replicated again",
       async () =>
         findCondition((await slurmCluster()).status?.conditions, "StateReplicated")?.status === "True",
     );
-    await timed("the job", async () => (await jobState(later, held)) === "PENDING");
+    await timed("the job", async () => (await jobState(fourth, held)) === "PENDING");
     const name = await nodeNameOf(survivor.number);
-    expect(await onMachine(later.number, "srun", "--chdir=/tmp", `--nodelist=${name}`, "hostname")).to.equal(
+    expect(await onMachine(fourth.number, "srun", "--chdir=/tmp", `--nodelist=${name}`, "hostname")).to.equal(
       name,
     );
   });
 
-  it("takes the lost ones back, should they return", async () => {
-    const since = await submit(later, "--hold", "--wrap=true");
-    for (const machine of lost) await machine.start();
+  it("takes the failed servers back if they return", async () => {
+    const laterJob = await submit(fourth, "--hold", "--wrap=true");
+    for (const machine of failed) await machine.start();
     await becomeWell(lab);
-    await timed("three copies", isFailoverReady);
-    await timed("all idle", async () => (await nodeStates(later.number))?.["idle"] === 4);
-    for (const job of [held, since]) expect(await jobState(later, job)).to.equal("PENDING");
+    await timed("three replicas", isFailoverReady);
+    await timed("all idle", async () => (await nodeStates(fourth.number))?.["idle"] === 4);
+    for (const job of [held, laterJob]) expect(await jobState(fourth, job)).to.equal("PENDING");
   });
 
-  it("keeps its API when two of three servers are revoked, the second as etcd's leader among two", async () => {
-    await must(["pause", "nobody is to take their places"]);
+  it("keeps its API when two of three servers are revoked, the second while it is etcd's leader", async () => {
+    await must(["pause", "the servers must not be replaced"]);
     const leader = await etcdLeader(lab);
     const { servers } = await rolesOf(lab);
     const [first, last] = servers.filter(({ number }) => number !== leader.number) as [Machine, Machine];
@@ -96,7 +96,7 @@ describe("a cluster that went on after its last snapshot, and is recovered from 
       const name = await nodeNameOf(revoked.number);
       await last.run(["cluster-os", "revoke", name]);
       const get = ["get", "clusternode", name, "--ignore-not-found", "--output=name"];
-      await timed("it is out", async () => (await kubectlOn(last, get)) === "");
+      await timed("its ClusterNode is gone", async () => (await kubectlOn(last, get)) === "");
     }
   });
 });

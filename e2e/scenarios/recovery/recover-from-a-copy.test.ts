@@ -10,13 +10,13 @@ import { statusOf } from "../../support/well.ts";
 
 const ETCD_DATA = "/var/lib/etcd/member/snap/db";
 
-describe("a control plane that begins anew from a snapshot that only a worker keeps", function () {
+describe("a control plane that is restored from a snapshot that only a worker has", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
   let survivor: Machine;
   let worker: Machine;
-  let lost: readonly Machine[];
+  let failed: readonly Machine[];
   let clusterId: string | undefined;
   let snapshot = "";
 
@@ -27,12 +27,12 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
 
   after(endLab);
 
-  describe("two of three servers are lost, and a person wants what was before", () => {
-    it("the surviving server has no snapshot of its own, and the worker has one", loseServers);
+  describe("two of three servers fail, and an administrator restores an earlier state", () => {
+    it("the surviving server has no snapshot of its own, and the worker has one", failTwoServers);
 
-    it("recover says who keeps it, and names what there is where it is asked for another", async () => {
+    it("recover names the node that has the snapshot, and lists the available ones if it is given an unknown one", async () => {
       const workerName = await nodeNameOf(worker.number);
-      await timed("it would be done", async () => {
+      await timed("the dry run succeeds", async () => {
         const { stdout } = await clusterOs(["recover", survivor.name, "--from", snapshot]);
         return stdout.includes(`(kept by ${workerName})`);
       });
@@ -41,41 +41,41 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
       expect(stdout).to.include(`${snapshot} (kept by ${workerName})`);
     });
 
-    it("it is fetched, and the API is what it was then", recover);
+    it("recover fetches the snapshot, and restores the API to that state", recover);
 
-    it("the lost ones return, and all is well", becomeWhole);
+    it("the failed servers return, and the cluster is healthy", restartFailedServers);
   });
 
-  describe("two of three servers are lost, and the disk of the third is damaged", () => {
-    it("the surviving server has no snapshot of its own, and the worker has one", loseServers);
+  describe("two of three servers fail, and the disk of the third is damaged", () => {
+    it("the surviving server has no snapshot of its own, and the worker has one", failTwoServers);
 
-    it("etcd does not run on what is damaged, and recover says so, and what to do", async () => {
+    it("etcd does not start on the damaged data, and recover reports that and the remedy", async () => {
       const workerName = await nodeNameOf(worker.number);
-      // What etcd has in memory would mend its file.
+      // Kill etcd first, or it would repair the file from memory.
       await signalProgram(survivor, "etcd", "KILL");
       await survivor.run(["dd", "if=/dev/zero", `of=${ETCD_DATA}`, "bs=64K", "count=1", "conv=notrunc"]);
-      await timed("it would be done", async () => {
+      await timed("the dry run succeeds", async () => {
         const { stdout } = await clusterOs(["recover", survivor.name]);
         return stdout.includes("would be restored");
       });
       const started = performance.now();
       const { exitCode, stderr } = await clusterOs(["recover", survivor.name, "--yes"]);
-      console.log(`        (said so: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
+      console.log(`        (reported: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
       expect(exitCode).to.equal(1);
       expect(stderr).to.include("is damaged and cannot be read").and.include("recover --from SNAPSHOT --yes");
       expect(stderr).to.include(`${snapshot} (kept by ${workerName})`);
     });
 
-    it("it begins from the worker's snapshot instead, and the API is what it was then", recover);
+    it("recover restores the API from the worker's snapshot instead", recover);
 
-    it("the lost ones return, and all is well", becomeWhole);
+    it("the failed servers return, and the cluster is healthy", restartFailedServers);
   });
 
-  /** Of three servers one is left, and the worker alone has a snapshot, which was taken a moment ago. */
-  async function loseServers(): Promise<void> {
-    const parts = await findParts(lab);
-    worker = parts.worker;
-    [survivor, ...lost] = parts.servers as [Machine, ...Machine[]];
+  /** Leaves one of three servers running, and the worker as the only node with a fresh snapshot. */
+  async function failTwoServers(): Promise<void> {
+    const machines = await findParts(lab);
+    worker = machines.worker;
+    [survivor, ...failed] = machines.servers as [Machine, ...Machine[]];
     clusterId = (await statusOf(survivor)).clusterId;
     await must(["kubectl", "create", "configmap", "before-the-snapshot"]);
     snapshot = await takeSnapshot(lab, survivor);
@@ -84,7 +84,7 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
     const content = Buffer.from((await survivor.run(["base64", "--wrap=0", file])).trim(), "base64");
     await worker.run(["mkdir", "--parents", "--mode=0700", SNAPSHOTS]);
     await worker.run(["dd", `of=${file}`, "status=none"], { stdin: content });
-    for (const { name } of lost) await must(["kill", name]);
+    for (const { name } of failed) await must(["kill", name]);
     await survivor.run(["rm", "--recursive", SNAPSHOTS]);
   }
 
@@ -92,7 +92,7 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
     const started = performance.now();
     expect(await must(["recover", survivor.name, "--from", snapshot, "--yes"])).to.include("was restored");
     console.log(`        (recovered: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
-    await timed("the API writes", async () => {
+    await timed("the API accepts writes", async () => {
       const write = ["label", "--overwrite", "configmap", "before-the-snapshot", "is-back=yes"];
       const { exitCode } = await clusterOs(["kubectl", ...write]);
       return exitCode === 0;
@@ -104,8 +104,8 @@ describe("a control plane that begins anew from a snapshot that only a worker ke
     expect(await survivor.run(["ls", SNAPSHOTS])).to.include(snapshot);
   }
 
-  async function becomeWhole(): Promise<void> {
-    for (const { name } of lost) await must(["start", name]);
+  async function restartFailedServers(): Promise<void> {
+    for (const { name } of failed) await must(["start", name]);
     await timed("all are Ready", () => allReady(4));
     await timed("three voters", async () => (await etcdVoters(survivor.number)).length === 3, 5 * MINUTE_MS);
     await must(["kubectl", "delete", "configmap", "before-the-snapshot"]);

@@ -14,28 +14,28 @@ const LOGIN = {
   stringData: { username: "slurm", password: PASSWORD },
 };
 
-/** Has SLURM keep its jobs in a database that a machine serves, as a site would, and gives one that is there. */
+/** Starts a database on a machine as a site would, and points SLURM's accounting at it. Returns the ID of a recorded job. */
 export async function accountFor(site: Machine): Promise<string> {
   await serveDatabase(site);
   const name = await nodeNameOf(site.number);
   const node = (await clusterNodes()).find(({ metadata }) => metadata.name === name);
-  if (!node) throw new Error(`${name} is no node`);
+  if (!node) throw new Error(`${name} has no ClusterNode`);
   await must(["kubectl", "apply", "--filename", "-"], { input: JSON.stringify(LOGIN) });
-  await wishDatabase({ host: meshAddressOf(node) });
+  await setDatabase({ host: meshAddressOf(node) });
   await timed("slurmdbd", async () => (await sacct(site)).exitCode === 0);
   const id = await submit(site, "--wrap=exit 3");
-  await timed("its account", () => isAccountedFor(site, id));
+  await timed("the job's accounting record", () => isAccountedFor(site, id));
   return id;
 }
 
-/** Whether that job's end is in the database, asked on any machine. */
+/** Whether sacct on this machine shows the job's failure. */
 export async function isAccountedFor(machine: Machine, id: string): Promise<boolean> {
   return (await sacct(machine)).stdout.split("\n").includes(`${id}|FAILED|3:0`);
 }
 
-/** Leaves the database to the site again. */
+/** Removes the database from the SlurmCluster's spec. */
 export async function accountNoMore(): Promise<void> {
-  await wishDatabase(null);
+  await setDatabase(null);
   await timed("SLURM without a database", async () => {
     const { metadata, status } = await slurmCluster();
     const applied = findCondition(status?.conditions, "ConfigApplied");
@@ -58,7 +58,7 @@ async function serveDatabase(site: Machine): Promise<void> {
   await site.run(["mariadb", `--execute=${sql}`]);
 }
 
-async function wishDatabase(database: { readonly host: string } | null): Promise<void> {
+async function setDatabase(database: { readonly host: string } | null): Promise<void> {
   const patch = JSON.stringify({ spec: { database } });
   await must(["kubectl", "patch", "slurmcluster", "default", "--type=merge", `--patch=${patch}`]);
 }

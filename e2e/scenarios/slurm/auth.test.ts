@@ -17,9 +17,9 @@ const NODES = 3;
 const EXAMPLE = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
 const JWKS = "/etc/slurm/slurm.jwks";
 const TWO_LEASES_MS = 12_000;
-/** Jobs begin as quickly as slurmctld can, so that a load does not become a queue (slurm.conf(5)). */
-const QUICKLY = "batch_sched_delay=0,sched_min_interval=0,bf_interval=1";
-/** munge knows one key at a time, so it refuses a message that is in flight while the key changes. */
+/** Makes slurmctld start jobs as fast as it can, so that the load does not build up a queue (slurm.conf(5)). */
+const FAST_SCHEDULING = "batch_sched_delay=0,sched_min_interval=0,bf_interval=1";
+/** munge holds only one key, so it rejects a message that is in flight during a rotation. */
 const MUNGE_FAILURE_RATE = 0.02;
 
 describe("SLURM's messages signed by auth/slurm", function () {
@@ -38,7 +38,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
 
   after(endLab);
 
-  it("munge's key is exchanged under load: no job is lost, and hardly a command fails", async () => {
+  it("munge's key is rotated under load: no job is lost, and almost no command fails", async () => {
     await apply("munge");
     await allIdle();
     const load = await startLoad(machines, "munge");
@@ -51,24 +51,24 @@ describe("SLURM's messages signed by auth/slurm", function () {
     expect(total(result.failed), "failed commands").to.be.at.most(total(result.ok) * MUNGE_FAILURE_RATE);
   });
 
-  it("another signer is refused while the SlurmCluster is there, with the way out", async () => {
+  it("a change of spec.auth is rejected, with instructions", async () => {
     const { exitCode, stderr } = await patchAuth();
     expect(exitCode).not.to.equal(0);
     expect(stderr).to.match(/auth is immutable: .* delete the SlurmCluster and create it again/);
   });
 
-  it("a SlurmCluster that is deleted and applied anew has it, and the jobs that waited; munge is not needed", async () => {
-    const asked = machines[0] ?? expect.fail("no machine");
-    const held = await submit(asked, "--hold", "--wrap=true");
+  it("a recreated SlurmCluster uses auth/slurm without munge, and keeps the queued jobs", async () => {
+    const login = machines[0] ?? expect.fail("no machine");
+    const held = await submit(login, "--hold", "--wrap=true");
     await must(["kubectl", "delete", "slurmcluster", "default"]);
     await apply("slurm");
-    await timed("all have its keys", async () => {
+    await timed("all nodes have the keys", async () => {
       const files = await Promise.all(machines.map((machine) => machine.exec(["cat", JWKS])));
       return files.every(({ exitCode }) => exitCode === 0);
     });
     await allIdle();
-    expect(await jobState(asked, held)).to.equal("PENDING");
-    await onMachine(asked.number, "scancel", held);
+    expect(await jobState(login, held)).to.equal("PENDING");
+    await onMachine(login.number, "scancel", held);
     for (const { number } of machines) {
       expect(await onMachine(number, "stat", "--format=%a %U:%G", JWKS)).to.equal("400 slurm:slurm");
       expect(await onMachine(number, "scontrol", "show", "config")).to.match(/AuthType\s+= auth\/slurm/);
@@ -87,12 +87,12 @@ describe("SLURM's messages signed by auth/slurm", function () {
     }
   });
 
-  it("keys are exchanged under load, and nothing fails", async () => {
+  it("keys are rotated under load, and nothing fails", async () => {
     const before = await keysOn(machines);
     expect(before).to.have.length(1);
     const load = await startLoad(machines, "slurm");
     await exchange("slurm", { auth: "slurm" });
-    // The last step: the old one is believed no more.
+    // In the last step of the rotation, the old key is no longer accepted.
     await timed("one key everywhere", async () => {
       const now = await keysOn(machines);
       return (
@@ -105,7 +105,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
     expect(result.jobs.completed).to.equal(result.jobs.submitted);
   });
 
-  it("the controller of a SlurmCluster that was applied anew goes on without the API, as any other", async () => {
+  it("the controller of a recreated SlurmCluster keeps running without the API, like any other", async () => {
     const slurm = await SlurmUse.begin(lab);
     const frozen = await Promise.all(
       machines.map((machine) => signalProgram(machine, "kube-apiserver", "STOP")),
@@ -116,13 +116,13 @@ describe("SLURM's messages signed by auth/slurm", function () {
       await Promise.all(machines.map((machine, at) => thaw(machine, frozen[at] ?? [])));
     }
     await timed(
-      "the API answers",
+      "the API responds",
       async () => (await clusterOs(["kubectl", "get", "slurmclusters"])).exitCode === 0,
     );
     await slurm.expectUnmoved();
   });
 
-  it("slurmd and sackd may each be killed, and neither takes the other's files along", async () => {
+  it("slurmd and sackd can each be killed without removing the other's files", async () => {
     for (const unit of ["slurmd", "sackd"]) {
       const pid = () => onMachine(2, "systemctl", "show", "--property=MainPID", "--value", unit);
       const killed = await pid();
@@ -135,27 +135,27 @@ describe("SLURM's messages signed by auth/slurm", function () {
 
   describeSecrets([1, 2, 3]);
 
-  it("the controller moves when its machine is lost, and a machine that was away has the key when it is back", async () => {
-    const lost = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
-    const [other] = machines.filter(({ number }) => number !== lost.number);
-    const name = await nodeNameOf(lost.number);
-    await must(["kill", lost.name]);
+  it("the controller fails over, and the failed node gets a key that was rotated while it was off", async () => {
+    const failed = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
+    const [other] = machines.filter(({ number }) => number !== failed.number);
+    const name = await nodeNameOf(failed.number);
+    await must(["kill", failed.name]);
     await timed(
-      "a job is taken",
-      async () => (await submit(other ?? lost, "--wrap=true").catch(() => "")) !== "",
+      "a job is accepted",
+      async () => (await submit(other ?? failed, "--wrap=true").catch(() => "")) !== "",
     );
     const generation = await exchange("away", { away: name, auth: "slurm" }).finally(() =>
-      must(["start", lost.name]),
+      must(["start", failed.name]),
     );
     await timed("it has the key", () => haveKey(generation));
     await allIdle();
-    const hosts = await onMachine(lost.number, "srun", `--nodes=${NODES}`, "hostname");
+    const hosts = await onMachine(failed.number, "srun", `--nodes=${NODES}`, "hostname");
     expect(new Set(hosts.split("\n")).size).to.equal(NODES);
   });
 
   async function allIdle(): Promise<void> {
     for (const { number, name } of machines)
-      await timed(`all idle, asked on ${name}`, async () => (await nodeStates(number))?.["idle"] === NODES);
+      await timed(`all idle, queried on ${name}`, async () => (await nodeStates(number))?.["idle"] === NODES);
     for (const machine of machines)
       await timed(
         `${USER} on ${machine.name}`,
@@ -164,10 +164,14 @@ describe("SLURM's messages signed by auth/slurm", function () {
   }
 });
 
-/** The example, signed so; kubectl runs in a machine, which does not see this checkout. */
+/**
+ * Applies the example with this `auth`. kubectl runs in a machine that does not see this checkout, so it reads standard input.
+ */
 async function apply(auth: "munge" | "slurm"): Promise<void> {
   const text = await readFile(EXAMPLE, "utf8");
-  const input = text.replace(/^spec:$/m, `spec:\n  auth: ${auth}`).replace(/bf_interval=.*$/m, QUICKLY);
+  const input = text
+    .replace(/^spec:$/m, `spec:\n  auth: ${auth}`)
+    .replace(/bf_interval=.*$/m, FAST_SCHEDULING);
   await must(["kubectl", "apply", "--filename", "-"], { input });
 }
 
@@ -176,7 +180,7 @@ function patchAuth() {
   return clusterOs(["kubectl", "patch", "slurmcluster", "default", "--type=merge", "--patch", patch]);
 }
 
-/** Digests of the machines' files of keys, each once. */
+/** Returns the distinct digests of the machines' key files. */
 async function keysOn(machines: readonly Machine[]): Promise<readonly string[]> {
   const sums = await Promise.all(machines.map(({ number }) => onMachine(number, "sha256sum", JWKS)));
   return [...new Set(sums)];

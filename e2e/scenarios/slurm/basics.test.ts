@@ -29,9 +29,9 @@ describe("SLURM", function () {
     this.timeout(15 * MINUTE_MS);
     if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
       await must(["down"]);
-      // As `make cluster` does: it ends with an MPI job.
-      const told = await must(["up", "--nodes", String(NODES), "--timeout", "780", "--mpi"]);
-      expect(told).to.match(/^rank 2 on .+\nsum 3$/m);
+      // Like `make cluster`, which finishes with an MPI job.
+      const output = await must(["up", "--nodes", String(NODES), "--timeout", "780", "--mpi"]);
+      expect(output).to.match(/^rank 2 on .+\nsum 3$/m);
     }
   });
 
@@ -45,7 +45,7 @@ describe("SLURM", function () {
       expect.fail("one machine only");
   };
 
-  it("one object makes a SLURM cluster of all machines", async () => {
+  it("one SlurmCluster object creates a cluster of all nodes", async () => {
     // kubectl runs in a machine, which does not see this checkout.
     await must(["kubectl", "apply", "--filename", "-"], { input: await readFile(EXAMPLE, "utf8") });
     await timed(
@@ -55,14 +55,14 @@ describe("SLURM", function () {
     await findController();
     for (const { number } of [controller, other])
       await timed(
-        `all idle, asked on m${number}`,
+        `all idle, queried on m${number}`,
         async () => (await nodeStates(number))?.["idle"] === NODES,
       );
   });
 
   describeJobs(() => other, NODES);
 
-  it("a changed spec reaches slurmctld without a restart, and a running job does not notice", async () => {
+  it("a changed spec reaches slurmctld without a restart, and does not affect a running job", async () => {
     const before = await slurmctld(controller.number);
     const running = await submit(other, "--wrap=sleep 900");
     await timed("the job runs", async () => (await jobState(other, running)) === "RUNNING");
@@ -77,36 +77,36 @@ describe("SLURM", function () {
   describeKeys(lab, NODES);
   describeRest(lab, () => other);
 
-  it("slurmctld that is killed comes back on its machine, and a running job does not notice", async () => {
+  it("a killed slurmctld restarts on the same node, and a running job is not affected", async () => {
     await findController();
     const id = await submit(other, "--wrap=sleep 30; echo done");
     await timed("the job runs", async () => (await jobState(other, id)) === "RUNNING");
     await timed("its start is saved", () => isStartSaved(controller, id));
     await onMachine(controller.number, "pkill", "-KILL", "-x", "slurmctld");
-    await timed("an answer", async () => (await jobState(other, id)) === "RUNNING");
+    await timed("slurmctld responds", async () => (await jobState(other, id)) === "RUNNING");
     await timed("the job's end", async () => (await jobState(other, id)) === "COMPLETED");
   });
 
-  it("a configuration with which slurmctld would not run is refused in its words, and it runs on", async () => {
+  it("an invalid configuration is rejected with slurmctld's message, and slurmctld keeps running", async () => {
     const before = await slurmctld(controller.number);
     const running = await submit(other, "--wrap=sleep 900");
     await configure([...GOOD, { name: "SchedulerType", value: "sched/nonsense" }]);
-    await timed("its words", isRefused);
+    await timed("the rejection", isRejected);
     expect(await slurmctld(controller.number)).to.equal(before);
     expect(await jobState(other, running)).to.equal("RUNNING");
     await onMachine(other.number, "scancel", running);
   });
 
-  // With that one still wished for.
-  it("the controller's machine loses its power: the next one has its jobs, with their ids", async () => {
+  // The invalid configuration is still in the spec.
+  it("the controller's node loses power: the next controller has its jobs, with their IDs", async () => {
     await loseController(lab, { controller, other });
   });
 
-  it("the next one runs with the configuration before, and says why", async () => {
-    await timed("its words", isRefused);
+  it("the next controller runs with the last valid configuration, and reports why", async () => {
+    await timed("the rejection", isRejected);
     expect(await hasParameter(other, "MaxArraySize", "777")).to.equal(true);
     await configure(GOOD);
-    await timed("what is wished for is there", async () => (await configApplied())?.status === "True");
+    await timed("the spec is applied", async () => (await configApplied())?.status === "True");
   });
 
   describeSecrets([1, 2, 3]);
@@ -129,7 +129,7 @@ async function configApplied() {
   return conditions.find(({ type }) => type === "ConfigApplied");
 }
 
-async function isRefused(): Promise<boolean> {
+async function isRejected(): Promise<boolean> {
   const { reason, message = "" } = (await configApplied()) ?? {};
   return reason === "Refused" && message.includes("cannot find sched plugin for sched/nonsense");
 }

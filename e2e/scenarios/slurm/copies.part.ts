@@ -10,31 +10,31 @@ import { copiesBeside, isFailoverReady, isReplicated, isSaved } from "../../supp
 import { SLURM_COPY, SmallDisk } from "../../support/small-disk.ts";
 import { findSlurmctld, jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
-/** Longer than a machine that may run slurmctld would wait with it. */
+/** Longer than a node that is allowed to run slurmctld would wait before starting it. */
 const TWO_LEASES_MS = 15_000;
 
-/** A machine that keeps a copy of what slurmctld saves has no room for it. */
+/** Fills the disk of a node that has a replica of slurmctld's state. */
 export function describeFullCopy(lab: Lab): void {
-  it("the disk with a copy of SLURM's state is full: SLURM goes on and says so, and with room the copy follows", async () => {
+  it("a replica's disk is full: SLURM continues and reports it, and the replica catches up once there is space", async () => {
     const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
-    await timed("three copies", () => isFailoverReady());
+    await timed("three replicas", () => isFailoverReady());
     const [full, other] = await copiesBeside(lab, controller);
-    if (!full || !other) expect.fail("fewer than three copies");
+    if (!full || !other) expect.fail("fewer than three replicas");
     const name = await nodeNameOf(full.number);
     const disk = await SmallDisk.moveIn(full, SLURM_COPY);
     try {
-      await timed("three copies", () => isFailoverReady());
+      await timed("three replicas", () => isFailoverReady());
       await disk.fill();
-      const kept = await submit(other, "--hold", "--wrap=true");
-      await timed("the other copy has the job", () => isReplicated(controller, other));
-      await timed("it is said", async () =>
+      const held = await submit(other, "--hold", "--wrap=true");
+      await timed("the other replica has the job", () => isReplicated(controller, other));
+      await timed("the error is reported", async () =>
         /no space|ENOSPC/i.test((await slurmOf(name))?.slurmd?.message ?? ""),
       );
       expect(await jobState(other, await submit(other, "--hold", "--wrap=true"))).to.equal("PENDING");
       await disk.free();
-      await onMachine(other.number, "scancel", kept);
-      await timed("this one has what was saved last", () => isReplicated(controller, full));
-      await timed("no more is said", async () => (await slurmOf(name))?.slurmd?.message === undefined);
+      await onMachine(other.number, "scancel", held);
+      await timed("the replica has caught up", () => isReplicated(controller, full));
+      await timed("the error clears", async () => (await slurmOf(name))?.slurmd?.message === undefined);
     } finally {
       await disk.moveOut();
     }
@@ -43,12 +43,12 @@ export function describeFullCopy(lab: Lab): void {
 }
 
 /**
- * The machine of SLURM's controller is lost and one of the two others that keep its state: the last one may not know what was saved
- * last. The worker is to run it, so that the API outlives this.
+ * The controller's node fails together with one of the two other replicas, so the last replica may lack the latest state. The
+ * controller runs on the worker, so that the API survives.
  */
-export function describeTwoLost(lab: Lab, parts: () => Parts): void {
-  it("SLURM's controller moves to the machine that is preferred, with its jobs", async () => {
-    const { worker, servers } = parts();
+export function describeTwoLost(lab: Lab, byRole: () => Parts): void {
+  it("SLURM's controller moves to the preferred node, with its jobs", async () => {
+    const { worker, servers } = byRole();
     const user = servers[0] ?? expect.fail("no server");
     const held = await submit(user, "--hold", "--wrap=true");
     const preferred = await nodeNameOf(worker.number);
@@ -61,31 +61,34 @@ export function describeTwoLost(lab: Lab, parts: () => Parts): void {
     await onMachine(user.number, "scancel", held);
   });
 
-  it("it is lost with one of two copies: nobody goes on with less, and all is there when one of them is back", async () => {
-    const { worker, servers } = parts();
-    await timed("three copies", () => isFailoverReady());
-    const copies = new Set((await slurmCluster()).status?.replicas?.map(({ node }) => node));
+  it("the controller fails with one other replica: no controller starts without a majority, and all jobs return with it", async () => {
+    const { worker, servers } = byRole();
+    await timed("three replicas", () => isFailoverReady());
+    const replicas = new Set((await slurmCluster()).status?.replicas?.map(({ node }) => node));
     const named = await Promise.all(
-      servers.map(async (machine) => ({ machine, isCopy: copies.has(await nodeNameOf(machine.number)) })),
+      servers.map(async (machine) => ({
+        machine,
+        isReplica: replicas.has(await nodeNameOf(machine.number)),
+      })),
     );
-    const [lost, last] = named.filter(({ isCopy }) => isCopy).map(({ machine }) => machine);
-    if (!lost || !last) expect.fail("fewer than three copies");
+    const [failed, last] = named.filter(({ isReplica }) => isReplica).map(({ machine }) => machine);
+    if (!failed || !last) expect.fail("fewer than three replicas");
     const held = await submit(last, "--hold", "--job-name=kept", "--wrap=true");
     await timed("it is saved", async () => isSaved(worker, "kept"));
-    await timed("and kept on both", async () => {
-      return (await isReplicated(worker, lost)) && (await isReplicated(worker, last));
+    await timed("it is on both replicas", async () => {
+      return (await isReplicated(worker, failed)) && (await isReplicated(worker, last));
     });
 
-    await Promise.all([worker.kill(), lost.kill()]);
-    await timed("it is said", async () => {
+    await Promise.all([worker.kill(), failed.kill()]);
+    await timed("the reason NoMajority", async () => {
       const { conditions } = (await slurmCluster()).status ?? {};
       return findCondition(conditions, "ControllerAvailable")?.reason === "NoMajority";
     });
     await delay(TWO_LEASES_MS);
     for (const machine of servers)
-      if (machine !== lost) expect(await findSlurmctld(machine), machine.name).to.equal(undefined);
+      if (machine !== failed) expect(await findSlurmctld(machine), machine.name).to.equal(undefined);
 
-    await lost.start();
+    await failed.start();
     await timed("the job, from a majority", async () => (await jobState(last, held)) === "PENDING");
     await worker.start();
     await timed("all idle", async () => {

@@ -15,7 +15,7 @@ import {
   TOOK_A_JOB,
 } from "../../support/slurm.ts";
 
-/** The controller's node is cordoned in Kubernetes while somebody has drained another one in SLURM. */
+/** Cordons the controller's node in Kubernetes while an administrator has drained another node in SLURM. */
 export async function cordonController(lab: Lab): Promise<void> {
   const { node: before = "" } = (await slurmCluster()).status?.activeController ?? {};
   const names = await Promise.all((await lab.machines()).map(({ number }) => nodeNameOf(number)));
@@ -28,34 +28,34 @@ export async function cordonController(lab: Lab): Promise<void> {
     )?.[1];
 
   await onMachine(user.number, "scontrol", "update", `NodeName=${broken}`, "State=DRAIN", "Reason=bad disk");
-  await timed("the ClusterNode says so", async () => {
+  await timed("the ClusterNode reports the drain", async () => {
     const { status } = (await clusterNodes()).find(({ metadata }) => metadata.name === broken) ?? {};
     const { reason, message = "" } = findCondition(status?.conditions, "SlurmRegistered") ?? {};
     return reason === "Drained" && message.includes("bad disk");
   });
-  // Somebody goes on submitting: only a slurmctld that ended in order has surely saved the last ones.
-  const survived = await startBurst(user);
-  const took = async () => (await slurmctldSaid(await machineOf(lab, before), TOOK_A_JOB)).length;
-  const earlier = await took();
-  await timed("jobs", async () => (await took()) > earlier + 10);
+  // Keep submitting jobs: only a clean shutdown of slurmctld is certain to save the last ones.
+  const stopBurst = await startBurst(user);
+  const acceptedJobs = async () => (await slurmctldSaid(await machineOf(lab, before), TOOK_A_JOB)).length;
+  const earlier = await acceptedJobs();
+  await timed("jobs", async () => (await acceptedJobs()) > earlier + 10);
   await must(["kubectl", "cordon", before]);
   let next = before;
   await timed("another controller", async () => {
     next = (await slurmCluster()).status?.activeController?.node ?? before;
     return next !== before && (await findSlurmctld(await machineOf(lab, next))) !== undefined;
   });
-  await timed("it answers", async () => (await nodeStates(user.number)) !== undefined);
-  const { told, lost, lostLater, ids } = await survived(await machineOf(lab, next));
-  expect({ lost, lostLater, repeated: repeated(ids) }, `of ${told} jobs`).to.deep.equal({
+  await timed("it responds", async () => (await nodeStates(user.number)) !== undefined);
+  const { told: jobCount, lost, lostLater, ids } = await stopBurst(await machineOf(lab, next));
+  expect({ lost, lostLater, repeated: repeated(ids) }, `of ${jobCount} jobs`).to.deep.equal({
     lost: 0,
     lostLater: 0,
     repeated: [],
   });
-  await timed("it takes no jobs, and says whose wish that is", async () => {
+  await timed("the node is drained, with the cordon as the reason", async () => {
     return (await reasonOf(before)) === "cluster-os: cordoned in Kubernetes";
   });
   await must(["kubectl", "uncordon", before]);
-  await timed("it takes jobs again", async () => (await reasonOf(before)) === undefined);
-  expect(await reasonOf(broken), "what somebody else drained").to.equal("bad disk");
+  await timed("the node is resumed", async () => (await reasonOf(before)) === undefined);
+  expect(await reasonOf(broken), "the administrator's drain").to.equal("bad disk");
   await onMachine(user.number, "scontrol", "update", `NodeName=${broken}`, "State=RESUME");
 }

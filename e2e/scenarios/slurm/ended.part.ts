@@ -12,35 +12,38 @@ import {
 } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
-/** The job ends once this is there. */
-const MAY_END = "/tmp/slurm-ended.may-end";
+/** The job exits once this file exists. */
+const EXIT_FILE = "/tmp/slurm-ended.may-end";
 
-/** The next controller has it from its copy that the job runs. SLURM by itself asks the job's machine after seven minutes. */
+/**
+ * The next controller's replica shows the job as running. On its own, SLURM would check with the job's node only after seven
+ * minutes.
+ */
 export function describeEnded(lab: Lab, nodes: number): void {
-  it("the controller's machine is lost before it saved that a job has ended: the job's node is free soon", async () => {
+  it("the controller's node fails before it has saved a job's completion: the job's node is soon free again", async () => {
     const { node } = (await slurmCluster()).status?.activeController ?? {};
     const controller = await machineOf(lab, node ?? expect.fail("no controller"));
-    const user = (await copiesBeside(lab, controller))[0] ?? expect.fail("no copies");
-    await user.run(["rm", "--force", MAY_END]);
-    const place = `--nodelist=${await nodeNameOf(user.number)}`;
-    const id = await submit(user, place, `--wrap=until [ -e ${MAY_END} ]; do sleep 0.1; done`);
+    const user = (await copiesBeside(lab, controller))[0] ?? expect.fail("no replicas");
+    await user.run(["rm", "--force", EXIT_FILE]);
+    const nodelist = `--nodelist=${await nodeNameOf(user.number)}`;
+    const id = await submit(user, nodelist, `--wrap=until [ -e ${EXIT_FILE} ]; do sleep 0.1; done`);
     await timed("its start is saved", () => isStartSaved(controller, id));
-    await timed("its machine has that, too", () => isReplicated(controller, user));
+    await timed("its start is replicated", () => isReplicated(controller, user));
     await awaitSave(controller, user);
 
-    await user.run(["touch", MAY_END]);
-    await timed("it has ended", async () => (await jobState(user, id)) === "COMPLETED");
+    await user.run(["touch", EXIT_FILE]);
+    await timed("the job has completed", async () => (await jobState(user, id)) === "COMPLETED");
     await controller.kill();
     let state: string | undefined;
-    await timed("the next one knows it, too", async () => {
+    await timed("the next controller sees that the job has ended", async () => {
       state = await jobState(user, id);
       return state !== undefined && state !== "RUNNING";
     });
-    console.log(`        (to it the job is ${state})`);
+    console.log(`        (its state there is ${state})`);
 
     await controller.start();
     await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === nodes);
-    await timed("three copies", isFailoverReady);
+    await timed("three replicas", isFailoverReady);
     await onMachine(user.number, "scancel", "--user=root");
   });
 }

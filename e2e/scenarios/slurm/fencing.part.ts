@@ -16,7 +16,7 @@ import {
   TOOK_OVER,
 } from "../../support/slurm.ts";
 
-/** Twice the lease for which the controller may go on unheard. */
+/** Twice the lease for which a controller may keep running without a renewal. */
 const TWO_LEASES_MS = 12_000;
 
 interface Fault {
@@ -32,26 +32,26 @@ const FAULTS: readonly Fault[] = [
     end: (lab) => lab.heal(),
   },
   {
-    what: "is frozen, all of it, and runs again later",
+    what: "is frozen completely, and resumes later",
     begin: (_, machine) => freezeAll(machine),
     end: (_, machine) => thawAll(machine),
   },
 ];
 
-/** There are never two controllers, by both machines' logs and by the number of every job that anybody was told. */
+/** Checks that two controllers never run at once, using both nodes' logs and the IDs of all acknowledged jobs. */
 export function describeFencing(lab: Lab): void {
   for (const fault of FAULTS) {
-    it(`the controller's machine ${fault.what}: it takes no job once another one does`, async () => {
+    it(`the controller's node ${fault.what}: it accepts no job once another controller has taken over`, async () => {
       const { node: before = "" } = (await slurmCluster()).status?.activeController ?? {};
       const controller = await machineOf(lab, before);
       const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
       const user = others[0] ?? expect.fail("one machine only");
-      await timed("others could take over", async () => {
+      await timed("SLURM is ready for a failover", async () => {
         const { conditions } = (await slurmCluster()).status ?? {};
         return findCondition(conditions, "FailoverReady")?.status === "True";
       });
       await haveJobsSaved(controller, user);
-      // Somebody goes on submitting on either side.
+      // Keep submitting jobs on both sides.
       const bursts = [await startBurst(controller), await startBurst(user)];
 
       let next = controller;
@@ -64,8 +64,8 @@ export function describeFencing(lab: Lab): void {
           next = node === before ? controller : await machineOf(lab, node);
           return next !== controller && (await findSlurmctld(next)) !== undefined;
         });
-        expect(await findSlurmctld(controller), "the former one").to.equal(undefined);
-        await timed("it takes a job", async () => {
+        expect(await findSlurmctld(controller), "the old controller").to.equal(undefined);
+        await timed("it accepts a job", async () => {
           return ((await slurmctldSaid(next, TOOK_A_JOB)).at(-1) ?? NaN) > (await tookOver());
         });
         await twoLeases;
@@ -75,18 +75,18 @@ export function describeFencing(lab: Lab): void {
 
       await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === others.length + 1);
       const survivals = [];
-      for (const survived of bursts) survivals.push(await survived(next));
-      expect(repeated(survivals.flatMap(({ ids }) => ids)), "ids told twice").to.deep.equal([]);
+      for (const stopBurst of bursts) survivals.push(await stopBurst(next));
+      expect(repeated(survivals.flatMap(({ ids }) => ids)), "duplicate job IDs").to.deep.equal([]);
       expect(survivals.map(({ lostLater }) => lostLater)).to.deep.equal([0, 0]);
       const margin =
         ((await tookOver()) - ((await slurmctldSaid(controller, TOOK_A_JOB)).at(-1) ?? NaN)) / 1000;
-      console.log(`        (its last job was taken ${margin.toFixed(1)} s before the next one took over)`);
+      console.log(`        (its last job was accepted ${margin.toFixed(1)} s before the next one took over)`);
       expect(margin).to.be.above(0);
     });
   }
 }
 
-/** As the API says on that machine, whoever else does not answer. */
+/** Reads the SlurmCluster through this machine's balancer, which works while other nodes are unreachable. */
 async function slurmClusterOn(machine: Machine): Promise<Partial<SlurmClusterObject>> {
   const text = await kubectlOn(machine, ["get", "slurmcluster", "default", "--output=json"]);
   return JSON.parse(text ?? "{}") as Partial<SlurmClusterObject>;

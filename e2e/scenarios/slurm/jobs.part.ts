@@ -7,10 +7,10 @@ import { timed } from "../../support/scenario.ts";
 import { asUser, jobState, MPI_PROGRAM, onMachine, submit, USER } from "../../support/slurm.ts";
 
 const HELLO_MPI = join(import.meta.dirname, "../../../docs/examples/hello-mpi.sh");
-/** Far more than anything else that machines say to each other in that second. */
+/** Far more than all other traffic between the nodes in that second. */
 const MESSAGE_BYTES = 5_000_000;
 
-/** Has a terminal of its own, as somebody at a shell does: answers once it is asked, and prints all that was to be seen. */
+/** Runs a command on a pseudo-terminal like an interactive user: responds to its prompt, and prints all of its output. */
 const AT_A_TERMINAL = `
 import os, pty, sys
 pid, terminal = pty.fork()
@@ -25,14 +25,14 @@ print(seen.decode())
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
-/** Work of every kind, from machine `on`; all `nodes` of SLURM are idle. */
+/** Runs every kind of job from the machine `on`. All `nodes` must be idle. */
 export function describeJobs(on: () => Machine, nodes: number): void {
   it("runs a command on every node", async () => {
     const hosts = (await onMachine(on().number, "srun", `--nodes=${nodes}`, "hostname")).split("\n");
     expect(new Set(hosts).size).to.equal(nodes);
   });
 
-  it("a declared user has one number everywhere, and runs jobs", async () => {
+  it("a declared user has the same UID everywhere, and runs jobs", async () => {
     await timed(
       "the account",
       async () => (await clusterOs(["shell", `m${on().number}`, "--", "id", USER])).exitCode === 0,
@@ -45,13 +45,13 @@ export function describeJobs(on: () => Machine, nodes: number): void {
     ["srun", ["srun", "--mpi=pmix", "--chdir=/tmp", `--nodes=${nodes}`, `--ntasks=${nodes}`]],
     ["mpirun", ["salloc", "--quiet", "--chdir=/tmp", `--nodes=${nodes}`, `--ntasks=${nodes}`, "mpirun"]],
   ] as const) {
-    it(`an MPI program over all nodes, by ${name}`, async () => {
+    it(`an MPI program runs on all nodes under ${name}`, async () => {
       const printed = await asUser(on().number, ...launcher, "python3", "-c", MPI_PROGRAM);
       expect(printed.split("\n").at(-1)).to.equal(`${nodes} ${nodes} ${(nodes * (nodes - 1)) / 2}`);
     });
   }
 
-  it("what its ranks tell each other goes over the mesh", async () => {
+  it("the ranks communicate over the mesh", async () => {
     const received = async () =>
       Number(await onMachine(on().number, "cat", "/sys/class/net/cos0/statistics/rx_bytes"));
     const before = await received();
@@ -65,14 +65,14 @@ export function describeJobs(on: () => Machine, nodes: number): void {
     expect((await received()) - before).to.be.at.least(MESSAGE_BYTES);
   });
 
-  it("the guide's example, as a declared user submits it", async () => {
-    // Its minute is for looking at it.
+  it("a declared user submits the guide's example", async () => {
+    // The example sleeps for a minute so that a reader can inspect the job.
     const script = (await readFile(HELLO_MPI, "utf8")).replace("sleep(60)", "sleep(1)");
     const command = ["shell", `m${on().number}`, "--", "su", "-", USER, "-c", "sbatch"];
-    const id = /\d+/.exec(await must(command, { input: script }))?.[0] ?? expect.fail("no number");
+    const id = /\d+/.exec(await must(command, { input: script }))?.[0] ?? expect.fail("no job ID");
     await timed("its end", async () => (await jobState(on(), id)) === "COMPLETED");
-    const told = await onMachine(on().number, "scontrol", "show", "job", id);
-    const host = /BatchHost=(\S+)/.exec(told)?.[1] ?? expect.fail("no host");
+    const shown = await onMachine(on().number, "scontrol", "show", "job", id);
+    const host = /BatchHost=(\S+)/.exec(shown)?.[1] ?? expect.fail("no host");
     const printed = await must(["shell", host, "--", "cat", `/tmp/hello-${id}.txt`]);
     expect(printed).to.include(`the ranks add up to ${(nodes * (nodes - 1)) / 2}`);
   });
@@ -92,7 +92,7 @@ export function describeJobs(on: () => Machine, nodes: number): void {
     expect(printed.split("\n")).to.deep.equal(Array<string>(nodes).fill("45"));
   });
 
-  it("what is not there is refused in SLURM's own words", async () => {
+  it("a request for a missing resource is rejected with SLURM's own message", async () => {
     const { exitCode, stderr } = await clusterOs([
       "shell",
       `m${on().number}`,
@@ -105,16 +105,16 @@ export function describeJobs(on: () => Machine, nodes: number): void {
     expect(stderr).to.match(/Requested node configuration is not available|Invalid generic resource/);
   });
 
-  it("an array runs, and then what waits for all of it", async () => {
+  it("an array runs, and then a job that depends on all of it", async () => {
     const array = await submit(on(), "--array=0-4", "--wrap=test $SLURM_ARRAY_TASK_COUNT = 5");
     const after = await submit(on(), `--dependency=afterok:${array}`, "--wrap=true");
     await timed("the end of both", async () => (await jobState(on(), after)) === "COMPLETED");
   });
 
-  it("somebody works on a node at a terminal", async () => {
-    const asks = "import os; print('hello', input('name? '), os.environ['SLURM_JOB_ID'])";
-    const command = ["srun", "--pty", "--chdir=/tmp", "python3", "-c", asks];
-    const seen = await asUser(on().number, "python3", "-c", AT_A_TERMINAL, ...command);
-    expect(seen).to.match(/name\? .*hello ada \d+/s);
+  it("an interactive job has a terminal", async () => {
+    const prompting = "import os; print('hello', input('name? '), os.environ['SLURM_JOB_ID'])";
+    const command = ["srun", "--pty", "--chdir=/tmp", "python3", "-c", prompting];
+    const output = await asUser(on().number, "python3", "-c", AT_A_TERMINAL, ...command);
+    expect(output).to.match(/name\? .*hello ada \d+/s);
   });
 }

@@ -9,9 +9,9 @@ import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../sup
 
 const KEY = "/etc/munge/munge.key";
 
-/** The key that signs SLURM's messages, exchanged while jobs run. SLURM takes jobs on all machines of `lab`, and nothing else runs. */
+/** Rotates the key that signs SLURM's messages while a job runs. All nodes of `lab` must be idle. */
 export function describeKeys(lab: Lab, nodes: number): void {
-  it("munge's key is exchanged on every machine at one instant, and a running job does not notice", async () => {
+  it("munge's key is rotated on every node at one instant, and a running job is not affected", async () => {
     const [first] = await lab.machines();
     const machine = first ?? expect.fail("no machine");
     const before = await keysOf(await lab.machines());
@@ -27,18 +27,19 @@ export function describeKeys(lab: Lab, nodes: number): void {
     expect(new Set(hosts.split("\n")).size).to.equal(nodes);
   });
 
-  it("the key belongs to munge, and nobody else reads it", async () => {
+  it("only munge can read the key", async () => {
     for (const { number } of await lab.machines())
       expect(await onMachine(number, "stat", "--format=%a %U:%G", KEY)).to.equal("400 munge:munge");
   });
 }
 
-/** A machine of that cluster is away while the key is exchanged. */
+/** Rotates the key while a node is off. */
 export function describeKeyOfAbsent(lab: Lab, nodes: number): void {
-  it("the key is on a machine that was away, and it takes jobs", async () => {
+  it("a node that was off gets the new key, and runs jobs", async () => {
     const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
     const away =
-      (await lab.machines()).find(({ number }) => number !== controller.number) ?? expect.fail("one only");
+      (await lab.machines()).find(({ number }) => number !== controller.number) ??
+      expect.fail("one machine only");
     const name = await nodeNameOf(away.number);
     await must(["kill", away.name]);
     const generation = await exchange("another test", { away: name }).finally(() =>
@@ -50,7 +51,7 @@ export function describeKeyOfAbsent(lab: Lab, nodes: number): void {
       return (await away.exec(["systemctl", "is-active", "--quiet", "slurmd"])).exitCode === 0;
     });
     expect(await startedAt(away, "slurmd"), "slurmd's start").to.be.at.least(await changedAt(away, KEY));
-    await timed("it takes jobs again", async () => {
+    await timed("it runs jobs again", async () => {
       if ((await nodeStates(controller.number))?.["idle"] !== nodes) return false;
       const { exitCode, stdout } = await away.exec([
         "srun",
@@ -63,7 +64,7 @@ export function describeKeyOfAbsent(lab: Lab, nodes: number): void {
   });
 }
 
-/** When a unit was started last, in seconds. */
+/** Returns when a unit last started, in Unix seconds. */
 async function startedAt({ number }: Machine, unit: string): Promise<number> {
   const show = ["systemctl", "show", "--value", "--timestamp=unix", "--property=ExecMainStartTimestamp"];
   return Number((await onMachine(number, ...show, unit)).replace("@", ""));
@@ -73,7 +74,7 @@ async function changedAt({ number }: Machine, path: string): Promise<number> {
   return Number(await onMachine(number, "stat", "--format=%Y", path));
 }
 
-/** Digests of the machines' keys, each once. */
+/** Returns the distinct digests of the machines' keys. */
 async function keysOf(machines: readonly Machine[]): Promise<readonly string[]> {
   const sums = await Promise.all(machines.map(({ number }) => onMachine(number, "sha256sum", KEY)));
   return [...new Set(sums)];

@@ -7,9 +7,9 @@ import { onMachine, USER } from "../../support/slurm.ts";
 
 const KEY = "/root/key-of-a-user";
 
-/** Users of the spec have one home to go to on each machine, and the same SLURM on all. */
+/** Users in the spec have a home on each node, and the same SLURM cluster from all of them. */
 export function describeLogin(lab: Lab, from: () => Machine): void {
-  it("a declared user logs in on any machine with a key of the spec, and runs jobs from there", async () => {
+  it("a declared user logs in to any node with a key from the spec, and runs jobs from there", async () => {
     const { number } = from();
     await onMachine(number, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", KEY);
     const users = [{ name: USER, uid: 2000, sshKeys: [await onMachine(number, "cat", `${KEY}.pub`)] }];
@@ -35,6 +35,6 @@ export function describeLogin(lab: Lab, from: () => Machine): void {
       ...["shell", `m${number}`, "--", "ssh", "-i", KEY, ...options],
       ...[`root@${meshAddressOf((await clusterNodes())[0]!)}`, "true"],
     ]);
-    expect(asRoot.exitCode, "nobody else by that key").to.equal(255);
+    expect(asRoot.exitCode, "the key does not work for root").to.equal(255);
   });
 }

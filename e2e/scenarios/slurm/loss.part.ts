@@ -9,10 +9,10 @@ import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { asUser, jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 import { answersRest } from "./rest.part.ts";
 
-/** The job that runs through the loss ends well once this is there. */
-const MAY_END = "/tmp/slurm-loss.may-end";
+/** The job that runs through the failover exits successfully once this file exists. */
+const EXIT_FILE = "/tmp/slurm-loss.may-end";
 
-/** The controller's machine loses its power amid work of every kind; what a user has of it is looked at on `other`. */
+/** Cuts the controller's power while every kind of job exists, and checks from `other` what a user sees. */
 export async function loseController(
   lab: Lab,
   { controller, other }: { readonly controller: Machine; readonly other: Machine },
@@ -21,9 +21,13 @@ export async function loseController(
   const third = machines.find(({ number }) => ![controller.number, other.number].includes(number));
   const on = async (machine: Machine) => `--nodelist=${await nodeNameOf(machine.number)}`;
   const ended = await submit(other, "--wrap=exit 3");
-  await timed("it is among those that have ended", () => hasEnded(other, ended));
-  await other.run(["rm", "--force", MAY_END]);
-  const running = await submit(other, await on(other), `--wrap=until [ -e ${MAY_END} ]; do sleep 0.5; done`);
+  await timed("the job is in the completion log", () => hasEnded(other, ended));
+  await other.run(["rm", "--force", EXIT_FILE]);
+  const running = await submit(
+    other,
+    await on(other),
+    `--wrap=until [ -e ${EXIT_FILE} ]; do sleep 0.5; done`,
+  );
   const waiting = {
     held: await submit(other, "--hold", "--wrap=true"),
     array: await submit(other, "--hold", "--array=0-4", "--wrap=true"),
@@ -34,8 +38,8 @@ export async function loseController(
   interactive.catch(() => undefined);
   await timed("it runs", async () => (await jobState(other, running)) === "RUNNING");
   await timed("its start is saved", () => isStartSaved(controller, running));
-  await timed("another machine has that", () => isReplicated(controller, other));
-  const survived = await startBurst(other);
+  await timed("its start is replicated", () => isReplicated(controller, other));
+  const stopBurst = await startBurst(other);
   await new Promise((resolve) => setTimeout(resolve, 10_000));
   await must(["kill", String(controller.number)]);
   for (const [name, id] of Object.entries(waiting))
@@ -43,27 +47,33 @@ export async function loseController(
   expect(await jobState(other, running)).to.equal("RUNNING");
   expect(await hasEnded(other, ended)).to.equal(true);
   const { node: next = "" } = (await slurmCluster()).status?.activeController ?? {};
-  const { told, lost, lostWithinSeconds, lostLater, ids } = await survived(await machineOf(lab, next));
+  const {
+    told: jobCount,
+    lost,
+    lostWithinSeconds,
+    lostLater,
+    ids,
+  } = await stopBurst(await machineOf(lab, next));
   console.log(
-    `        (of ${told} jobs told in the 10 s before, ${lost} are lost, all of the last ${lostWithinSeconds.toFixed(1)} s)`,
+    `        (of ${jobCount} jobs acknowledged in the 10 s before, ${lost} are lost, all from the last ${lostWithinSeconds.toFixed(1)} s)`,
   );
   expect(repeated(ids)).to.deep.equal([]);
-  expect(lost).to.be.below(told);
+  expect(lost).to.be.below(jobCount);
   expect(lostLater).to.equal(0);
   await timed("the REST API", () => answersRest(other));
   expect(await interactive).to.equal("through");
   await must(["start", String(controller.number)]);
   await timed(
-    "all are there",
+    "all nodes are back",
     async () => (await nodeStates(other.number))?.["idle"] === machines.length - 1,
   );
-  await other.run(["touch", MAY_END]);
+  await other.run(["touch", EXIT_FILE]);
   await onMachine(other.number, "scontrol", "release", waiting.held, waiting.array);
   for (const [name, id] of Object.entries({ running, ...waiting }))
     await timed(`the ${name} job's end`, async () => (await jobState(other, id)) === "COMPLETED");
 }
 
-/** Asked by a user, on a machine that need not be the controller's. */
+/** Whether a user finds the job in the completion log, on a node that need not be the controller's. */
 async function hasEnded(machine: Machine, id: string): Promise<boolean> {
   return (await asUser(machine.number, "slurm-completions")).includes(`JobId=${id} `);
 }

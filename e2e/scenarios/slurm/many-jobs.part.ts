@@ -5,14 +5,14 @@ import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import { copiesBeside, isFailoverReady, isReplicated, isSaved } from "../../support/slurm-state.ts";
 import { nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
-/** Each with a script of its own. SLURM takes 10,000 unless it is told otherwise; it takes this lab minutes to submit as many. */
+/** Each job has its own script. SLURM's default limit is 10,000, but the lab would take minutes to submit that many. */
 const JOBS = 4000;
 const NAME = "one-of-many";
 const MARKER = "submitted-last";
 
-/** With thousands of jobs a directory of thousands of files goes to the next machine, which has to have it before anybody loses patience. */
+/** With thousands of jobs, the next controller must load a directory of thousands of files before its start times out. */
 export function describeManyJobs(lab: Lab, nodes: number): void {
-  it(`the controller's machine is lost with ${JOBS} jobs in the queue: the first that is named takes all of them over`, async function () {
+  it(`the controller's node fails with ${JOBS} jobs in the queue: the first successor takes over all of them`, async function () {
     this.timeout(15 * MINUTE_MS);
     const { node, epoch = 0 } = (await slurmCluster()).status?.activeController ?? {};
     const controller = await machineOf(lab, node ?? expect.fail("no controller"));
@@ -23,9 +23,9 @@ export function describeManyJobs(lab: Lab, nodes: number): void {
     // slurmctld saves every five seconds, and a failover loses what it has not saved.
     const marker = await submit(user, "--hold", `--job-name=${MARKER}`, "--wrap=true");
     await timed("saved", () => isSaved(controller, MARKER));
-    await timed("on every copy", async () => {
-      const copies = await copiesBeside(lab, controller);
-      return (await Promise.all(copies.map((copy) => isReplicated(controller, copy)))).every(Boolean);
+    await timed("on every replica", async () => {
+      const replicas = await copiesBeside(lab, controller);
+      return (await Promise.all(replicas.map((replica) => isReplicated(controller, replica)))).every(Boolean);
     });
 
     await controller.kill();
@@ -36,7 +36,7 @@ export function describeManyJobs(lab: Lab, nodes: number): void {
     await onMachine(user.number, "scancel", `--name=${NAME}`);
     await onMachine(user.number, "scancel", marker);
     await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === nodes);
-    await timed("three copies", isFailoverReady);
+    await timed("three replicas", isFailoverReady);
   });
 }
 
@@ -46,7 +46,7 @@ async function submitMany(user: Machine): Promise<void> {
   await user.run(["xargs", "--max-procs=8", "-I{}", ...job], { stdin: Buffer.from(numbers) });
 }
 
-/** How many of them SLURM knows; undefined while it does not answer. */
+/** Counts these jobs in the queue. Returns undefined while slurmctld does not respond. */
 async function queued(machine: Machine): Promise<number | undefined> {
   const { exitCode, stdout } = await machine.exec(["squeue", "--noheader", `--name=${NAME}`, "--format=%A"]);
   return exitCode === 0 ? stdout.trim().split("\n").length : undefined;

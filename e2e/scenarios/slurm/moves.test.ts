@@ -9,49 +9,49 @@ import { asUser, jobState, nodeStates, slurmCluster, submit, USER } from "../../
 
 const NODES = 4;
 
-describe("a SlurmCluster that is changed from the ground up keeps its jobs", function () {
+describe("a SlurmCluster keeps its jobs through fundamental changes", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  /** The one without a copy of the controller's state, and one with it. */
+  /** `spare` has no replica of the controller's state, and `holder` has one. */
   let spare: Machine;
-  let keeper: Machine;
+  let holder: Machine;
   let spareName = "";
   let held = "";
 
-  before("four machines boot, and a job waits", async function () {
+  before("four machines boot, and a job is queued", async function () {
     this.timeout(15 * MINUTE_MS);
     await bootAnew(NODES);
     await apply({});
-    await timed("three copies", isFailoverReady);
-    const keepers = await replicas();
+    await timed("three replicas", isFailoverReady);
+    const holders = await replicas();
     spareName =
-      (await clusterNodes()).map(({ metadata }) => metadata.name).find((name) => !keepers.includes(name)) ??
+      (await clusterNodes()).map(({ metadata }) => metadata.name).find((name) => !holders.includes(name)) ??
       "";
-    [spare, keeper] = await Promise.all([machineOf(lab, spareName), machineOf(lab, keepers[0] ?? "")]);
+    [spare, holder] = await Promise.all([machineOf(lab, spareName), machineOf(lab, holders[0] ?? "")]);
     await untilIdle(NODES);
-    await timed("the user's account", () => mayLogIn(keeper));
+    await timed("the user's account", () => mayLogIn(holder));
     held = await submit(spare, "--hold", "--wrap=true");
   });
 
   after(endLab);
 
-  it("nodeLabels leave out every machine that has its state: the controller hands it over first", async () => {
+  it("nodeLabels exclude every node that has a replica: the controller hands its state over first", async () => {
     const nodeLabels = { use: "batch" };
     const patch = JSON.stringify({ spec: { labels: nodeLabels } });
     await must(["kubectl", "patch", "clusternode", spareName, "--type=merge", `--patch=${patch}`]);
     await apply({ nodeLabels });
-    await timed("it alone keeps the state", async () => (await replicas()).join() === spareName);
+    await timed("only the selected node has a replica", async () => (await replicas()).join() === spareName);
     await untilIdle(1);
     expect(await jobState(spare, held)).to.equal("PENDING");
   });
 
-  it("nobody logs in on a machine that was left out, until it takes part again", async () => {
-    await timed("locked", async () => !(await mayLogIn(keeper)));
+  it("users cannot log in to an excluded node until it is included again", async () => {
+    await timed("locked", async () => !(await mayLogIn(holder)));
     await apply({});
-    await timed("unlocked", () => mayLogIn(keeper));
+    await timed("unlocked", () => mayLogIn(holder));
     await untilIdle(NODES);
-    await timed("three copies", isFailoverReady);
+    await timed("three replicas", isFailoverReady);
   });
 
   it("it is deleted, and applied with another clusterName", async () => {
@@ -82,7 +82,7 @@ async function replicas(): Promise<readonly string[]> {
   return (await slurmCluster()).status?.replicas?.map(({ node }) => node) ?? [];
 }
 
-/** Whether the account is there, and has no day on which it expires: the eighth field of shadow(5). */
+/** Whether the account exists and has no expiration date, which is the eighth field of shadow(5). */
 async function mayLogIn(machine: Machine): Promise<boolean> {
   return (await machine.exec(["getent", "shadow", USER])).stdout.split(":")[7] === "";
 }

@@ -6,39 +6,39 @@ import { machineOf } from "../../support/machines.ts";
 import { timed } from "../../support/scenario.ts";
 import { jobState, onMachine, slurmCluster, USER } from "../../support/slurm.ts";
 
-const ON_MACHINES = `http://slurmctl:${SLURM_REST_PORT}`;
+const HOST_URL = `http://slurmctl:${SLURM_REST_PORT}`;
 const API = "/slurm/v0.0.42";
 const NODE = "/usr/lib/cluster-os/bin/node";
 
-/** Asks what is told on standard input, so that no token is an argument, and prints the status and the body. */
-const ASK = `
+/** Sends the request that it reads from standard input, so that no token is an argument, and prints the status and the body. */
+const CLIENT = `
   const { url, headers, method, body } = JSON.parse(require("node:fs").readFileSync(0, "utf8"));
   fetch(url, { method, headers: { "content-type": "application/json", ...headers }, body, signal: AbortSignal.timeout(10_000) })
     .then(async (answer) => console.log(JSON.stringify({ status: answer.status, text: await answer.text() })))
     .catch((error) => console.log(JSON.stringify({ status: 0, text: String(error.cause ?? error) })));
 `;
 
-interface Answer {
+interface RestResponse {
   readonly status: number;
   readonly text: string;
 }
 
-interface Given {
+interface Token {
   readonly jwt: string;
   readonly url: string;
 }
 
-/** SLURM's REST API, switched on, and tokens for it. `other` is a machine that is not the controller's. */
+/** Enables SLURM's REST API, and tests it and its tokens. `other` is a node that is not the controller's. */
 export function describeRest(lab: Lab, other: () => Machine): void {
-  let given: Given;
+  let token: Token;
 
   it("the REST API: a declared user gets a token, and what it submits runs as that user", async () => {
     await patch({ spec: { rest: { enabled: true } } });
     await apply("ada", { user: USER });
     await timed("a token", async () => (await reasonOf("ada")) === "Issued");
-    given = await secretOf("ada");
-    await timed("slurmrestd", async () => (await ask(other(), "/ping/", given.jwt)).status !== 0);
-    expect((await ask(other(), "/ping/", given.jwt)).status).to.equal(200);
+    token = await secretOf("ada");
+    await timed("slurmrestd", async () => (await request(other(), "/ping/", token.jwt)).status !== 0);
+    expect((await request(other(), "/ping/", token.jwt)).status).to.equal(200);
     const job = {
       name: "rest",
       script: "#!/bin/sh\nid --user --name > /tmp/rest-who\nsleep 1",
@@ -46,17 +46,17 @@ export function describeRest(lab: Lab, other: () => Machine): void {
       environment: ["PATH=/usr/bin:/bin"],
       required_nodes: [await onMachine(other().number, "hostname")],
     };
-    const { status, text } = await ask(other(), "/job/submit", given.jwt, job);
+    const { status, text } = await request(other(), "/job/submit", token.jwt, job);
     expect(status, text).to.equal(200);
     const { job_id: id } = JSON.parse(text) as { readonly job_id: number };
     await timed("its end", async () => (await jobState(other(), String(id))) === "COMPLETED");
     expect(await onMachine(other().number, "cat", "/tmp/rest-who")).to.equal(USER);
   });
 
-  it("the REST API: nobody without a good token, and no token but by a SlurmToken", async () => {
-    expect((await ask(other(), "/jobs/")).status).to.equal(401);
-    const forged = `${given.jwt.slice(0, -8)}AAAAAAAA`;
-    expect((await ask(other(), "/jobs/", forged)).status).to.be.within(400, 599);
+  it("the REST API: it rejects missing and forged tokens, and only a SlurmToken issues one", async () => {
+    expect((await request(other(), "/jobs/")).status).to.equal(401);
+    const forged = `${token.jwt.slice(0, -8)}AAAAAAAA`;
+    expect((await request(other(), "/jobs/", forged)).status).to.be.within(400, 599);
     const minted = await other().exec([
       "setpriv",
       `--reuid=${USER}`,
@@ -68,7 +68,7 @@ export function describeRest(lab: Lab, other: () => Machine): void {
     expect(minted.stdout).not.to.contain("SLURM_JWT");
     expect(minted.stderr).to.match(/^scontrol: error/m);
     await apply("root", { user: "root" });
-    await timed("the refusal", async () => (await reasonOf("root")) === "UserUnknown");
+    await timed("the rejection", async () => (await reasonOf("root")) === "UserUnknown");
     await must(["kubectl", "delete", "slurmtoken", "root"]);
   });
 
@@ -90,8 +90,8 @@ export function describeRest(lab: Lab, other: () => Machine): void {
   });
 
   it("the REST API: a pod finds it by its Service", async () => {
-    const question = JSON.stringify({ url: `${given.url}${API}/ping/`, headers: headersOf(given.jwt) });
-    await timed("an answer", async () => {
+    const input = JSON.stringify({ url: `${token.url}${API}/ping/`, headers: headersOf(token.jwt) });
+    await timed("a response", async () => {
       const pod = [
         "exec",
         "--stdin",
@@ -100,12 +100,12 @@ export function describeRest(lab: Lab, other: () => Machine): void {
         "--",
         "/usr/bin/node",
       ];
-      const printed = await must(["kubectl", ...pod, "-e", ASK], { input: question });
-      return (JSON.parse(printed) as Answer).status === 200;
+      const printed = await must(["kubectl", ...pod, "-e", CLIENT], { input });
+      return (JSON.parse(printed) as RestResponse).status === 200;
     });
   });
 
-  it("slurm-operator tells its figures to whoever collects them", async () => {
+  it("slurm-operator exposes its metrics", async () => {
     const pods = [
       "get",
       "pods",
@@ -116,7 +116,7 @@ export function describeRest(lab: Lab, other: () => Machine): void {
       " ",
     );
     await timed("one of its replicas", async () => {
-      const told = await Promise.all(
+      const results = await Promise.all(
         names.map((name) =>
           clusterOs([
             "kubectl",
@@ -126,33 +126,35 @@ export function describeRest(lab: Lab, other: () => Machine): void {
           ]),
         ),
       );
-      return told.some(({ stdout }) => stdout.includes(`cluster_os_slurm_condition{condition="Ready"} 1\n`));
+      return results.some(({ stdout }) =>
+        stdout.includes(`cluster_os_slurm_condition{condition="Ready"} 1\n`),
+      );
     });
   });
 
-  it("the REST API: with another key old tokens end, and the Secret has a new one", async () => {
+  it("the REST API: a key rotation invalidates old tokens, and the Secret gets a new one", async () => {
     const before = (await slurmCluster()).status?.keys?.current ?? expect.fail("no key");
     await patch({ metadata: { annotations: { [ROTATE_KEYS_ANNOTATION]: "of tokens" } } });
     await timed("the next key", async () => ((await slurmCluster()).status?.keys?.current ?? 0) > before);
-    await timed("another token", async () => (await secretOf("ada")).jwt !== given.jwt);
+    await timed("another token", async () => (await secretOf("ada")).jwt !== token.jwt);
     const now = await secretOf("ada");
     await timed("slurmctld has the key", async () => (await reasonOf("ada")) === "Issued");
-    expect((await ask(other(), "/jobs/", now.jwt)).status).to.equal(200);
-    expect((await ask(other(), "/jobs/", given.jwt)).status).to.be.within(400, 599);
-    given = now;
+    expect((await request(other(), "/jobs/", now.jwt)).status).to.equal(200);
+    expect((await request(other(), "/jobs/", token.jwt)).status).to.be.within(400, 599);
+    token = now;
   });
 }
 
-/** After the controller moved: the same token is taken at the same name. */
+/** Whether the same token still works at the same host name, for use after a failover. */
 export async function answersRest(machine: Machine): Promise<boolean> {
-  return (await ask(machine, "/ping/", (await secretOf("ada")).jwt)).status === 200;
+  return (await request(machine, "/ping/", (await secretOf("ada")).jwt)).status === 200;
 }
 
-/** Asks on a machine; with a job, that it be submitted. */
-async function ask(machine: Machine, path: string, jwt?: string, job?: object): Promise<Answer> {
+/** Sends a request from a machine. With `job`, it is a POST that submits the job. */
+async function request(machine: Machine, path: string, jwt?: string, job?: object): Promise<RestResponse> {
   const post = job === undefined ? {} : { method: "POST", body: JSON.stringify({ job }) };
-  const question = JSON.stringify({ url: `${ON_MACHINES}${API}${path}`, headers: headersOf(jwt), ...post });
-  return JSON.parse(await machine.run([NODE, "-e", ASK], { stdin: Buffer.from(question) })) as Answer;
+  const input = JSON.stringify({ url: `${HOST_URL}${API}${path}`, headers: headersOf(jwt), ...post });
+  return JSON.parse(await machine.run([NODE, "-e", CLIENT], { stdin: Buffer.from(input) })) as RestResponse;
 }
 
 function headersOf(jwt: string | undefined): Readonly<Record<string, string>> {
@@ -174,7 +176,7 @@ async function reasonOf(name: string): Promise<string | undefined> {
   return status?.conditions?.find(({ type }) => type === "Ready")?.reason;
 }
 
-async function secretOf(name: string): Promise<Given> {
+async function secretOf(name: string): Promise<Token> {
   const { data } = await kubectlJson<{ readonly data: Readonly<Record<string, string>> }>(
     "get",
     "secret",

@@ -6,24 +6,26 @@ import { nodeStates, onMachine, slurmCluster } from "../../support/slurm.ts";
 
 const GREEDY = "print(len(bytearray(2 ** 30)))";
 const MIB = 2 ** 20;
-/** The kubelet's evictionHard: of what it has, that much no pod is promised. */
-const KEPT_FREE_MIB = 100;
+/** The kubelet's evictionHard threshold, which is subtracted from the allocatable memory. */
+const EVICTION_MIB = 100;
 /** What the default split reserves for the system. A fixed percentage for jobs reserves nothing. */
 const SYSTEM_MIB = 1472;
-/** What the kernel holds all pods together to, in either version of control groups and whoever makes these. */
+/** Prints the kernel's memory limit for all pods together, with either cgroup version and either cgroup driver. */
 const PODS_LIMIT =
   "cat /sys/fs/cgroup/kubepods*/memory.max 2> /dev/null || cat /sys/fs/cgroup/memory/kubepods*/memory.limit_in_bytes";
-/** There where systemd has the kernel hold a unit to its memory. On hosts with version 1 of control groups, lab machines' systemd does not. */
-const HELD = "/sys/fs/cgroup/system.slice/slurmd.service/memory.max";
+/** Exists where systemd enforces a unit's memory limit. In lab machines on a cgroup v1 host, it does not. */
+const SLURMD_LIMIT_FILE = "/sys/fs/cgroup/system.slice/slurmd.service/memory.max";
 
-/** What jobs may use of a machine is held by its kernel. The machines of the lab have some gigabytes each. All nodes take jobs. */
+/**
+ * Tests how a node's resources are split between jobs and pods. Lab machines have a few gigabytes each. All nodes must be idle.
+ */
 export function describeShare(machine: () => Machine, nodes: number): void {
   const property = (name: string): Promise<string> =>
     onMachine(machine().number, "systemctl", "show", `--property=${name}`, "--value", "slurmd.service");
   const memoryMax = async (): Promise<number> => Number(await property("MemoryMax"));
-  const isHeld = async (): Promise<boolean> =>
-    (await clusterOs(["shell", machine().name, "--", "test", "-e", HELD])).exitCode === 0;
-  /** Of this machine, by SLURM's word; NaN while it has forgotten it. */
+  const isEnforced = async (): Promise<boolean> =>
+    (await clusterOs(["shell", machine().name, "--", "test", "-e", SLURMD_LIMIT_FILE])).exitCode === 0;
+  /** Returns this node's RealMemory in SLURM, or NaN while the node is not registered. */
   const countedMib = async (): Promise<number> => {
     const node = await onMachine(machine().number, "hostname");
     const { stdout } = await clusterOs(["shell", machine().name, "--", "scontrol", "show", "node", node]);
@@ -42,74 +44,76 @@ export function describeShare(machine: () => Machine, nodes: number): void {
   it("the memory limit of jobs follows the spec", async function () {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const bytes = await memoryMax();
-    await share(1);
+    await setMemoryPercent(1);
     try {
       await timed("a smaller limit", async () => (await memoryMax()) < bytes / 10);
-      await timed("SLURM counts with it", async () => (await countedMib()) * MIB < bytes / 10);
+      await timed("SLURM has the new limit", async () => (await countedMib()) * MIB < bytes / 10);
       await timed("all idle", async () => (await nodeStates(machine().number))?.["idle"] === nodes);
-      if (await isHeld()) await endsTheGreedyAlone();
-      else console.log("        (not seen to hold: systemd on these machines has no memory controller)");
+      if (await isEnforced()) await expectOnlyGreedyJobKilled();
+      else
+        console.log("        (enforcement not tested: systemd on these machines has no memory controller)");
     } finally {
-      await share(before);
+      await setMemoryPercent(before);
     }
-    await timed("the limit of before", async () => (await memoryMax()) === bytes);
-    await timed("SLURM counts with it", async () => (await countedMib()) * MIB === bytes);
+    await timed("the original limit", async () => (await memoryMax()) === bytes);
+    await timed("SLURM has the original limit", async () => (await countedMib()) * MIB === bytes);
     await timed("all idle", async () => (await nodeStates(machine().number))?.["idle"] === nodes);
     // A job without --mem is limited to DefMemPerCPU, which changes only when slurmctld loads the new configuration.
     await timed("the default memory of a job", async () => (await defaultMib()) * MIB > 2 ** 30);
     expect((await greedy()).stdout.trim()).to.equal(String(2 ** 30));
   });
 
-  it("a new partition of some machines has them, though they came before it", async () => {
+  it("a new partition includes its nodes, although they registered before it existed", async () => {
     const before = (await slurmCluster()).spec as { readonly partitions?: readonly object[] } | undefined;
     const node = await onMachine(machine().number, "hostname");
-    const inIt = () => onMachine(machine().number, "sinfo", "--partition=some", "--noheader", "--format=%N");
+    const partitionNodes = () =>
+      onMachine(machine().number, "sinfo", "--partition=some", "--noheader", "--format=%N");
     await setSpec({ partitions: [{ name: "all" }, { name: "some", nodes: [node] }] });
     try {
-      await timed("it has its machine", async () => (await inIt()) === node);
+      await timed("the partition has its node", async () => (await partitionNodes()) === node);
       const command = ["srun", "--partition=some", "--immediate=60", "--chdir=/tmp", "hostname"];
       expect(await onMachine(machine().number, ...command)).to.equal(node);
     } finally {
       await setSpec({ partitions: before?.partitions ?? null });
     }
-    await timed("it is gone", async () => (await inIt()) === "");
+    await timed("it is gone", async () => (await partitionNodes()) === "");
   });
 
-  it("the rest is what pods may have, by the scheduler's word and by the kernel's, and follows the spec", async function () {
+  it("pods get the rest, in both the scheduler and the kernel, and their share follows the spec", async function () {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const name = await onMachine(machine().number, "hostname");
-    const isTold = async (percent = before): Promise<boolean> => {
+    const isApplied = async (percent = before): Promise<boolean> => {
       const takenMib = (await memoryMax()) / MIB + (percent === undefined ? SYSTEM_MIB : 0);
       const { capacity, allocatable } = await resourcesOf(name);
       const limit = Number(await onMachine(machine().number, "sh", "-c", PODS_LIMIT)) / MIB;
       return (
-        isNear(allocatable.memoryMib, capacity.memoryMib - takenMib - KEPT_FREE_MIB) &&
+        isNear(allocatable.memoryMib, capacity.memoryMib - takenMib - EVICTION_MIB) &&
         isNear(limit, capacity.memoryMib - takenMib)
       );
     };
-    await timed("the kubelet has been told", isTold);
+    await timed("the kubelet has the reservation", isApplied);
     const { capacity, allocatable } = await resourcesOf(name);
     expect(allocatable.cpus).to.be.at.least(1).and.below(capacity.cpus);
-    await fitsNowhere(Math.ceil(capacity.memoryMib / 2));
+    await expectUnschedulable(Math.ceil(capacity.memoryMib / 2));
     const restarts = await restartsOn(name);
-    await share(1);
+    await setMemoryPercent(1);
     try {
       await timed("a smaller share of jobs", async () => {
         const { allocatable: now } = await resourcesOf(name);
-        return now.memoryMib > capacity.memoryMib * 0.9 && (await isTold(1));
+        return now.memoryMib > capacity.memoryMib * 0.9 && (await isApplied(1));
       });
     } finally {
-      await share(before);
+      await setMemoryPercent(before);
     }
-    await timed("the share of before", async () => {
+    await timed("the original share", async () => {
       const { allocatable: now } = await resourcesOf(name);
-      return now.memoryMib === allocatable.memoryMib && (await isTold());
+      return now.memoryMib === allocatable.memoryMib && (await isApplied());
     });
-    expect(await restartsOn(name), "containers that were started anew").to.equal(restarts);
+    expect(await restartsOn(name), "container restarts").to.equal(restarts);
     await timed("all idle", async () => (await nodeStates(machine().number))?.["idle"] === nodes);
   });
 
-  async function endsTheGreedyAlone(): Promise<void> {
+  async function expectOnlyGreedyJobKilled(): Promise<void> {
     expect(await memoryMax()).to.be.lessThan(2 ** 30);
     const slurmd = await property("MainPID");
     const { exitCode, stdout } = await greedy();
@@ -120,8 +124,8 @@ export function describeShare(machine: () => Machine, nodes: number): void {
   }
 }
 
-/** Undefined: what the schema says. */
-async function share(memoryPercent: number | undefined): Promise<void> {
+/** Sets the jobs' share of the memory. Undefined restores the default. */
+async function setMemoryPercent(memoryPercent: number | undefined): Promise<void> {
   await setSpec({ resources: { memoryPercent: memoryPercent ?? null } });
 }
 
@@ -159,8 +163,8 @@ function isNear(oneMib: number, otherMib: number): boolean {
   return Math.abs(oneMib - otherMib) < 2;
 }
 
-/** A pod that asks for so much, and would be placed if jobs had no share of any machine. */
-async function fitsNowhere(memoryMib: number): Promise<void> {
+/** Expects that a pod with this request cannot be scheduled. It would fit if jobs had no share of the nodes. */
+async function expectUnschedulable(memoryMib: number): Promise<void> {
   const pod = "beyond-the-rest";
   const requests = { memory: `${memoryMib}Mi` };
   const spec = { containers: [{ name: "greedy", image: "registry.local/none", resources: { requests } }] };
@@ -168,7 +172,7 @@ async function fitsNowhere(memoryMib: number): Promise<void> {
   await must(["kubectl", "apply", "--filename=-"], { input: JSON.stringify(object) });
   try {
     let message = "";
-    await timed("the scheduler's word", async () => {
+    await timed("the scheduler's message", async () => {
       const { status } = await kubectlJson<{
         readonly status: {
           readonly conditions?: readonly { readonly type: string; readonly message?: string }[];
@@ -183,7 +187,7 @@ async function fitsNowhere(memoryMib: number): Promise<void> {
   }
 }
 
-/** How often containers of a node's pods were started anew. */
+/** Counts the container restarts of a node's pods. */
 async function restartsOn(name: string): Promise<number> {
   const { items } = await kubectlJson<{
     readonly items: readonly {

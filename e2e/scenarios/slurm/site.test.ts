@@ -14,7 +14,7 @@ import { wireUp } from "./topology.part.ts";
 
 const NODES = 3;
 
-describe("SLURM as a site sets it up", function () {
+describe("SLURM with site-specific settings", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
@@ -40,23 +40,25 @@ describe("SLURM as a site sets it up", function () {
     other = machines.find(({ number }) => number !== controller.number) ?? expect.fail("one machine only");
   }
 
-  it("a job over several switches runs, and one that wants a single one gets it", async () => {
+  it("a job runs across several switches, and --switches=1 keeps one on a single switch", async () => {
     await wireUp(lab, { controller, nodes: NODES });
   });
 
   describeShare(() => other, NODES);
   describeKeyOfAbsent(lab, NODES);
 
-  it("jobs are accounted for in a database, where the site has one", async () => {
+  it("jobs are recorded in the site's database", async () => {
     accounted = await accountFor(other);
   });
 
   describeSecrets([1, 2, 3], [{ name: "the database's password", bytes: Buffer.from(PASSWORD) }]);
 
-  it("a cordoned controller's machine hands over, and nothing is lost", async () => {
+  it("the controller hands over when its node is cordoned, and no job is lost", async () => {
     await cordonController(lab);
     await findController();
-    await timed("accounts, from the next machine", () => isAccountedFor(controller, accounted));
+    await timed("the accounting record, from the next controller", () =>
+      isAccountedFor(controller, accounted),
+    );
     await accountNoMore();
   });
 

@@ -7,7 +7,7 @@ import { onMachine, slurmctld } from "../../support/slurm.ts";
 
 const LABEL = "topology.kubernetes.io/rack";
 
-/** One machine is at a switch, all others at another one. `controller` runs slurmctld, and nothing else runs. */
+/** Puts one node on one switch and the rest on another. `controller` runs slurmctld, and all nodes must be idle. */
 export async function wireUp(
   lab: Lab,
   { controller, nodes }: { readonly controller: Machine; readonly nodes: number },
@@ -22,7 +22,7 @@ export async function wireUp(
     (await controller.exec(["scontrol", "show", "topology"])).stdout;
   await label((at) => (at === 0 ? "r1" : "r2"));
   await patch("slurmcluster/default", { topology: { label: LABEL } });
-  await timed("slurmctld knows who is at which switch", async () => {
+  await timed("slurmctld has the topology", async () => {
     const lines = (await switches()).split("\n").filter((line) => line.includes("Level=0"));
     return lines.length === 2 && names.every((name) => lines.some((line) => nodesOf(line).includes(name)));
   });
@@ -36,12 +36,15 @@ export async function wireUp(
   );
   await patch("slurmcluster/default", { topology: null });
   await label(() => null);
-  await timed("all are alike again", async () => !(await switches()).includes("Level=0"));
+  await timed("the topology is removed", async () => !(await switches()).includes("Level=0"));
   expect(await hostsOf(nodes)).to.have.property("size", nodes);
   expect(await slurmctld(controller.number), "slurmctld").to.equal(before);
 }
 
-/** Of a line of `scontrol show topology`. SLURM abbreviates names that differ in a number at their end only: those of ClusterNodes are random. */
+/**
+ * Returns the node list of a `scontrol show topology` line. SLURM abbreviates only names that differ in a trailing number, and
+ * ClusterNode names are random.
+ */
 function nodesOf(line: string): string {
   return /Nodes=(\S+)/.exec(line)?.[1] ?? "";
 }

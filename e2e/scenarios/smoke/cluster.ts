@@ -35,7 +35,7 @@ export class SmokeCluster {
     return this.nodes[0] ?? expect.fail("the cluster has not booted");
   }
 
-  /** The server that loses its power, returns as a worker and is revoked. */
+  /** The server that loses power, returns as a worker and is revoked. */
   get lost(): LabNode {
     return this.#lost ?? expect.fail("this step needs the power cut before it");
   }
@@ -44,7 +44,7 @@ export class SmokeCluster {
     this.#lost = node;
   }
 
-  /** All machines but the lost one. */
+  /** All machines except the failed server. */
   get survivors(): readonly Machine[] {
     return this.nodes.filter((node) => node !== this.#lost).map(({ machine }) => machine);
   }

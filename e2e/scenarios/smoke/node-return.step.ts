@@ -6,7 +6,7 @@ import { statusOf } from "../../support/well.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function nodeReturn(cluster: SmokeCluster): void {
-  it("the lost server returns to the same cluster as a worker", async () => {
+  it("the failed server returns to the same cluster as a worker", async () => {
     const { machine, name } = cluster.lost;
     await timed("its old Node is gone", async () => !(await namesOf("nodes")).includes(name));
     await machine.start();

@@ -24,21 +24,23 @@ export function powerCut(cluster: SmokeCluster): void {
   let held = "";
   let running = "";
 
-  before("the server with SLURM's controller loses its power", async () => {
+  before("the server with SLURM's controller loses power", async () => {
     worker = cluster.node(await nodeNameOf((await findParts(cluster.lab)).worker.number));
     cluster.lost = await controllerOnServer(cluster, worker);
     held = await submitOnce(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
     running = await submitOnce(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
     await timed("a job runs", async () => (await jobState(worker.machine, running)) === "RUNNING");
-    await timed("the shared files have all their copies", isRedundant);
+    await timed("the shared files have all their replicas", isRedundant);
     await timed("the job's start is saved, and both replicas have that", async () => {
       // An outage of the API may have moved the controller in the meantime.
       if ((await activeController()) !== cluster.lost.name)
         cluster.lost = await controllerOnServer(cluster, worker);
       const controller = cluster.lost.machine;
       if (!(await isStartSaved(controller, running))) return false;
-      const have = await Promise.all(cluster.survivors.map((machine) => isReplicated(controller, machine)));
-      return have.filter(Boolean).length >= 2 && (await isRedundant());
+      const replicated = await Promise.all(
+        cluster.survivors.map((machine) => isReplicated(controller, machine)),
+      );
+      return replicated.filter(Boolean).length >= 2 && (await isRedundant());
     });
     await cluster.lost.machine.kill();
   });
@@ -48,7 +50,7 @@ export function powerCut(cluster: SmokeCluster): void {
   const slurm = (...command: readonly string[]): Promise<string> =>
     withController(() => onMachine(server().number, ...command));
 
-  it("the API keeps taking writes", async () => {
+  it("the API keeps accepting writes", async () => {
     await timed("a write", () => writes(server()));
   });
 
@@ -62,7 +64,7 @@ export function powerCut(cluster: SmokeCluster): void {
     });
   });
 
-  it("the worker replaces the lost voter", async () => {
+  it("the worker replaces the failed voter", async () => {
     await timed("three voters again", async () => {
       const voters = await etcdVoters(server().number);
       return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.lost.name);

@@ -47,7 +47,7 @@ describe("smoke: the life of a four-node cluster", function () {
     this.timeout(25 * MINUTE_MS);
     // The nodes' own timeouts are three times the default. Each check starts kubectl, which takes CPU time from them.
     waitAtLeast(6 * MINUTE_MS, 1500);
-    // On a busy host, the API can be away for a minute at any time.
+    // On a busy host, the API can be unavailable for a minute at any time.
     tolerateOutages(4 * MINUTE_MS);
     await cluster.boot();
   });

@@ -22,7 +22,7 @@ export class StorageCluster {
     await bootAnew(3, "--features", "storage", "--failed-server-grace", "20s", ...SLOW_NODES);
   }
 
-  /** Waits until all running nodes are Ready, store data, have /home and are idle, and every file has three copies. */
+  /** Waits until all running nodes are Ready, store data, have /home and are idle, and every file has three replicas. */
   async becomeHealthy(): Promise<void> {
     const check = async (): Promise<void> => {
       const objects = await clusterNodes();
@@ -38,7 +38,7 @@ export class StorageCluster {
         expect(entry, machine.name).to.include({ stores: true, okToStop: true });
         nodes.push({ machine, name, meshAddress: meshAddressOf(node) });
       }
-      expect(await isRedundant(), "three copies").to.equal(true);
+      expect(await isRedundant(), "three replicas").to.equal(true);
       expect(await nodeStates(nodes[0]?.machine.number ?? 1)).to.include({ idle: nodes.length });
       this.nodes = nodes;
     };

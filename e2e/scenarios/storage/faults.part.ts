@@ -20,15 +20,15 @@ export function faults(cluster: StorageCluster): void {
   const labelled = () => namesOf("nodes", `--selector=${STORAGE_LABEL}`);
 
   it("a power cut of the active metadata server loses no flushed write", async () => {
-    const [lost, writer, reader] = cluster.three(await metadataNode(cluster.nodes));
+    const [failed, writer, reader] = cluster.three(await metadataNode(cluster.nodes));
     const stream = new WriteStream(writer.machine);
     await stream.start();
-    await lost.machine.kill();
+    await failed.machine.kill();
     try {
       await stream.advance();
       await stream.expectNoneLost(reader.machine);
     } finally {
-      await lost.machine.start();
+      await failed.machine.start();
     }
   });
 
@@ -125,7 +125,7 @@ export function faults(cluster: StorageCluster): void {
     await expectFile([broken.machine], await writeFile(other.machine));
   });
 
-  it("a full file system gives No space left, deleting cures it, and no daemon crashes", async () => {
+  it("a full file system gives No space left, deleting files fixes it, and no daemon crashes", async () => {
     const [{ machine }, other] = cluster.three();
     const daemons = () =>
       everywhere(

@@ -48,7 +48,7 @@ export function homes(cluster: StorageCluster): void {
     expect(await other.machine.run(["cat", `/home/${leaver}/notes`])).to.equal("kept\n");
   });
 
-  it("the schema refuses invalid names and those of system accounts", async () => {
+  it("the schema rejects invalid names and those of system accounts", async () => {
     for (const name of ["root", "slurm", "ceph", "systemd-network", "9lives", "a.b", "a".repeat(32)]) {
       const user = {
         apiVersion: "cluster-os.dev/v1alpha1",

@@ -71,8 +71,8 @@ describe("local homes become one shared /home", function () {
     expect(await ssh(lab, USER, machine, "cat notes")).to.equal("notes of m1\n");
   });
 
-  it("with one copy, drain needs confirmation and leave is refused", async () => {
-    await eventually("one copy", async () => expect(await storageStatus()).to.include({ replicas: 1 }));
+  it("with one replica, drain needs confirmation and leave is rejected", async () => {
+    await eventually("one replica", async () => expect(await storageStatus()).to.include({ replicas: 1 }));
     const drain = await clusterOs(["drain", "m1", "--anyway"]);
     expect(drain.stderr).to.include("was not drained").and.include("--yes");
     const leave = await clusterOs(["leave", "m1", "--anyway"]);
@@ -80,15 +80,15 @@ describe("local homes become one shared /home", function () {
     expect([drain.exitCode, leave.exitCode]).to.deep.equal([1, 1]);
   });
 
-  it("grows to two copies, then three, without losing a write", async () => {
+  it("grows to two replicas, then three, without losing a write", async () => {
     stream = new WriteStream(node(0).machine);
     await stream.start();
     await install(node(1));
     await switched(node(1));
-    await timed("two copies", async () => (await storageStatus()).replicas === 2, 5 * MINUTE_MS);
+    await timed("two replicas", async () => (await storageStatus()).replicas === 2, 5 * MINUTE_MS);
     await install(node(2));
     await switched(node(2));
-    await timed("three copies", isRedundant, 5 * MINUTE_MS);
+    await timed("three replicas", isRedundant, 5 * MINUTE_MS);
     await stream.expectNoneLost(node(2).machine);
   });
 

@@ -10,7 +10,7 @@ import { expectFile, writeFile } from "./files.ts";
 import { WriteStream } from "./write-stream.ts";
 
 /** How long `drain` is watched while it must not finish. A worker's drain takes seconds otherwise. */
-const HELD_MS = 30_000;
+const BLOCKED_MS = 30_000;
 
 export function membership(cluster: StorageCluster): void {
   beforeEach("a fourth node joins", () => cluster.growToFour());
@@ -19,7 +19,7 @@ export function membership(cluster: StorageCluster): void {
     const [drained, other] = cluster.three(await cluster.worker());
     const frozen = await signalProgram(other.machine, "cluster-os-ceph-osd", "STOP");
     try {
-      // Until Ceph has noticed, it rightly says that the other node may stop.
+      // Until Ceph has noticed, it correctly reports that the other node may stop.
       await timed("an OSD is down", async () => {
         const { osds } = await askCeph<{ osds: { up: number }[] }>(cluster.nodes, "osd", "dump");
         return osds.some(({ up }) => up === 0);
@@ -30,7 +30,7 @@ export function membership(cluster: StorageCluster): void {
       });
       let hasEnded = false;
       const drain = clusterOs(["drain", drained.name]).finally(() => (hasEnded = true));
-      await waitFor(() => Promise.resolve(hasEnded), { what: "drain", timeoutMs: HELD_MS }).catch(
+      await waitFor(() => Promise.resolve(hasEnded), { what: "drain", timeoutMs: BLOCKED_MS }).catch(
         () => undefined,
       );
       if (hasEnded) expect.fail(`drain ended while an OSD was down: ${JSON.stringify(await drain)}`);

@@ -30,20 +30,20 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   this.timeout(30 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let parts: Parts;
+  let machines: Parts;
   let file = "";
-  /** What runs after it, for example "v1.35.4". */
+  /** The version after the upgrade, for example "v1.35.4". */
   let version = "";
   let earlier: readonly Pod[];
   let writer: Writer;
-  /** Names of the machines on which something was down at one look, joined by spaces. */
+  /** For each poll that found a component down, the names of the affected machines, joined by spaces. */
   let changing: Set<string>;
 
   before("four machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     ({ file, version } = await buildNext());
     await bootAnew(4);
-    parts = await findParts(lab);
+    machines = await findParts(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();
     await timed("pods run", async () => (await pod("greeter")).status.phase === "Running");
@@ -52,23 +52,34 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
 
   after(endLab);
 
-  it("shows what would be done, and does nothing", async () => {
-    for (const machine of parts.servers.slice(0, 1)) await give(machine, file);
-    const { stdout, exitCode } = await server().exec(["cluster-os", "upgrade", "kubernetes", inside()]);
+  it("shows the plan, and changes nothing", async () => {
+    for (const machine of machines.servers.slice(0, 1)) await give(machine, file);
+    const { stdout, exitCode } = await server().exec([
+      "cluster-os",
+      "upgrade",
+      "kubernetes",
+      remotePackage(),
+    ]);
     expect(exitCode, stdout).to.equal(0);
     expect(stdout).to.include(`Kubernetes ${version}: planned, not started`);
     expect(new Set((await kubeletVersions()).values())).to.not.include(version);
   });
 
-  it("refuses what is no package of Kubernetes, and asks for a server on a worker", async () => {
+  it("rejects a file that is not a package, and refers to a server on a worker", async () => {
     const other = await server().exec(["cluster-os", "upgrade", "kubernetes", "/etc/hostname", "--yes"]);
     expect(other.exitCode).to.equal(1);
     expect(other.stderr).to.include("is not a Debian package");
-    const worker = await parts.worker.exec(["cluster-os", "upgrade", "kubernetes", "/etc/hostname", "--yes"]);
+    const worker = await machines.worker.exec([
+      "cluster-os",
+      "upgrade",
+      "kubernetes",
+      "/etc/hostname",
+      "--yes",
+    ]);
     expect(worker.stderr).to.include("only a server can do this");
   });
 
-  it("brings every machine to it, servers first, one at a time", async () => {
+  it("upgrades every node, one at a time, servers first", async () => {
     writer = new Writer();
     const order: string[] = [];
     changing = new Set();
@@ -80,7 +91,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
       "cluster-os",
       "upgrade",
       "kubernetes",
-      inside(),
+      remotePackage(),
       "--yes",
     ]);
     watching.abort();
@@ -92,18 +103,18 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     for (const atOnce of changing) expect(atOnce, "changed at the same time").to.not.include(" ");
     expect(changing, "machines that were seen to change").to.not.be.empty;
     expect(order).to.have.length(4);
-    expect(order.at(-1), "the worker is the last").to.equal((await parts.worker.run(["hostname"])).trim());
+    expect(order.at(-1), "the worker is the last").to.equal((await machines.worker.run(["hostname"])).trim());
   });
 
-  it("interrupts writes through the API for no longer than a server takes to go over to another one", () => {
+  it("interrupts API writes for no longer than a failover to another API server", () => {
     const { written, failed, longestGapMs } = writer.totals;
-    console.log(`        (${written} writes, ${failed} refused, longest gap ${longestGapMs.toFixed(0)} ms)`);
+    console.log(`        (${written} writes, ${failed} failed, longest gap ${longestGapMs.toFixed(0)} ms)`);
     expect(written).to.be.above(50);
     // Most of it is kubectl's own time on a host whose cores all four machines share.
     expect(longestGapMs).to.be.below(30_000);
   });
 
-  it("leaves pods as they are", async () => {
+  it("does not restart pods", async () => {
     for (const { metadata, status } of earlier) {
       const now = await pod(metadata.name);
       expect(now.metadata.uid).to.equal(metadata.uid);
@@ -113,7 +124,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     }
   });
 
-  it("every part of the control plane is of the new version, and so is kube-proxy", async () => {
+  it("every control-plane component runs the new version, and so does kube-proxy", async () => {
     const { items } = await kubectlJson<Listed<Pod>>("get", "pods", "--namespace=kube-system");
     const images = items.flatMap(({ spec }) => spec.containers.map(({ image }) => image));
     for (const name of ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"]) {
@@ -125,11 +136,11 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     expect(server.serverVersion.gitVersion).to.equal(version);
   });
 
-  it("has none of kubeadm's gates set that it does not let be set any more", async () => {
+  it("removes the kubeadm feature gates that the new version no longer accepts", async () => {
     expect(await configuration()).to.not.include("ControlPlaneKubeletLocalMode");
   });
 
-  it("brings no cluster DNS of kubeadm's, and names are found", async () => {
+  it("does not install kubeadm's CoreDNS, and names still resolve", async () => {
     const { stdout } = await clusterOs([
       "kubectl",
       "get",
@@ -140,28 +151,40 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     expect(stdout).to.not.include("deployment.apps/coredns");
     await must(["kubectl", "delete", "pod", "asker"]);
     await applyExample();
-    await timed("one asks the other by name", async () => (await pod("asker")).status.phase === "Succeeded");
+    await timed(
+      "a pod reaches a Service by name",
+      async () => (await pod("asker")).status.phase === "Succeeded",
+    );
   });
 
-  it("all are well, and nothing is left to do", async () => {
+  it("leaves all nodes healthy, and the upgrade done", async () => {
     await timed("all Ready", () => allReady(4));
     const { controlPlane } = JSON.parse(await must(["status", "-o", "json"])) as ClusterStatus;
     expect(controlPlane.voters.filter(({ healthy }) => healthy)).to.have.length(3);
     const report = await upgradeStatus();
     expect(report).to.include({ wanted: version, state: "done" });
     await must(["audit", "verify"]);
-    const told = new RegExp(`runs Kubernetes ${version}`, "g");
-    await timed("the log has all of it", async () => (await must(["audit"])).match(told)?.length === 4);
+    const auditEntry = new RegExp(`runs Kubernetes ${version}`, "g");
+    await timed(
+      "the audit log has every node",
+      async () => (await must(["audit"])).match(auditEntry)?.length === 4,
+    );
   });
 
-  it("asked for again, touches nothing", async () => {
-    const pids = await Promise.all(parts.servers.map(pidsOf));
-    const { exitCode } = await server().exec(["cluster-os", "upgrade", "kubernetes", inside(), "--yes"]);
+  it("changes nothing when it is requested again", async () => {
+    const pids = await Promise.all(machines.servers.map(pidsOf));
+    const { exitCode } = await server().exec([
+      "cluster-os",
+      "upgrade",
+      "kubernetes",
+      remotePackage(),
+      "--yes",
+    ]);
     expect(exitCode).to.equal(0);
-    expect(await Promise.all(parts.servers.map(pidsOf))).to.deep.equal(pids);
+    expect(await Promise.all(machines.servers.map(pidsOf))).to.deep.equal(pids);
   });
 
-  it("never goes back", async () => {
+  it("rejects a downgrade", async () => {
     const older = (await execa(process.execPath, [join(ROOT, "tools/deb/build.ts"), "cluster-os-kubernetes"]))
       .stdout;
     await give(server(), older.trim());
@@ -175,8 +198,8 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     expect(stderr).to.include("cannot be downgraded");
   });
 
-  it("a machine that loses its power and returns is what it was", async () => {
-    const [machine] = parts.servers.slice(-1) as [Machine];
+  it("a node keeps the new version after a power cut", async () => {
+    const [machine] = machines.servers.slice(-1) as [Machine];
     await must(["kill", machine.name]);
     await must(["start", machine.name]);
     const isServing = async (): Promise<boolean> =>
@@ -186,7 +209,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     expect([...(await kubeletVersions()).values()]).to.deep.equal(Array<string>(4).fill(version));
   });
 
-  /** What kubeadm keeps of all servers in common. */
+  /** Returns kubeadm's ClusterConfiguration, which all servers share. */
   async function configuration(): Promise<string> {
     const found = await kubectlJson<{ readonly data: { readonly ClusterConfiguration: string } }>(
       ...["get", "configmap", "kubeadm-config", "--namespace=kube-system"],
@@ -195,23 +218,23 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   }
 
   function server(): Machine {
-    return parts.servers[0] ?? expect.fail("no server");
+    return machines.servers[0] ?? expect.fail("no server");
   }
 
-  function inside(): string {
+  function remotePackage(): string {
     return `/root/${basename(file)}`;
   }
 
-  /** Notes which machine is through, in order, and with it that all before it are well. */
+  /** Records the order in which the nodes finish, and which machines have a component down at the same time. */
   async function watch(order: string[], signal: AbortSignal): Promise<void> {
-    // The last look begins after the end: the last machine may have come through since the one before.
+    // Poll once more after the abort, because the last node may have finished since the previous poll.
     for (let isLast = false; !isLast;) {
       isLast = signal.aborted;
       const now = await kubeletVersions().catch(() => new Map<string, string>());
       for (const [name, running] of now) if (running === version && !order.includes(name)) order.push(name);
       const down = await Promise.all([
-        ...parts.servers.map((machine) => lacking(machine, "kube-apiserver")),
-        ...[...parts.servers, parts.worker].map((machine) => lacking(machine, "kubelet")),
+        ...machines.servers.map((machine) => ifNotRunning(machine, "kube-apiserver")),
+        ...[...machines.servers, machines.worker].map((machine) => ifNotRunning(machine, "kubelet")),
       ]);
       const names = [...new Set(down.flat())];
       if (names.length > 0) changing.add(names.join(" "));
@@ -220,8 +243,8 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   }
 });
 
-/** The machine, while that program does not run on it. */
-async function lacking(machine: Machine, program: string): Promise<readonly string[]> {
+/** Returns the machine's name if the process does not run on it. */
+async function ifNotRunning(machine: Machine, program: string): Promise<readonly string[]> {
   return (await machine.exec(["pidof", program])).exitCode === 0 ? [] : [machine.name];
 }
 
@@ -244,7 +267,7 @@ async function pidsOf(machine: Machine): Promise<string> {
   ]);
 }
 
-/** Writes through the API, one write after the other, as long as it is let. */
+/** Writes to the API sequentially until it is stopped. */
 class Writer {
   #written = 0;
   #failed = 0;
@@ -269,8 +292,8 @@ class Writer {
     await clusterOs(["kubectl", "create", "configmap", "upgrade-writes"]);
     let last = performance.now();
     while (!this.#isStopped) {
-      const words = ["annotate", "--overwrite", "configmap", "upgrade-writes", `at=${this.#written}`];
-      const { exitCode } = await clusterOs(["kubectl", "--request-timeout=5s", ...words]);
+      const args = ["annotate", "--overwrite", "configmap", "upgrade-writes", `at=${this.#written}`];
+      const { exitCode } = await clusterOs(["kubectl", "--request-timeout=5s", ...args]);
       if (exitCode !== 0) this.#failed += 1;
       else {
         this.#written += 1;

@@ -1,4 +1,4 @@
-# Two pods with limits: one stays below its own, one takes more memory than it may.
+# Two pods with limits: one stays within its memory limit, and one exceeds it.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -8,20 +8,22 @@ const GIB = 2 ** 30;
 const MEMORY_GIB = 4;
 const UNIT = "slurmd.service";
 const GROUP = `/sys/fs/cgroup/system.slice/${UNIT}`;
-/** Prints how many bytes it has taken, each of them written. */
+/** Allocates and writes this many bytes, and prints their number. */
 const takeMemory = (bytes: number): readonly string[] => ["python3", "-c", `print(len(bytearray(${bytes})))`];
 
 // CLUSTER_OS_VM_PART=machines selects only the tests that need no Kubernetes, and SLURM needs it.
 if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
-  describe("SLURM on a machine with a kernel of its own", describeSlurmLimits);
+  describe("SLURM in a virtual machine with its own kernel", describeSlurmLimits);
 
-/** One machine: lab machines, on their host's kernel, have no control groups of version 2, by which systemd holds a unit to its limits. */
+/**
+ * Uses one VM, because lab containers share the host's kernel and lack cgroup v2, which systemd needs to enforce a unit's limits.
+ */
 function describeSlurmLimits(this: Mocha.Suite): void {
   this.timeout(40 * MINUTE_MS);
-  // What comes later needs what came before.
+  // Each test builds on the ones before it.
   this.bail(true);
 
-  /** In emulation a step of a job takes a while. */
+  /** A job step is slow under emulation. */
   const srun = (...command: readonly string[]): readonly string[] => [
     ...["srun", "--immediate=300", "--chdir=/tmp"],
     ...command,
@@ -29,7 +31,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
   const property = (name: string): Promise<string> =>
     on(1, "systemctl", "show", `--property=${name}`, "--value", UNIT);
 
-  before("it gets its power", async () => {
+  before("the machine is powered on", async () => {
     process.env["CLUSTER_OS_VM_SLURM"] = "1";
     process.env["CLUSTER_OS_VM_MEMORY"] = String(MEMORY_GIB * 1024);
     await must(["down"]);
@@ -38,7 +40,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
 
   after(endLab);
 
-  it("takes jobs, as a cluster of one", async () => {
+  it("runs jobs as a single-node cluster", async () => {
     const isIdle = async (): Promise<boolean> => (await nodeStates(1))?.["idle"] === 1;
     await eventually("an idle node", isIdle, 30 * MINUTE_MS);
     expect(await on(1, ...srun("hostname"))).to.equal(await on(1, "hostname"));
@@ -53,13 +55,13 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     expect(await on(1, ...srun("cat", "/proc/self/cgroup"))).to.contain(UNIT);
   });
 
-  it("leaves a processor to the rest, and shows jobs only theirs", async () => {
+  it("reserves one CPU for the system, and shows jobs only their own", async () => {
     expect(await on(1, "nproc")).to.equal("2");
     expect(await on(1, ...srun("nproc"))).to.equal("1");
     expect(await on(1, "cat", `${GROUP}/cpuset.cpus.effective`)).to.equal("1");
   });
 
-  it("ends a job that takes more memory than jobs have, and nothing else", async () => {
+  it("kills a job that exceeds the jobs' memory share, and nothing else", async () => {
     const bytes = Number(await property("MemoryMax"));
     expect(bytes).to.be.within(GIB / 2, (MEMORY_GIB - 2) * GIB);
     expect(Number(await on(1, "cat", `${GROUP}/memory.max`))).to.equal(bytes);

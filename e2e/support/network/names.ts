@@ -5,7 +5,7 @@ import type { LabNode } from "../machines.ts";
 import { eventually } from "../scenario.ts";
 import { mustProbe } from "./probe.ts";
 
-/** The addresses that a host's resolver gives for a name; none if it does not know the name. */
+/** Returns the addresses that a host's resolver finds for a name, or none if the name is unknown. */
 export async function resolveOn(machine: Machine, name: string): Promise<readonly string[]> {
   const { stdout } = await machine.exec(["getent", "hosts", name]);
   return [...new Set(stdout.match(/^\S+/gm))];

@@ -12,7 +12,7 @@ export interface ProbeResult {
 
 let probes = 0;
 
-/** Runs `probe dns NAME` or `probe get URL` in a new pod on a node. Throws if the pod has not ended within `timeoutMs`. */
+/** Runs `probe dns NAME` or `probe get URL` in a new pod on a node. Throws if the pod has not finished within `timeoutMs`. */
 export async function probe(
   node: string,
   args: readonly ["dns" | "get", string],

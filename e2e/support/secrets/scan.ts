@@ -3,15 +3,15 @@ import { expect } from "chai";
 import { LAB, must } from "../cluster-os.ts";
 import { joinTokens, secretsOf, seek, toldIn, type Secret } from "./secrets.ts";
 
-const NO_SECRET = "its name, which is no secret";
+const NO_SECRET = "its name, which is not a secret";
 
-/** Where secrets of running machines, and `others`, must not be: part of the scenario that has them. */
+/** Adds tests that the secrets of these running machines, and `others`, are not exposed. */
 export function describeSecrets(machines: readonly number[], others: readonly Secret[] = []): void {
   describe("secrets", () => {
     const lab = new Lab({ name: LAB });
 
     for (const number of machines) {
-      it(`are in no log, event, argument, environment and file that others may read, on m${number}`, async () => {
+      it(`appear in no log, event, argument, environment or world-readable file on m${number}`, async () => {
         await expectNoSecretExposed(await lab.machine(number), others);
       });
     }
@@ -29,6 +29,6 @@ export async function expectNoSecretExposed(machine: Machine, others: readonly S
     `        (${secrets.length} secrets, ${looked.files} files, ${looked.journalBytes} bytes of the journal)`,
   );
   expect(found.filter((one) => !one.startsWith(NO_SECRET))).to.deep.equal([]);
-  // It does find what is there.
+  // The host name is a positive control: the search must find it.
   expect(found).to.include(`${NO_SECRET} in the journal`);
 }

@@ -1,6 +1,6 @@
 /**
- * Runs inside a machine, on the Node that Cluster-OS brings. Reads secrets from standard input and looks for them wherever somebody
- * without rights, or a log that is passed on, could show them. Prints where it found which, and never the secret.
+ * Reads secrets from standard input, and searches for them wherever an unprivileged user or a shared log could reveal them.
+ * Prints the names and locations of matches, never a secret. Runs on a lab machine, with the package's own Node.
  */
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readdirSync, readFileSync, readSync, lstatSync } from "node:fs";
@@ -22,18 +22,19 @@ const overlap = Math.max(...patterns.map(({ bytes }) => bytes.length)) - 1;
 const found = new Set<string>();
 const looked = { files: 0, processes: 0, journalBytes: 0 };
 
-/** Looks through pieces of one whole, at their seams too. */
+/** Searches a stream chunk by chunk, including across chunk boundaries. */
 class Search {
-  readonly #place: string;
+  readonly #location: string;
   #tail: Buffer = Buffer.alloc(0);
 
-  constructor(place: string) {
-    this.#place = place;
+  constructor(location: string) {
+    this.#location = location;
   }
 
-  take(piece: Buffer): void {
-    const text = Buffer.concat([this.#tail, piece]);
-    for (const { name, bytes } of patterns) if (text.includes(bytes)) found.add(`${name} in ${this.#place}`);
+  feed(chunk: Buffer): void {
+    const text = Buffer.concat([this.#tail, chunk]);
+    for (const { name, bytes } of patterns)
+      if (text.includes(bytes)) found.add(`${name} in ${this.#location}`);
     this.#tail = text.subarray(Math.max(0, text.length - overlap));
   }
 }
@@ -45,7 +46,7 @@ function searchFile(path: string): void {
   try {
     for (let read = 1; read > 0;) {
       read = readSync(file, buffer, 0, buffer.length, null);
-      search.take(buffer.subarray(0, read));
+      search.feed(buffer.subarray(0, read));
     }
     looked.files += 1;
   } finally {
@@ -53,17 +54,17 @@ function searchFile(path: string): void {
   }
 }
 
-/** Regular files below it. With `asAnybody`, only what every user of the machine can get at. */
-function searchFolder(folder: string, asAnybody: boolean): void {
-  for (const name of readdirSync(folder)) {
-    const path = join(folder, name);
+/** Searches the regular files below a directory. With `worldReadableOnly`, skips those that not every user can read. */
+function searchDirectory(directory: string, worldReadableOnly: boolean): void {
+  for (const name of readdirSync(directory)) {
+    const path = join(directory, name);
     try {
       const entry = lstatSync(path);
-      const isOpen = (right: number) => !asAnybody || (entry.mode & right) !== 0;
-      if (entry.isDirectory() && isOpen(OTHERS_ENTER)) searchFolder(path, asAnybody);
+      const isOpen = (permission: number) => !worldReadableOnly || (entry.mode & permission) !== 0;
+      if (entry.isDirectory() && isOpen(OTHERS_ENTER)) searchDirectory(path, worldReadableOnly);
       if (entry.isFile() && isOpen(OTHERS_READ)) searchFile(path);
     } catch {
-      // It went while it was looked at.
+      // The file was removed during the search.
     }
   }
 }
@@ -74,29 +75,29 @@ function searchProcesses(): void {
       try {
         const text = readFileSync(`/proc/${pid}/${file}`);
         const program = readFileSync(`/proc/${pid}/comm`, "utf8").trim();
-        new Search(`${file} of ${program}`).take(text);
+        new Search(`${file} of ${program}`).feed(text);
         looked.processes += 1;
       } catch {
-        // It ended meanwhile.
+        // The process has exited.
       }
     }
   }
 }
 
-/** With all fields of its entries: the command lines of those who wrote them are among them. */
+/** Searches all fields of the journal's entries, which include the command lines of the logging processes. */
 async function searchJournal(): Promise<void> {
   const search = new Search("the journal");
   const journal = spawn("journalctl", ["--output=export", "--no-pager", "--quiet"], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  for await (const piece of journal.stdout) {
-    search.take(piece as Buffer);
-    looked.journalBytes += (piece as Buffer).length;
+  for await (const chunk of journal.stdout) {
+    search.feed(chunk as Buffer);
+    looked.journalBytes += (chunk as Buffer).length;
   }
 }
 
 searchProcesses();
-searchFolder("/var/log", false);
-for (const folder of ["/etc", "/run", "/var/lib"]) searchFolder(folder, true);
+searchDirectory("/var/log", false);
+for (const directory of ["/etc", "/run", "/var/lib"]) searchDirectory(directory, true);
 await searchJournal();
 console.log(JSON.stringify({ found: [...found].sort(), looked }));
