@@ -14,7 +14,7 @@ const UNAVAILABLE: readonly RegExp[] = [
   /etcdserver: (leader changed|no leader|request timed out|too many requests)/,
 ];
 /** A definitive response from the API. It may quote any text. */
-const VERDICT = /\((AlreadyExists|BadRequest|Conflict|Forbidden|Invalid|NotFound)\)| is invalid:/;
+const DEFINITIVE_RESPONSE = /\((AlreadyExists|BadRequest|Conflict|Forbidden|Invalid|NotFound)\)| is invalid:/;
 /** kubectl also concludes this when its discovery requests fail, which it logs on earlier lines. */
 const UNKNOWN_TYPE = /doesn't have a resource type|ensure CRDs are installed/;
 
@@ -26,7 +26,7 @@ export function reasonOf(stderr: string): string {
 /** Whether kubectl's error output shows that it got no response from the API. */
 export function isOutage(stderr: string): boolean {
   const reason = reasonOf(stderr);
-  if (VERDICT.test(reason)) return false;
+  if (DEFINITIVE_RESPONSE.test(reason)) return false;
   const evidence = UNKNOWN_TYPE.test(reason) ? stderr : reason;
   return UNAVAILABLE.some((pattern) => pattern.test(evidence));
 }

@@ -57,7 +57,7 @@ describe("drain with shared storage", () => {
 });
 
 describe("leave with shared storage", () => {
-  it("proceeds if other nodes have copies", async () => {
+  it("proceeds if other nodes have replicas", async () => {
     const { lab, machine } = cluster(filesystem(3));
     expect((await type("leave m1", { lab })).exitCode).to.equal(0);
     expect(machine.ran).to.deep.equal(["leave {}"]);

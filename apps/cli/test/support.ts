@@ -183,7 +183,7 @@ export class FakeMachine implements LabMachine {
   /** Returns the next report. The last one repeats. */
   #upgrade(): Promise<UpgradeReport> {
     const report = this.upgrades.length > 1 ? this.upgrades.shift() : this.upgrades[0];
-    return report ? Promise.resolve(report) : Promise.reject(new Error("bootstrap starts anew"));
+    return report ? Promise.resolve(report) : Promise.reject(new Error("bootstrap is restarting"));
   }
 
   #status(): Promise<NodeStatus> {

@@ -251,9 +251,9 @@ describe("the changes between two polls", () => {
 
 describe("a temporarily unresponsive machine", () => {
   it("is not reported as new when it responds again", () => {
-    const speaking = { machine: "m1", isRunning: true, status: nodeStatus(1), statusError: undefined };
-    const silent = { ...speaking, status: undefined, statusError: "did not answer within 5 s" };
-    expect(describeChanges(remember([speaking], [silent]), [speaking])).to.deep.equal([]);
+    const responsive = { machine: "m1", isRunning: true, status: nodeStatus(1), statusError: undefined };
+    const unresponsive = { ...responsive, status: undefined, statusError: "did not answer within 5 s" };
+    expect(describeChanges(remember([responsive], [unresponsive]), [responsive])).to.deep.equal([]);
   });
 });
 

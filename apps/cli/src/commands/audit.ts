@@ -32,20 +32,20 @@ export const audit: Command = {
     if (word !== undefined && word !== "verify")
       throw new UsageError(`unknown subcommand "${word}": expected "verify"`);
     const format = parseFormat(values.output);
-    const verdict = await examine(context);
+    const result = await examine(context);
     if (word === "verify") {
-      if (!verdict.isWhole) throw new CommandError(`entry ${verdict.brokenAt} is broken: ${verdict.reason}`);
+      if (!result.isWhole) throw new CommandError(`entry ${result.brokenAt} is broken: ${result.reason}`);
       context.stdout.write(
-        `the audit log is intact: ${quantity(verdict.entries.length, "entry", "entries")}, back to the genesis record\n`,
+        `the audit log is intact: ${quantity(result.entries.length, "entry", "entries")}, back to the genesis record\n`,
       );
       return 0;
     }
-    const { entries } = verdict;
+    const { entries } = result;
     if (format === "json") context.stdout.write(`${JSON.stringify(entries.map(plain), undefined, 2)}\n`);
     else context.stdout.write(renderTable(["NO", "TIME", "EVENT", "BY"], entries.map(row)));
-    if (!verdict.isWhole)
-      context.stderr.write(`cluster-os: entry ${verdict.brokenAt} is broken: ${verdict.reason}\n`);
-    return verdict.isWhole ? 0 : 1;
+    if (!result.isWhole)
+      context.stderr.write(`cluster-os: entry ${result.brokenAt} is broken: ${result.reason}\n`);
+    return result.isWhole ? 0 : 1;
   },
 };
 

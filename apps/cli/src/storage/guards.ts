@@ -26,7 +26,7 @@ export class StopGuard {
 
   /** Call it before anything is changed, so that declining leaves nothing to undo. */
   async confirmOutage(): Promise<void> {
-    const { verdict, reason } = await waitForApi(this.#context, () => this.#verdict());
+    const { verdict, reason } = await waitForApi(this.#context, () => this.#decide());
     if (verdict === "confirm") await this.#confirm(reason, "was not drained");
   }
 
@@ -34,7 +34,7 @@ export class StopGuard {
     const { program } = this.#context;
     // The API may be briefly unavailable after a server was demoted.
     const check = (): Promise<StorageVerdict> =>
-      this.#verdict().catch((error: unknown) => {
+      this.#decide().catch((error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
         return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
       });
@@ -47,7 +47,7 @@ export class StopGuard {
     });
   }
 
-  async #verdict(): Promise<StorageVerdict> {
+  async #decide(): Promise<StorageVerdict> {
     const context = this.#context;
     const server = await findServer((await findSite(context)).machines, context);
     return mayStop(await readFilesystem(server, "server"), this.#node, context.clock.wallTime());

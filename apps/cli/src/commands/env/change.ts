@@ -71,11 +71,11 @@ export async function importBundle(args: readonly string[], context: Context): P
   const report = reporter(values.output, !values["no-wait"], context);
   const [path = ""] = positionals;
   const settings = specOf(values);
-  const givenName = values.name === undefined ? undefined : parseName(values.name);
+  const requestedName = values.name === undefined ? undefined : parseName(values.name);
   await withStages(context, async (stage) => {
     stage("Checking", path);
     const bundle = await readBundle(path);
-    const name = givenName ?? bundle.name;
+    const name = requestedName ?? bundle.name;
     const api = await EnvironmentApi.open(context);
     const live = await api.find(name);
     await api.checkCanBuild(live);

@@ -20,7 +20,7 @@ function checkFilesystem(filesystem: SharedFilesystemObject | undefined): readon
     findings.push(finding("storage-unavailable", `the shared file system is not ready: ${ready.message}`));
   if (findCondition(conditions, "NearFull")?.status === "True")
     findings.push(finding("storage-near-full", `the shared file system has ${used} of ${capacity} in use`));
-  // A single node cannot have a second copy, and is not faulty for that.
+  // A single node cannot have a second replica, and is not faulty for that.
   const canBeRedundant = nodes.filter(({ stores }) => stores).length > 1;
   if (ready?.status === "True" && redundant?.status === "False" && canBeRedundant)
     findings.push(finding("storage-degraded", `shared files lack copies: ${redundant.message}`));
