@@ -9,16 +9,16 @@ import { describeError, type Logger } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 
 export interface ClusterSettingsOptions {
-  /** Where the ClusterConfiguration is kept as it was read last. */
+  /** Path of the cached copy of the ClusterConfiguration's spec. */
   readonly path: string;
-  /** What this machine's own file says: it counts until there is a ClusterConfiguration. */
+  /** The settings from this node's config file, which apply until a ClusterConfiguration has been read. */
   readonly seed: ClusterConfigurationSpec;
   readonly logger: Logger;
 }
 
 /**
- * The settings that all machines share, as this one knows them: by the ClusterConfiguration as it was read last, also before
- * Kubernetes answers after a start; by this machine's own file only until one was read. One that cannot be read changes nothing.
+ * The cluster-wide settings on this node. They come from the last ClusterConfiguration that was read, which is cached on disk for
+ * the time before Kubernetes responds. The config file applies only until the first read. An invalid spec changes nothing.
  */
 export class ClusterSettings {
   readonly #options: ClusterSettingsOptions;
@@ -35,7 +35,7 @@ export class ClusterSettings {
 
   static async open(options: ClusterSettingsOptions): Promise<ClusterSettings> {
     const settings = new ClusterSettings(options);
-    await settings.#recall();
+    await settings.#load();
     return settings;
   }
 
@@ -43,17 +43,17 @@ export class ClusterSettings {
     return this.#known ?? this.#options.seed;
   }
 
-  /** The spec for a missing ClusterConfiguration. A deleted one returns as it was. */
+  /** The spec for a missing ClusterConfiguration. A deleted one is recreated with its last known spec. */
   get initial(): ClusterConfigurationSpec {
     return this.#known ?? { ...NEW_CLUSTER_SETTINGS, ...this.#options.seed };
   }
 
-  /** Why the ClusterConfiguration is not followed as it is now; undefined while it is. */
+  /** Why the current ClusterConfiguration is invalid; undefined while it is valid. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** Whether holders of the join key are let in unattended. Nobody is while all that is known is that a wish cannot be read. */
+  /** Whether hosts with the join key are admitted without approval. False if the only spec that was ever read is invalid. */
   get isOpen(): boolean {
     const isUnknown = this.#known === undefined && this.#problem !== undefined;
     return !isUnknown && this.current.admission.mode === "Open";
@@ -64,10 +64,10 @@ export class ClusterSettings {
     this.#listeners.push(listener);
   }
 
-  /** Follows the spec of the ClusterConfiguration, as somebody wrote it. */
-  async follow(written: unknown): Promise<void> {
+  /** Validates and applies a spec that was read from the API. */
+  async follow(spec: unknown): Promise<void> {
     const { logger } = this.#options;
-    const parsed = ClusterConfigurationSpecSchema.safeParse(written ?? {});
+    const parsed = ClusterConfigurationSpecSchema.safeParse(spec ?? {});
     const problem = parsed.success ? undefined : describeIssues(parsed.error.issues);
     const isNewProblem = problem !== this.#problem;
     if (problem !== undefined && isNewProblem)
@@ -80,20 +80,20 @@ export class ClusterSettings {
     logger.info("applied the ClusterConfiguration", { spec: parsed.data });
     this.#known = parsed.data;
     this.#changes.notify();
-    await this.#keep(parsed.data);
+    await this.#save(parsed.data);
   }
 
-  async #keep(spec: ClusterConfigurationSpec): Promise<void> {
+  async #save(spec: ClusterConfigurationSpec): Promise<void> {
     const { path, logger } = this.#options;
     try {
       await writeFileAtomic(path, `${JSON.stringify(spec)}\n`, { mode: 0o600 });
     } catch (error) {
-      // It is read from the API again; only a start without Kubernetes goes by an older one.
+      // Not fatal: the spec is read from the API again. Only a start without Kubernetes uses the outdated copy.
       logger.warn("could not save the ClusterConfiguration", { path, error: describeError(error) });
     }
   }
 
-  async #recall(): Promise<void> {
+  async #load(): Promise<void> {
     const { path, logger } = this.#options;
     try {
       const text = await readFileIfExists(path);
@@ -110,7 +110,7 @@ export class ClusterSettings {
   }
 }
 
-/** "spec.servers.maximum: write 1, 3 or 5", each. */
+/** Formats each issue like "spec.servers.maximum: write 1, 3 or 5". */
 function describeIssues(
   issues: readonly { readonly path: readonly PropertyKey[]; readonly message: string }[],
 ) {

@@ -15,11 +15,11 @@ import type { Settings } from "./settings.ts";
 import type { Steps } from "./steps.ts";
 import type { Chrony } from "./time/time-controller.ts";
 
-/** Everything of the machine that bootstrap touches, chosen in main.ts. */
+/** The daemon's configuration and its drivers for the host, chosen in main.ts. */
 export interface DaemonOptions {
   readonly settings: Settings;
   readonly config: ClusterConfigFile;
-  /** What all machines share. */
+  /** The cluster-wide settings. */
   readonly clusterSettings: ClusterSettings;
   readonly keys: NodeKeys;
   readonly capabilities: MachineCapabilities;
@@ -38,14 +38,14 @@ export interface DaemonOptions {
     readonly readMpiPeers?: () => Promise<readonly string[]>;
     readonly readFrontDoorPorts?: () => Promise<readonly string[]>;
   };
-  /** The given file, read anew. */
+  /** Reads the config file again. */
   readonly readConfig: () => Promise<ClusterConfigFile>;
   /**
-   * Called when this machine has left its cluster, or has begun to and failed: this process is of no more use, and only
-   * after a failure is another one.
+   * Called when this node has left its cluster, or a started departure has failed. The process must then exit, and is restarted
+   * only after a failure.
    */
   readonly onDeparture: (hasLeft: boolean) => void;
-  /** Called when this machine's cluster has dissolved and all is ready for another one: that is another process's. */
+  /** Called when this node's cluster has dissolved and its state is cleared. A new process joins the next cluster. */
   readonly onDissolution: () => void;
   readonly distribution: Distribution;
   readonly agent: { start(signal: AbortSignal): Promise<void>; stop(signal: AbortSignal): Promise<void> };

@@ -43,8 +43,8 @@ import { AGENT_UNIT, SYSTEM_SETTINGS as settings } from "./settings.ts";
 import { Steps } from "./steps.ts";
 import { wireGuardUnit } from "./mesh/wireguard-unit.ts";
 
-const EXIT_DEPARTED = 10; // RestartPreventExitStatus of the unit: this machine left its cluster.
-const EXIT_REFUSED = 78; // EX_CONFIG of sysexits.h: what was given cannot be used as it is.
+const EXIT_DEPARTED = 10; // RestartPreventExitStatus of the unit: this node left its cluster.
+const EXIT_CONFIG = 78; // EX_CONFIG of sysexits.h: the configuration or stored state is unusable.
 
 async function main(): Promise<void> {
   const clock = systemClock;
@@ -102,7 +102,7 @@ async function main(): Promise<void> {
     },
     readConfig,
     hasMonitoring: true,
-    // After its answer is out.
+    // Deferred until the response to the leave request has been sent.
     onDeparture: (hasLeft) =>
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),
     onDissolution: () => setImmediate(() => stop(daemon, 0)),
@@ -161,8 +161,8 @@ function stop(daemon: AsyncDisposable, exitCode: number): void {
 
 main().catch((error: unknown) => {
   process.stderr.write(`cluster-os-bootstrap: ${describeError(error)}\n`);
-  const isRefused = [ConfigFileError, KeyFileError, NewerFormatError, NoDistributionError].some(
+  const isConfigError = [ConfigFileError, KeyFileError, NewerFormatError, NoDistributionError].some(
     (kind) => error instanceof kind,
   );
-  process.exit(isRefused ? EXIT_REFUSED : 1);
+  process.exit(isConfigError ? EXIT_CONFIG : 1);
 });

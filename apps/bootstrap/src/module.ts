@@ -46,7 +46,7 @@ export interface ModuleContext extends DaemonOptions, ProtocolAccess {
   readonly self: NodeId;
   readonly peers: PeerApiClient;
   readonly timeoutScale: number;
-  /** Stops all loops permanently, and resolves when their rounds have ended. Never await it in a round. */
+  /** Stops all loops permanently, and resolves when their passes have finished. Never await it inside a loop. */
   readonly stopLoops: () => Promise<void>;
 }
 

@@ -2,32 +2,32 @@ import { join } from "node:path";
 
 export const AGENT_UNIT = "cluster-os-node-agent.service";
 
-/** Where bootstrap finds what it is given, and keeps what it earned. */
+/** The paths of bootstrap's configuration and state. */
 export interface Settings {
-  /** The one file a person or a stick writes. */
+  /** The config file, written by an administrator or by the USB installer. */
   readonly configPath: string;
   readonly identityFolder: string;
-  /** The protocol's state: genesis, admissions, ring keys, promises. */
+  /** The protocol's state: the genesis record, admissions, gossip keys and Paxos promises. */
   readonly protocolStatePath: string;
-  /** The ClusterConfiguration as it was read last. */
+  /** The cached spec of the last ClusterConfiguration that was read. */
   readonly clusterConfigurationPath: string;
-  /** What was begun of Kubernetes on this machine. */
+  /** The record of the last Kubernetes operation on this node. */
   readonly actRecordPath: string;
-  /** Is there while this machine has left its cluster: bootstrap's unit does not start then. */
+  /** Exists while this node has left its cluster, and then prevents bootstrap's unit from starting. */
   readonly departurePath: string;
-  /** Snapshots of etcd, sealed. */
+  /** Encrypted etcd snapshots. */
   readonly snapshotsFolder: string;
-  /** Copies of SLURM's state that node-agent keeps. */
+  /** node-agent's replicas of SLURM's state. */
   readonly replicasFolder: string;
-  /** What nothing reads any more, kept for a person. */
+  /** Archived data that is no longer used, retained for the administrator. */
   readonly setAsideFolder: string;
-  /** The package of an upgrade of Kubernetes. */
+  /** The package of a Kubernetes upgrade. */
   readonly packagesFolder: string;
-  /** This server's own access to the Kubernetes API. */
+  /** This server's own kubeconfig. */
   readonly kubeconfigPath: string;
-  /** What runs in the cluster, as the package brings it. */
+  /** The manifests that the package installs into the cluster. */
   readonly manifestsPath: string;
-  /** The local API for all who may look, and the one for root. */
+  /** The local API's sockets: one for the group cluster-os, and one for root. */
   readonly sockets: { readonly group: string; readonly root: string };
   /** The directory under which the container runtime's settings are written: `/` on a node. */
   readonly runtimeRoot: string;

@@ -1,12 +1,12 @@
 import type { Clock } from "@cluster-os/std";
 
-/** A step of this machine's way into the cluster, and when it was reached, in milliseconds since bootstrap started. */
+/** A milestone of this node's startup, and when it was reached, in milliseconds since bootstrap started. */
 export interface Step {
   readonly name: string;
   readonly atMs: number;
 }
 
-/** Remembers when each step was first reached: what `status` shows and what the bench reads. */
+/** Records when each step was first reached, for `status` and the benchmarks. */
 export class Steps {
   readonly #clock: Clock;
   readonly #startedAt: number;

@@ -31,7 +31,7 @@ export function delayed(source: Trigger, ms: number): Trigger {
   };
 }
 
-/** Calls `record` at each event of `source`, before the subscriber. For a round that needs to know what changed. */
+/** Calls `record` at each event of `source`, before the subscriber. For a loop that needs to know what changed. */
 export function recording(source: Trigger, record: () => void): Trigger {
   return (fire) =>
     source(() => {

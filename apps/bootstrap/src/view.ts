@@ -7,7 +7,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
 import { versionHold } from "./protocol/version-skew.ts";
 
-/** A member together with what its index makes of it. */
+/** A member with its index and the mesh address derived from it. */
 export interface PlacedMember {
   readonly member: Member;
   readonly index: number;
@@ -18,13 +18,13 @@ export interface PlacedMember {
 export interface RosterEntry {
   readonly nodeId: NodeId;
   readonly index: number;
-  /** Whether it said goodbye, and has not come back since. */
+  /** Whether it has announced its departure, and has not rejoined since. */
   readonly hasLeft: boolean;
 }
 
 /**
- * What this machine knows at this moment, in the words the controllers use. It holds nothing: every answer is worked out
- * from the protocol, so no two controllers can disagree.
+ * This node's current view of the cluster, for the controllers. It has no state: every value is computed from the protocol, so no
+ * two controllers can disagree.
  */
 export class View {
   readonly #protocol: NodeProtocol;
@@ -64,12 +64,12 @@ export class View {
     return this.selfIndex === undefined ? undefined : this.#addressOf(this.selfIndex);
   }
 
-  /** Nodes elected to run the control plane, in order; empty until this machine is a member. */
+  /** The elected control-plane nodes, in order; empty until this node is a member. */
   get servers(): readonly NodeId[] {
     return this.#protocol.servers;
   }
 
-  /** Which decision of the roles that is; 0 is what was established. */
+  /** The epoch of the current roles; 0 for the initial ones. */
   get rolesEpoch(): number {
     return this.#protocol.status.roles?.epoch ?? 0;
   }
@@ -78,7 +78,7 @@ export class View {
     return this.servers.includes(nodeId);
   }
 
-  /** Every admitted node, whether it was ever heard or not. */
+  /** Every admitted node, including those from which no gossip was ever received. */
   roster(): readonly RosterEntry[] {
     const left = new Set(
       this.#protocol
@@ -99,7 +99,7 @@ export class View {
     }));
   }
 
-  /** Why the servers' versions allow no change of the control plane, if they do not. */
+  /** Returns why the servers' versions block changes to the control plane, if they do. */
   versionHold(): string | undefined {
     const { nodeId, diagnostics } = this.#protocol.status;
     const members = this.#protocol.members();
@@ -111,24 +111,24 @@ export class View {
     return this.#protocol.roster?.isRevoked(nodeId) ?? false;
   }
 
-  /** Nodes that never come back, in the order in which they were revoked. */
+  /** The revoked nodes, in the order of their revocation. */
   revoked(): readonly NodeId[] {
     const records = [...(this.#protocol.roster?.revoked() ?? [])];
     records.sort((left, right) => left.revokedAt - right.revokedAt || compareText(left.nodeId, right.nodeId));
     return records.map(({ nodeId }) => nodeId);
   }
 
-  /** Every revocation that a signed record tells of. */
+  /** All signed revocation records. */
   revocations(): readonly RevocationPayload[] {
     return this.#protocol.roster?.revoked() ?? [];
   }
 
-  /** IDs of the join keys by which a machine is admitted unattended. */
+  /** IDs of the join keys that admit a host without approval. */
   get joinKeyIds(): readonly string[] {
     return this.#protocol.joinKeyIds;
   }
 
-  /** Mesh addresses of all servers but `self`, whether they were ever heard or not. */
+  /** Mesh addresses of all servers but `self`, including those from which no gossip was ever received. */
   otherServers(self: NodeId): readonly string[] {
     return this.roster()
       .filter(({ nodeId }) => nodeId !== self && this.isServer(nodeId))
@@ -166,18 +166,18 @@ export class View {
     );
   }
 
-  /** Live servers that say their API server answers under `epoch`, lowest index first. */
+  /** Live servers that report a ready API server under `epoch`, lowest index first. */
   readyServers(epoch: number): readonly NodeId[] {
     return (
       this.readyMembers(epoch)
         .filter(({ member }) => this.isServer(member.nodeId))
-        // One that is to become a server is a worker still.
+        // An elected server is a worker until its promotion completes.
         .filter(({ member }) => member.description?.roles.includes("server"))
         .map(({ member }) => member.nodeId)
     );
   }
 
-  /** The epoch Kubernetes is made under, as far as this machine knows, and who initialises it. */
+  /** The bootstrap epoch as this node knows it, and the node that initialises Kubernetes in it. */
   get epoch(): {
     readonly epoch: number;
     readonly initialiser: NodeId | undefined;

@@ -1,4 +1,4 @@
-/** A node's part in LoadBalancer Services. */
+/** The node's data that LoadBalancer Services depend on. */
 import { isIPv4 } from "node:net";
 import {
   assignedPorts,

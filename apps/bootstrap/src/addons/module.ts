@@ -20,7 +20,7 @@ export function addonsModule(
     loops: [
       {
         name: "addons",
-        // For the host's addresses and ports. An idle round makes no API request.
+        // Polls the host's addresses and ports. An idle pass makes no API request.
         everyMs: 10_000 * timeoutScale,
         triggers: [addons.changed],
         round: (signal) => addons.round(signal),

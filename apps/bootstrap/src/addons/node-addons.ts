@@ -32,7 +32,7 @@ export class NodeAddons {
   readonly #certificate: ServingCertificate;
   readonly #lan: LanObjects;
   #kube: KubeClient | undefined;
-  /** Fires after an object that a round reads from the API has changed. */
+  /** Fires after an object that a pass reads from the API has changed. */
   readonly changed: Trigger;
 
   constructor(options: NodeAddonsOptions) {
@@ -43,7 +43,7 @@ export class NodeAddons {
     this.changed = anyOf(this.#lan.changed, addressPlan.changed, servingRequests.changed);
   }
 
-  /** The watches run until `signal` is aborted, or a round finds that Kubernetes is not ready. */
+  /** The watches run until `signal` is aborted, or a pass finds that Kubernetes is not ready. */
   async round(signal: AbortSignal): Promise<void> {
     // Adding the same listener again has no effect.
     signal.addEventListener("abort", this.#close);
@@ -69,10 +69,10 @@ export class NodeAddons {
     await approveServingRequests(kube, watches, () => view.nodeAddresses());
   }
 
-  /** On a worker, bootstrap has no identity of its own. */
+  /** Uses the kubelet's identity, because bootstrap has none of its own on a worker. */
   async #asKubelet(signal: AbortSignal): Promise<void> {
-    const { machine, firewall } = this.#options;
-    const { config, distribution, keys } = machine;
+    const { machine: daemon, firewall } = this.#options;
+    const { config, distribution, keys } = daemon;
     const address = this.#options.view.selfAddress;
     const kubeconfig = KUBELET_KUBECONFIG[distribution.name === "k3s" ? "k3s" : "kubeadm"];
     if (address === undefined || !existsSync(kubeconfig)) return;

@@ -10,7 +10,7 @@ import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { renderApiAccess, type ConfiguredUnit } from "./render.ts";
 
-/** A server reads the settings every 2 seconds. After this long without, it leaves the address to another. */
+/** A server reads the settings every 2 seconds. After this long without a read, it releases the address to another server. */
 const STALE_MS = 30_000;
 const RECHECK_MS = 10_000;
 const HOST = {

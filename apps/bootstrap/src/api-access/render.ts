@@ -11,7 +11,7 @@ export interface ConfiguredUnit {
   readonly content: string | undefined;
 }
 
-/** This is not a frontend of the balancer, because reloading that ends all of the node's API connections. */
+/** This is not a frontend of the balancer, because reloading that closes all of the node's API connections. */
 const HAPROXY_CONFIG = `# Written by cluster-os-bootstrap. TLS passes through to the API servers.
 global
     # Most of the balancer's connections stay available to the node itself.

@@ -21,7 +21,7 @@ import { CERTIFICATE_TOPIC, certificateHandler } from "../server/certificates/ce
 import { ControlPlane } from "../server/control-plane.ts";
 import { StatusProbe } from "./status-probe.ts";
 
-/** The leader renews its Lease in each round, so a ready server keeps this period. */
+/** The leader renews its Lease in each pass, so a ready server keeps this period. */
 const LEASE_MS = 2_000;
 const REGISTER_MS = 10_000;
 
@@ -31,7 +31,7 @@ export interface ControlPlaneModule extends Module {
   readonly probe: StatusProbe;
 }
 
-/** Runs a server's duties: node admission, autopilot, the cluster's objects, and credentials for other nodes. */
+/** Runs a server's tasks: node admission, autopilot, the cluster's objects, and credentials for other nodes. */
 export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
   const { self, protocol, feed, view, viewChanged, description, peers, timeoutScale } = context;
   const { distribution, settings, config, clusterSettings, clock, rng, logger } = context;

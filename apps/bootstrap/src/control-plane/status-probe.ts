@@ -3,7 +3,7 @@ import type { Distribution, KubernetesStatus } from "@cluster-os/kubernetes";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
 
 /**
- * Lets the Kubernetes loop profit from the control plane's own requests. It probes rarely, and `suspected` tells it when those
+ * Lets the Kubernetes loop reuse the control plane's own requests. That loop probes rarely, and `suspected` fires when those
  * requests indicate that the health of the API server or etcd has changed.
  */
 export class StatusProbe {

@@ -8,15 +8,15 @@ import { PeerApiError } from "../peer-api/protocol.ts";
 export interface DepartureOptions {
   readonly self: NodeId;
   readonly clusterId: string | undefined;
-  /** Resolves once this machine has no part in the control plane; throws if it has to stay. */
+  /** Resolves once this node has no control-plane role. Throws if it cannot leave. */
   readonly handOver: (signal: AbortSignal) => Promise<void>;
-  /** Rounds of all loops end, those under way too. */
+  /** Stops all loops, and aborts the passes in progress. */
   readonly stopLoops: () => Promise<void>;
   readonly leaveKubernetes: (signal: AbortSignal) => Promise<void>;
   readonly departurePath: string;
   readonly tellOthers: () => Promise<void>;
   readonly stopMesh: (signal: AbortSignal) => Promise<void>;
-  /** Called at the end of what was begun: this process is of no more use, and only after a failure is another one. */
+  /** Called when a started departure finishes. This process must then exit, and is restarted only after a failure. */
   readonly onEnd: (hasLeft: boolean) => void;
   readonly logger: Logger;
 }
@@ -24,39 +24,39 @@ export interface DepartureOptions {
 /** `reset` is bounded to two minutes. */
 const TIMEOUT_MS = 140_000;
 
-/** Is there from the moment from which a departure is carried through, whatever happens to this process. */
+/** Returns the path of the marker file that commits this node to its departure, even if the process restarts. */
 export function begunPath(departurePath: string): string {
   return `${departurePath}.begun`;
 }
 
 /**
- * Leaves the cluster in good order: a server's place is handed over, work ends, the machine says goodbye, then the mesh
- * goes. Until work ends, a machine that is cut off is a member as before. From then on its disk says that it leaves: a
- * restarted bootstrap begins again with the end of work, so that nothing is left half-wiped, or gone without a goodbye.
+ * Leaves the cluster gracefully: hands over the server role, stops the workloads, announces the departure and removes the mesh.
+ * If it is interrupted during the handover, the node remains a member. After that, a marker file makes a restarted bootstrap
+ * resume by stopping the workloads, so that the node is never left half-wiped or gone without an announcement.
  */
 export async function depart(options: DepartureOptions, signal: AbortSignal): Promise<LeaveAnswer> {
-  const { self, clusterId, onEnd, logger } = options;
+  const { self, clusterId, onEnd: onFinished, logger } = options;
   if (clusterId === undefined) throw new PeerApiError(409, "this node is not in a cluster yet");
   await options.handOver(signal);
   let hasLeft = false;
   try {
     const name = nodeName(self);
     logger.info("leaving the cluster", { node: name, clusterId });
-    await carryOut(options, clusterId);
+    await execute(options, clusterId);
     hasLeft = true;
     return { name, clusterId };
   } finally {
-    onEnd(hasLeft);
+    onFinished(hasLeft);
   }
 }
 
-async function carryOut(options: DepartureOptions, clusterId: string): Promise<void> {
-  const { stopLoops, leaveKubernetes, departurePath, tellOthers, stopMesh } = options;
+async function execute(options: DepartureOptions, clusterId: string): Promise<void> {
+  const { stopLoops, leaveKubernetes, departurePath, tellOthers: announceDeparture, stopMesh } = options;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   await stopLoops();
   await writeFileAtomic(begunPath(departurePath), `${JSON.stringify({ clusterId })}\n`, { mode: 0o600 });
   await leaveKubernetes(signal);
-  await tellOthers();
+  await announceDeparture();
   await stopMesh(signal);
   await rename(begunPath(departurePath), departurePath);
 }

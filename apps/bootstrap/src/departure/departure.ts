@@ -13,28 +13,28 @@ export interface DeparturesOptions extends Omit<DepartureOptions, "handOver" | "
   readonly patience: number;
 }
 
-/** A promotion and a demotion, and the time for which a candidate has to be well. */
+/** Allows for a promotion, a demotion and the candidate's stabilization period. */
 const HAND_OVER_TIMEOUT_MS = 600_000;
 
-/** The one departure of this machine. */
+/** Runs this node's departure from the cluster, at most one at a time. */
 export class Departure {
   readonly #options: DeparturesOptions;
-  #isUnderWay = false;
+  #isInProgress = false;
   #waitsFor: string | undefined;
 
   constructor(options: DeparturesOptions) {
     this.#options = options;
   }
 
-  /** What a departure that is under way waits for. */
+  /** What a departure in progress waits for. */
   get waitsFor(): string | undefined {
     return this.#waitsFor;
   }
 
   async leave({ anyway = false }: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer> {
-    if (this.#isUnderWay) throw new PeerApiError(409, "this node is already leaving");
+    if (this.#isInProgress) throw new PeerApiError(409, "this node is already leaving");
     const { clusterId, observe, retire, clock, patience, logger } = this.#options;
-    this.#isUnderWay = true;
+    this.#isInProgress = true;
     const onWait = (reason: string): void => {
       if (reason !== this.#waitsFor) logger.info("waiting to leave the cluster", { for: reason });
       this.#waitsFor = reason;
@@ -52,17 +52,17 @@ export class Departure {
         {
           ...this.#options,
           clusterId: clusterId(),
-          handOver: (calledOff) => handOver(options, { anyway }, calledOff),
+          handOver: (cancelled) => handOver(options, { anyway }, cancelled),
         },
         signal,
       );
     } finally {
-      this.#isUnderWay = false;
+      this.#isInProgress = false;
       this.#waitsFor = undefined;
     }
   }
 
-  /** After a start: goes on with what was cut off after work had begun to end. */
+  /** Resumes, at startup, a departure that was interrupted after the handover. */
   async resume(signal: AbortSignal): Promise<void> {
     const { departurePath, logger } = this.#options;
     if ((await readFileIfExists(begunPath(departurePath))) === undefined) return;

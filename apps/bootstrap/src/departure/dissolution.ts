@@ -2,23 +2,23 @@ import { copyFile, mkdir, mkdtemp, rename } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Settings } from "../settings.ts";
 
-type Places = Pick<
+type ClusterPaths = Pick<
   Settings,
   "setAsideFolder" | "protocolStatePath" | "clusterConfigurationPath" | "snapshotsFolder" | "replicasFolder"
 >;
 
 /**
- * Moves what this machine kept for a cluster that is no more where nothing reads it: the next cluster has a history of its own. The
- * protocol's state, by which snapshots open, is copied: it is forgotten last of all. May be cut off and repeated at any point.
+ * Archives this node's data of a dissolved cluster, so that the next cluster starts clean. The protocol state, which is needed to
+ * decrypt the snapshots, is copied instead of moved, because it is cleared last. Safe to interrupt and repeat.
  */
-export async function setClusterAside(places: Places, clusterId: string): Promise<string> {
-  await mkdir(places.setAsideFolder, { recursive: true, mode: 0o700 });
-  // A new one each time: what a try before moved is never in the way.
-  const folder = await mkdtemp(join(places.setAsideFolder, `cluster-${clusterId}-`));
-  await copyFile(places.protocolStatePath, join(folder, basename(places.protocolStatePath)));
-  for (const path of [places.clusterConfigurationPath, places.snapshotsFolder, places.replicasFolder])
-    await rename(path, join(folder, basename(path))).catch(unlessMissing);
-  return folder;
+export async function setClusterAside(paths: ClusterPaths, clusterId: string): Promise<string> {
+  await mkdir(paths.setAsideFolder, { recursive: true, mode: 0o700 });
+  // A new directory each time, so that files moved by an earlier attempt do not conflict.
+  const directory = await mkdtemp(join(paths.setAsideFolder, `cluster-${clusterId}-`));
+  await copyFile(paths.protocolStatePath, join(directory, basename(paths.protocolStatePath)));
+  for (const path of [paths.clusterConfigurationPath, paths.snapshotsFolder, paths.replicasFolder])
+    await rename(path, join(directory, basename(path))).catch(unlessMissing);
+  return directory;
 }
 
 function unlessMissing(error: unknown): void {

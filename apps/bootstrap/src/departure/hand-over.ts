@@ -5,21 +5,21 @@ import { PeerApiError } from "../peer-api/protocol.ts";
 import { planDeparture, type DepartureObserved } from "./plan.ts";
 
 export interface HandOverOptions {
-  /** Everything the plan looks at but what is decided here. */
+  /** Returns the planner's inputs, except for those that the handover sets itself. */
   readonly observe: (mayReduce: boolean) => Omit<DepartureObserved, "isRetiring" | "mayReduce">;
-  /** Tells the others that this machine is to serve no more; undefined: that it may, as before. */
+  /** Announces that this node is retiring as a server; undefined withdraws the announcement. */
   readonly retire: (how: Retiring | undefined) => void;
-  /** Hears what is waited for, when that changes. */
+  /** Called with the reason each time the handover has to wait. */
   readonly onWait: (reason: string) => void;
   readonly clock: Clock;
-  /** After so many milliseconds it is given up, and the machine stays what it is. */
+  /** After this many milliseconds the handover is abandoned, and the node stays in the cluster. */
   readonly timeoutMs: number;
   readonly everyMs: number;
 }
 
 /**
- * Resolves once this machine has no part in the control plane. When it is refused, gets stuck or is called off, the
- * machine stays: the others hear that it may serve as before, and autopilot gives it whatever place is free.
+ * Resolves once this node has no control-plane role. If the handover is rejected, times out or is cancelled, the node stays and
+ * withdraws its retirement, so that autopilot can elect it again.
  */
 export async function handOver(
   options: HandOverOptions,

@@ -33,7 +33,7 @@ export function departureModule(context: ModuleContext, modules: Dependencies): 
   return {
     waitsFor: () => departure.waitsFor,
     routes: { leave: (request, signal) => departure.leave(request, signal) },
-    // A departure ends this process. After a failure, systemd restarts it.
+    // A departure makes this process exit. After a failure, systemd restarts it.
     onStarted: () =>
       void departure
         .resume(new AbortController().signal)

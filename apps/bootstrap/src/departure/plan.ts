@@ -1,39 +1,39 @@
 import type { AutopilotPlan } from "@cluster-os/election";
 
-/** How things stand for a machine that is to leave its cluster. */
+/** The observed state of a node that is about to leave its cluster. */
 export interface DepartureObserved {
-  /** What it is in Kubernetes; undefined before it is anything, and while that changes. */
+  /** Its current Kubernetes role; undefined before it has joined, and during a role change. */
   readonly role: "server" | "worker" | undefined;
-  /** Whether it is to run the control plane, by the roles in force. */
+  /** Whether the current roles elect it as a server. */
   readonly isToServe: boolean;
-  /** Whether other machines are in the cluster. */
+  /** Whether the cluster has other nodes. */
   readonly hasOthers: boolean;
-  /** Whether it told the others already that it is to serve no more. */
+  /** Whether it has already announced that it is retiring as a server. */
   readonly isRetiring: boolean;
-  /** Whether a person lets it go although nobody could take its place. */
+  /** Whether the administrator allows it to leave without a replacement. */
   readonly mayReduce: boolean;
-  /** What autopilot does once it is to serve no more; undefined while this machine cannot tell. */
+  /** Autopilot's plan for the case that it retires; undefined while that is unknown. */
   readonly plan: Pick<AutopilotPlan, "reason" | "held"> | undefined;
-  /** Why autopilot changes nothing, if a person said so. */
+  /** The reason, if an administrator has paused autopilot. */
   readonly pause: string | undefined;
 }
 
 export type DepartureStep =
-  /** It has nothing to hand over any more: it may go. */
+  /** The node has no role to hand over, and may leave. */
   | { readonly kind: "go" }
-  /** It tells the others that it is to serve no more. */
+  /** The node announces that it is retiring as a server. */
   | { readonly kind: "retire" }
   | { readonly kind: "wait"; readonly reason: string }
-  /** It stays. Of status 503, it may be asked again; of 409, something has to change first. */
+  /** The node stays. Status 503 can be retried; 409 needs a change first. */
   | { readonly kind: "refuse"; readonly status: 409 | 503; readonly reason: string };
 
-/** The next step of a departure: a server hands its place over first, and autopilot sees to whom. */
+/** Plans the next step of a departure. A server first hands over its role to a node that autopilot chooses. */
 export function planDeparture(observed: DepartureObserved): DepartureStep {
-  const { role, isToServe, isRetiring } = observed;
+  const { role, isToServe: isElectedServer, isRetiring } = observed;
   if (role === "server") return planServer(observed);
-  if (isToServe && !isRetiring)
+  if (isElectedServer && !isRetiring)
     return refuse(503, "this node is being promoted to a server; try again in a minute");
-  const isChanging = isToServe || role === undefined;
+  const isChanging = isElectedServer || role === undefined;
   return isRetiring && isChanging
     ? { kind: "wait", reason: "this node is being demoted to a worker" }
     : { kind: "go" };

@@ -4,41 +4,42 @@ import type { NodeId } from "@cluster-os/identity";
 import { describeError } from "@cluster-os/std";
 import { PIECE_BYTES, prepareDraft, sizeOf } from "./pieces.ts";
 
-/** Another machine that keeps a file. */
+/** Another node that has a file. */
 export interface Holder {
   readonly nodeId: NodeId;
   readonly name: string;
-  /** In the mesh. */
+  /** Its mesh address. */
   readonly address: string;
 }
 
 export interface FileFetch {
   /** Names the file in errors: "snapshot 20261121T123000Z". */
   readonly what: string;
-  /** Where it is to lie (0600). */
+  /** The destination path (mode 0600). */
   readonly path: string;
-  /** Who keeps it: one after the other is asked. */
+  /** The nodes to try, in order. */
   readonly holders: readonly Holder[];
-  /** Asks a machine for the bytes from there on. */
+  /** Requests the chunk that starts at `offset` from a node. */
   readonly ask: (holder: Holder, offset: number) => Promise<FilePiece>;
-  /** Rejects if what lies at a path is not the file, whole. */
+  /** Rejects unless the file at `path` is complete and correct. */
   readonly verify: (path: string) => Promise<void>;
 }
 
 /**
- * Fetches a file from the first machine that has it whole. It has its name once it was verified. What came before it was cut
- * off stays, without the name: the next machine, or the next try, goes on from there. Rejects, naming each machine, if none has it.
+ * Fetches a file from the first node that has it intact. The file gets its final name once it is verified. An interrupted
+ * download stays in a temporary file, from which the next node or attempt resumes. Rejects with each node's error if all of them
+ * fail.
  */
 export async function fetchFile(fetch: FileFetch): Promise<void> {
   const { what, path, holders } = fetch;
-  // Not where others put what they hand over: that may be the same one, at the same time.
-  const draft = `${path}.fetched`;
+  // A different name from that of pushed files, because another node may be sending the same file at the same time.
+  const tempPath = `${path}.fetched`;
   const failures: string[] = [];
-  await prepareDraft(draft);
+  await prepareDraft(tempPath);
   for (const holder of holders) {
     try {
-      await fetchWhole(draft, holder, fetch);
-      await rename(draft, path);
+      await fetchFrom(tempPath, holder, fetch);
+      await rename(tempPath, path);
       return;
     } catch (error) {
       failures.push(`${holder.name}: ${describeError(error)}`);
@@ -48,39 +49,39 @@ export async function fetchFile(fetch: FileFetch): Promise<void> {
   throw new Error(`${what} could not be fetched (${why})`);
 }
 
-async function fetchWhole(draft: string, holder: Holder, fetch: FileFetch): Promise<void> {
-  const wasBegun = (await sizeOf(draft)) > 0;
-  let fault = await fetchRest(draft, holder, fetch);
-  // It may lie in what was there before: all of it once more, from this machine alone.
-  if (fault && wasBegun) fault = await fetchRest(draft, holder, fetch);
+async function fetchFrom(tempPath: string, holder: Holder, fetch: FileFetch): Promise<void> {
+  const isResumed = (await sizeOf(tempPath)) > 0;
+  let fault = await fetchRest(tempPath, holder, fetch);
+  // The corruption may be in the resumed part, so fetch the whole file again from this node alone.
+  if (fault && isResumed) fault = await fetchRest(tempPath, holder, fetch);
   if (fault) throw fault.error;
 }
 
-/** Goes on from what is there. What is wrong with all of it, which is removed then; undefined if nothing is. */
+/** Resumes the download and verifies the file. If that fails, deletes the file and returns the error. */
 async function fetchRest(
-  draft: string,
+  tempPath: string,
   holder: Holder,
   fetch: FileFetch,
 ): Promise<{ readonly error: unknown } | undefined> {
-  await addPieces(draft, holder, fetch);
+  await appendChunks(tempPath, holder, fetch);
   try {
-    await fetch.verify(draft);
+    await fetch.verify(tempPath);
     return undefined;
   } catch (error) {
-    await rm(draft, { force: true });
+    await rm(tempPath, { force: true });
     return { error };
   }
 }
 
-async function addPieces(draft: string, holder: Holder, { ask }: FileFetch): Promise<void> {
-  for (let offset = await sizeOf(draft); ;) {
+async function appendChunks(tempPath: string, holder: Holder, { ask }: FileFetch): Promise<void> {
+  for (let offset = await sizeOf(tempPath); ;) {
     const { size, bytes } = await ask(holder, offset);
-    // Whoever gives less than it could would hold who waits for it up for as long as it likes.
+    // Reject short chunks, with which a peer could prolong the transfer indefinitely.
     if (bytes.length < Math.min(PIECE_BYTES, size - offset))
       throw new Error(`the node sent ${bytes.length} bytes at offset ${offset} of ${size}`);
     offset += bytes.length;
-    await appendFile(draft, bytes, { mode: 0o600, flush: offset >= size });
-    // More than all is found out when it is verified.
+    await appendFile(tempPath, bytes, { mode: 0o600, flush: offset >= size });
+    // Verification detects excess bytes.
     if (offset >= size) return;
   }
 }

@@ -3,10 +3,10 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { dirname, extname, join } from "node:path";
 
-/** How much of a file goes at once: it fits into a request of the peer API with what is around it. */
+/** The chunk size of a file transfer. A chunk and its envelope fit into one peer API request. */
 export const PIECE_BYTES = 48 * 1024;
 
-/** Bytes of a file from an offset; fewer at its end. */
+/** Reads `length` bytes of a file from `offset`, or fewer at its end. */
 export async function readPiece(path: string, offset: number, length: number): Promise<Buffer> {
   const file = await open(path);
   try {
@@ -20,11 +20,11 @@ export async function readPiece(path: string, offset: number, length: number): P
 /** The file's SHA-256, 32 bytes. */
 export async function hashOfFile(path: string): Promise<Uint8Array> {
   const hash = createHash("sha256");
-  for await (const piece of createReadStream(path)) hash.update(piece as Buffer);
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
   return new Uint8Array(hash.digest());
 }
 
-/** In bytes; 0 if there is no such file. */
+/** Returns a file's size in bytes; 0 if it does not exist. */
 export async function sizeOf(path: string): Promise<number> {
   return stat(path).then(
     ({ size }) => size,
@@ -32,12 +32,14 @@ export async function sizeOf(path: string): Promise<number> {
   );
 }
 
-/** Makes a draft's folder, and lets other drafts of its kind go, to which nobody adds any more. It stays: it is gone on from. */
-export async function prepareDraft(draft: string): Promise<void> {
-  const folder = dirname(draft);
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  for (const file of await readdir(folder)) {
-    const other = join(folder, file);
-    if (extname(file) === extname(draft) && other !== draft) await rm(other, { force: true });
+/**
+ * Creates a temporary file's directory, and deletes abandoned files with the same extension. The file itself is kept to resume.
+ */
+export async function prepareDraft(tempPath: string): Promise<void> {
+  const directory = dirname(tempPath);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  for (const file of await readdir(directory)) {
+    const other = join(directory, file);
+    if (extname(file) === extname(tempPath) && other !== tempPath) await rm(other, { force: true });
   }
 }

@@ -3,7 +3,7 @@ import { directoryChanged, programLines, systemUnits, type LineTriggers } from "
 import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { delayed } from "../triggers.ts";
 
-/** Lets another program finish its change, and limits the rate if it keeps undoing ours. */
+/** Lets another process finish its change, and limits the rate if it keeps undoing ours. */
 const SETTLE_MS = 2_000;
 
 /**

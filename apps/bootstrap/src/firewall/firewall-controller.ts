@@ -17,13 +17,13 @@ import { firewallWish, type FirewallFacts } from "./firewall-wish.ts";
 
 export interface FirewallControllerOptions {
   readonly driver: FirewallDriver;
-  /** The machine as it is at this moment. */
+  /** Reads the host's current state. */
   readonly readFacts: () => Promise<FirewallFacts>;
-  /** The given file as bootstrap was started with it. */
+  /** The config file as it was when bootstrap started. */
   readonly config: ClusterConfigFile;
-  /** The given file as it is now: what a report compares with. */
+  /** Reads the current config file, against which a report compares the rules. */
   readonly readConfig: () => Promise<ClusterConfigFile>;
-  /** Undefined until this machine is a member. */
+  /** Undefined until this node is a member. */
   readonly addressPlan: () => AddressPlan | undefined;
   /** `spec.openPorts` of the ClusterConfiguration, as last known. */
   readonly clusterPorts: () => readonly string[];
@@ -35,11 +35,11 @@ export interface FirewallControllerOptions {
   readonly logger: Logger;
 }
 
-/** Keeps our table of the packet filter as the given file says, whoever else changed it. */
+/** Reconciles bootstrap's nftables table with the configuration, and reverts changes by other processes. */
 export class FirewallController {
   readonly #options: FirewallControllerOptions;
-  /** What was put in place last, and how nft listed it then: another version of nft may spell it in another way. */
-  #placed: { readonly plan: Ruleset; readonly listed: Ruleset | undefined } | undefined;
+  /** The last applied ruleset, and how nft listed it afterwards. Versions of nft can format the same rule differently. */
+  #applied: { readonly plan: Ruleset; readonly listed: Ruleset | undefined } | undefined;
   #error: string | undefined;
   #facts: FirewallFacts | undefined;
 
@@ -47,7 +47,7 @@ export class FirewallController {
     this.#options = options;
   }
 
-  /** Why the rules could not be put in place, the last time that it was tried. */
+  /** The error of the last attempt to apply the rules, if it failed. */
   get error(): string | undefined {
     return this.#error;
   }
@@ -62,13 +62,13 @@ export class FirewallController {
     }
   }
 
-  /** Our table goes: this machine is no longer the cluster's. */
+  /** Removes the table when this node leaves the cluster. */
   async remove(): Promise<void> {
     await this.#options.driver.remove();
-    this.#placed = undefined;
+    this.#applied = undefined;
   }
 
-  /** Ports that no LoadBalancer Service may take from this node, as of the last round. */
+  /** Ports that no LoadBalancer Service may take from this node, as of the last pass. */
   async hostPorts(): Promise<{ sshPorts: readonly number[]; clusterPorts: readonly string[] }> {
     const { ssh } = this.#facts ?? (await this.#options.readFacts());
     return { sshPorts: sshPorts(ssh), clusterPorts: this.#options.clusterPorts() };
@@ -86,7 +86,7 @@ export class FirewallController {
       rules: (observed?.chains ?? []).flatMap(({ name, rules }) =>
         rules.map((rule) => ({ chain: chainOf(name), rule: describeRule(rule), ...countOf(rule) })),
       ),
-      changes: this.#isInOrder(observed, plan)
+      changes: this.#isUpToDate(observed, plan)
         ? []
         : differences(observed, plan).map((one) => ({ ...one, chain: chainOf(one.chain) })),
       sshPorts: [...sshPorts(facts.ssh)],
@@ -101,26 +101,26 @@ export class FirewallController {
     this.#facts = await readFacts();
     const plan = this.#plan(config, this.#facts);
     const observed = await driver.observe();
-    if (this.#isInOrder(observed, plan)) return;
+    if (this.#isUpToDate(observed, plan)) return;
     const changes = differences(observed, plan).map(
       ({ change, chain, rule }) => `${change} ${chain}: ${rule}`,
     );
     if (plan) await driver.replace(plan);
     else await driver.remove();
     const listed = await driver.observe();
-    // Another program may have changed the table since it was written. That must not pass for a different spelling.
-    this.#placed = plan && isSameOutline(listed, plan) ? { plan, listed } : undefined;
+    // Another process may have changed the table since it was written. That must not be mistaken for different formatting.
+    this.#applied = plan && isSameOutline(listed, plan) ? { plan, listed } : undefined;
     logger.info("firewall changed", { [CHANGE_FIELD]: "firewall", mode: config.firewall ?? "on", changes });
   }
 
   #plan(config: ClusterConfigFile, facts: FirewallFacts): Ruleset | undefined {
     const { clusterPorts, frontDoorPorts, addressPlan } = this.#options;
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
-    const wish = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
+    const desired = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
     const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
     const balanced = this.#options.loadBalancerPorts?.() ?? [];
     const loadBalancerPorts = balanced.flatMap((text) => parsePortRange(text) ?? []);
-    return wish && planFirewall({ ...wish, loadBalancerPorts, mpi: { ports: MPI_PORTS, peers } });
+    return desired && planFirewall({ ...desired, loadBalancerPorts, mpi: { ports: MPI_PORTS, peers } });
   }
 
   #openPorts(): NonNullable<FirewallReport["openPorts"]> {
@@ -134,12 +134,12 @@ export class FirewallController {
     }));
   }
 
-  #isInOrder(observed: Ruleset | undefined, plan: Ruleset | undefined): boolean {
+  #isUpToDate(observed: Ruleset | undefined, plan: Ruleset | undefined): boolean {
     if (isSameRuleset(observed, plan)) return true;
     return (
-      this.#placed !== undefined &&
-      isSameRuleset(this.#placed.plan, plan) &&
-      isSameRuleset(this.#placed.listed, observed)
+      this.#applied !== undefined &&
+      isSameRuleset(this.#applied.plan, plan) &&
+      isSameRuleset(this.#applied.listed, observed)
     );
   }
 }

@@ -4,17 +4,17 @@ import type { AddressPlan } from "@cluster-os/mesh";
 import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../protocol/description.ts";
 import { MESH_INTERFACE } from "../mesh/interface.ts";
 
-/** The bridge of this machine's pods, as both distributions of Kubernetes have it made. */
+/** The bridge of this node's pods, in both Kubernetes distributions. */
 const POD_INTERFACE = "cni0";
 
-/** What of the machine itself its firewall depends on. */
+/** The host state that the firewall depends on. */
 export interface FirewallFacts {
   readonly ssh: SshFacts;
-  /** Interfaces to containers and virtual machines inside this machine. */
+  /** The interfaces to containers and virtual machines on this host. */
   readonly insideInterfaces: readonly string[];
 }
 
-/** What the given file and the machine make of the firewall; undefined where it is switched off. */
+/** Computes the desired firewall from the config file and the host's state; undefined if the firewall is off. */
 export function firewallWish(
   config: ClusterConfigFile,
   { ssh, insideInterfaces }: FirewallFacts,

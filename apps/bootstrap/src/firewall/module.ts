@@ -44,7 +44,7 @@ export async function firewallModule(context: ModuleContext): Promise<FirewallMo
     firewall.readFrontDoorPorts,
     changes.notify,
   );
-  // Before the first round, or a restart would close these ports for a moment. The lists' loops log a failure.
+  // Before the first pass, or a restart would close these ports for a moment. The lists' loops log a failure.
   await Promise.all([ports.load(), loadBalancerPorts.load()]);
   await Promise.allSettled([mpiPeers.round(), frontDoor.round()]);
 

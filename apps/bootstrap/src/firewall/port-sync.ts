@@ -8,7 +8,7 @@ const RESPONSE_TOPIC = "open-ports/response";
 const POLL_MS = 10_000;
 /** How long a node waits for a response before it tries the next server. */
 const RESPONSE_MS = 4_000;
-/** How long a server hands out what it read from the API, before scaling. It reads every 2 seconds. */
+/** How long a server serves what it read from the API, before scaling. It reads every 2 seconds. */
 const FRESH_MS = 10_000;
 
 /** A message between two members, encrypted and authenticated by the membership protocol. */
@@ -29,10 +29,10 @@ export interface PortSyncOptions {
 }
 
 /**
- * Brings `spec.openPorts` to every node. Servers read it from the API, and all other nodes poll a server. A server that
- * has not read it recently does not respond, so an outdated list cannot spread.
+ * Distributes `spec.openPorts` to every node. Servers read it from the API, and all other nodes poll a server. A server that has
+ * not read it recently does not respond, so an outdated list cannot spread.
  *
- * It uses member messages, which older versions ignore. They would reject an unknown gossip fact as forged.
+ * It uses member messages, which older versions ignore. They would reject an unknown type of gossip record as forged.
  */
 export class PortSync {
   readonly #options: PortSyncOptions;

@@ -5,7 +5,7 @@ import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { withNodeNames } from "./hosts-file.ts";
 import { editSharedFile } from "./shared-file.ts";
 
-/** Where a host keeps its names. */
+/** Where a host stores its names. */
 export interface NameStore {
   readonly hostnamePath: string;
   readonly hostsPath: string;
@@ -24,8 +24,8 @@ export const SYSTEM_NAMES: NameStore = {
 const CHANGE = { [CHANGE_FIELD]: "mesh" };
 
 /**
- * Keeps the host name that follows from this node's key, and the cluster's names in /etc/hosts. It needs no Kubernetes API,
- * and writes only what differs.
+ * Maintains the host name, which is derived from this node's key, and the cluster's names in /etc/hosts. It needs no Kubernetes
+ * API, and writes only what differs.
  */
 export class HostNames {
   readonly #store: NameStore;

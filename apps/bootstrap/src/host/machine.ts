@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { countProcessors, readGpus, readMemoryBytes } from "@cluster-os/hardware";
 import { isUnderlayInterface, readHostNetworks } from "@cluster-os/mesh/drivers";
 
-/** What members tell each other of their machines: enough to choose servers by, and for `cluster-os members`. */
+/** The hardware that members gossip about themselves, for choosing servers and for `cluster-os members`. */
 export interface MachineCapabilities {
   readonly cpu: number;
   readonly memoryBytes: number;
@@ -60,7 +60,7 @@ export function readSubnets(): Subnets {
   };
 }
 
-/** This machine's addresses in the local network. */
+/** Returns this host's addresses on the local network. */
 export function underlayAddresses(): string[] {
   return underlay().map(({ address }) => address);
 }

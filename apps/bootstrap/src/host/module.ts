@@ -11,7 +11,7 @@ import { delayed, networkChanged } from "../triggers.ts";
 import { SYSTEM_NAMES } from "./host-name.ts";
 import { readSubnets, readUnderlayLinks } from "./machine.ts";
 
-/** Lets another program finish its edit of a name file, and limits the rate if it keeps undoing ours. */
+/** Lets another process finish its edit of a name file, and limits the rate if it keeps undoing ours. */
 const EDIT_MS = 2_000;
 
 /** Maintains the host name and /etc/hosts, and reports the host's networks and disk speed to the protocol. */

@@ -15,8 +15,8 @@ import { hashOfFile, readPiece, sizeOf } from "../files/pieces.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { Runtime } from "./runtime.ts";
 
-/** A manifest fits into one piece. */
-const PIECE_BYTES = MAX_IMAGE_DOCUMENT_BYTES;
+/** A manifest fits into one chunk. */
+const CHUNK_BYTES = MAX_IMAGE_DOCUMENT_BYTES;
 const ABANDONED_MS = 6 * 3_600_000;
 
 export const BlobRequest = z.object({ image: ImageDigest, blob: ImageDigest, offset: z.int().min(0) });
@@ -58,7 +58,7 @@ export class Blobs {
     if (manifest && path && images.some(({ digest }) => digest === image)) {
       const { config, layers } = await readManifest(manifest);
       if (blob === image || [config, ...layers].some(({ digest }) => digest === blob))
-        return readPiece(path, offset, PIECE_BYTES);
+        return readPiece(path, offset, CHUNK_BYTES);
     }
     throw new PeerApiError(404, "does not have it");
   }
@@ -116,8 +116,8 @@ export class Blobs {
         const bytes = new Uint8Array(await this.#options.ask(holder, { image, blob, offset }, signal));
         return { bytes, size: size ?? offset + bytes.length };
       },
-      verify: async (draft) => {
-        if (Buffer.from(await hashOfFile(draft)).toString("hex") !== digestHex(blob))
+      verify: async (tempPath) => {
+        if (Buffer.from(await hashOfFile(tempPath)).toString("hex") !== digestHex(blob))
           throw new Error("its copy is damaged");
       },
     });

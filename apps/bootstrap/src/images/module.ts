@@ -21,7 +21,7 @@ const BLOB_TOPIC = "image-blob";
 /** How often a worker queries a server for the settings. */
 const POLL_MS = 10_000;
 const SETTINGS_MS = 5_000;
-const PIECE_MS = 120_000;
+const CHUNK_MS = 120_000;
 const FIRST_RETRY_MS = 5_000;
 const RECHECK_MS = 5 * 60_000;
 
@@ -48,7 +48,7 @@ export class ImagesModule implements Module {
     this.#runtime = runtimeUnder(settings.runtimeRoot, runtimeOf(distribution.name));
     this.#settings = new SettingsSync({
       servers: () => this.#others().filter(({ nodeId }) => view.isServer(nodeId)),
-      ask: (server, signal) => this.#ask(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
+      ask: (server, signal) => this.#request(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
       clock,
       patience: timeoutScale,
     });
@@ -56,7 +56,8 @@ export class ImagesModule implements Module {
     this.#blobs = new Blobs({
       runtime: this.#runtime,
       holders: () => this.#others(),
-      ask: (holder, request, signal) => this.#ask(holder, BLOB_TOPIC, encodeCbor(request), PIECE_MS, signal),
+      ask: (holder, request, signal) =>
+        this.#request(holder, BLOB_TOPIC, encodeCbor(request), CHUNK_MS, signal),
     });
     this.peerHandlers = {
       [SETTINGS_TOPIC]: async () => this.#settings.answer(),
@@ -152,7 +153,7 @@ export class ImagesModule implements Module {
     await systemUnits.command("try-restart", unit, { signal });
   }
 
-  /** The other nodes that are ready, from a random one on, which spreads the load. */
+  /** The other ready nodes, rotated to a random start to spread the load. */
   #others(): readonly Holder[] {
     const { view, self, rng } = this.#context;
     const others = view
@@ -163,7 +164,7 @@ export class ImagesModule implements Module {
     return [...others.slice(first), ...others.slice(0, first)];
   }
 
-  #ask(
+  #request(
     { nodeId, address }: Holder,
     topic: string,
     body: Uint8Array,

@@ -5,7 +5,7 @@ import type { z } from "zod";
 import type { Holder } from "../files/fetching.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
-/** A server reads the API every 2 seconds. After this long without, its copy may be outdated. */
+/** A server reads the API every 2 seconds. After this long without a read, its copy may be outdated. */
 const FRESH_MS = 10_000;
 
 const ImageSettings = ClusterConfigurationSpecSchema.pick({
@@ -23,7 +23,7 @@ export interface SettingsSyncOptions {
   readonly patience: number;
 }
 
-/** Brings the image settings to every node. Only servers can read the ClusterConfiguration, so other nodes ask them. */
+/** Distributes the image settings to every node. Only servers can read the ClusterConfiguration, so other nodes poll them. */
 export class SettingsSync {
   readonly #options: SettingsSyncOptions;
   #current: ImageSettings | undefined;
@@ -58,9 +58,9 @@ export class SettingsSync {
     if (this.#isFresh()) return;
     for (const server of this.#options.servers()) {
       // A server may be down, or of a release without this topic.
-      const answer = await this.#options.ask(server, signal).catch(() => undefined);
-      if (answer === undefined) continue;
-      if (!this.#isFresh()) this.#current = ImageSettings.parse(JSON.parse(Buffer.from(answer).toString()));
+      const response = await this.#options.ask(server, signal).catch(() => undefined);
+      if (response === undefined) continue;
+      if (!this.#isFresh()) this.#current = ImageSettings.parse(JSON.parse(Buffer.from(response).toString()));
       return this.#reads.notify();
     }
   }

@@ -3,7 +3,7 @@ import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import { z } from "zod";
 import type { ActRecord } from "./plan.ts";
 
-const StoredActRecord = z.object({
+const StoredOperationRecord = z.object({
   act: z.enum(["init-server", "join-server", "join-worker", "promote", "demote", "set-aside", "restore"]),
   epoch: z.int().min(0),
   rolesEpoch: z.int().min(0),
@@ -19,7 +19,7 @@ const StoredActRecord = z.object({
     .optional(),
 });
 
-/** The act record on disk: what tells a restarted bootstrap whether Kubernetes here is whole or half-made. */
+/** Stores the operation record on disk. It shows a restarted bootstrap whether the last Kubernetes operation completed. */
 export class ActRecordFile {
   readonly #path: string;
 
@@ -29,7 +29,7 @@ export class ActRecordFile {
 
   async read(): Promise<ActRecord | undefined> {
     const content = await readFileIfExists(this.#path);
-    return content && StoredActRecord.parse(JSON.parse(content.toString("utf8")));
+    return content && StoredOperationRecord.parse(JSON.parse(content.toString("utf8")));
   }
 
   async write(record: ActRecord): Promise<void> {

@@ -6,19 +6,19 @@ import type { PlacedMember, View } from "../view.ts";
 type Description = PlacedMember["member"]["description"];
 
 /**
- * The servers for this machine's balancer: everyone who was elected, dead or alive, but for who says that its API server is yet
- * to come. The balancer's own checks decide which of them answer, faster than gossip would; leaving a dead one listed costs nothing.
+ * Returns the backends for this node's API load balancer: all elected servers, dead or alive, except those that report that their
+ * API server is not set up yet. The balancer's health checks detect failures faster than gossip, so a dead backend costs nothing.
  *
- * Once the cluster is established it follows from signed records, which are on disk: a machine that boots alone, or whose
- * bootstrap has just begun anew and heard of nobody yet, has the same list as before. So has everyone else when a server's
- * bootstrap begins anew, which at first says of itself that it waits.
+ * Once the cluster is established, the list is derived from signed records on disk. It therefore stays the same on a node that
+ * boots alone, or whose bootstrap has just restarted and knows no peers. It also stays the same on the other nodes when a
+ * server's bootstrap restarts and initially reports "waiting".
  */
 export function balancedServers(
   view: Pick<View, "addressPlan" | "epoch" | "members" | "roster" | "servers">,
 ): readonly ServerAddress[] {
   const { addressPlan, servers, epoch } = view;
   if (!addressPlan) return [];
-  const isListed = epoch.isEstablished ? isExpected : hasBegun;
+  const isListed = epoch.isEstablished ? isExpected : hasStarted;
   const descriptions = new Map(
     view.members().map(({ member: { nodeId, description } }) => [nodeId, description]),
   );
@@ -28,13 +28,13 @@ export function balancedServers(
     .map(({ nodeId, index }) => ({ nodeName: nodeName(nodeId), address: meshAddress(addressPlan, index) }));
 }
 
-/** While the first servers are made, most of them have nothing to ask. */
-function hasBegun(description: Description): boolean {
+/** While the cluster is being bootstrapped, most elected servers have no API server yet. */
+function hasStarted(description: Description): boolean {
   const state = description?.kubernetes.state;
   return description?.roles.includes("server") === true && (state === "starting" || state === "ready");
 }
 
-/** A worker that was elected says that it is one until it has joined. */
+/** An elected worker reports the worker role until it has joined as a server. */
 function isExpected(description: Description): boolean {
   return !(description?.roles.includes("worker") === true || description?.kubernetes.state === "joining");
 }

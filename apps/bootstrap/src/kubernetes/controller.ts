@@ -23,57 +23,57 @@ import { RoleChanges, type RoleHelp } from "./role-changes.ts";
 export interface KubernetesControllerOptions extends RoleHelp {
   readonly distribution: Distribution;
   readonly record: ActRecordFile;
-  /** Everything the plan needs but the act record, as it is now. */
+  /** Returns the planner's current inputs, except for the operation record. */
   readonly observe: () => Omit<KubernetesObserved, "record">;
-  /** This machine as Kubernetes is to know it. Only called while the machine is a member with a mesh address. */
+  /** This node's Kubernetes configuration. Only called while the node is a member with a mesh address. */
   readonly placement: () => NodePlacement;
-  /** Undefined while it is not this machine's turn. */
+  /** Returns undefined if the server cannot grant credentials yet. */
   readonly requestCredentials: (
     from: NodeId,
     role: "server" | "worker",
     act: "join" | "promote",
     signal: AbortSignal,
   ) => Promise<JoinCredentials | undefined>;
-  /** Told at each change of state, and once more when an act got through. */
+  /** Called with the current state, both when it changes and when an operation completes. */
   readonly onState: (state: KubernetesState, epoch: number) => void;
   readonly onJoined: (epoch: number) => Promise<void>;
-  /** etcd began anew here: from now on this machine serves alone, whatever was decided before. */
+  /** Called after etcd was restored here. This node is then the only server, regardless of earlier roles. */
   readonly onRestored: (request: RestoreRequest) => Promise<void>;
-  /** Whether what makes certificates may begin: not while this machine's clock is far from the servers'. */
-  readonly mayBegin: (signal: AbortSignal, isFounding?: boolean) => Promise<boolean>;
-  /** Runs after `initServer` with the administrator's access, before anybody may join. */
+  /** Whether an operation that issues certificates may start: not while this node's clock is far from the servers' clocks. */
+  readonly mayBegin: (signal: AbortSignal, isBootstrapping?: boolean) => Promise<boolean>;
+  /** Runs after `initServer` with the administrator's access, before any node may join. */
   readonly afterInit: (signal: AbortSignal) => Promise<void>;
-  /** node-agent's unit on this machine: it reports to Kubernetes, so it runs while the machine is part of it. */
+  /** node-agent's unit on this node. It reports to Kubernetes, so it runs while the node is part of Kubernetes. */
   readonly agent: { start(signal: AbortSignal): Promise<void>; stop(signal: AbortSignal): Promise<void> };
-  /** Told after each look at a machine that is what it is to be: its certificates may have to be renewed, or all of it upgraded. */
+  /** Called in each pass on a node that has joined, to renew its certificates or upgrade it if needed. */
   readonly maintain: (status: KubernetesStatus, signal: AbortSignal) => Promise<void>;
   readonly step: (name: string) => void;
   readonly logger: Logger;
 }
 
 /**
- * Makes this machine the server or worker it was elected to be, and says how far it is. The only user of
- * {@link Distribution}'s acts, so that no two of them ever overlap.
+ * Turns this node into the server or worker that it was elected to be, and reports its progress. It is the only caller of
+ * {@link Distribution}'s operations, so they never overlap.
  */
 export class KubernetesController {
   readonly #options: KubernetesControllerOptions;
   readonly #roles: RoleChanges;
-  readonly #restoration = new Restoration();
+  readonly #restoreQueue = new Restoration();
   #state: KubernetesState = "waiting";
   #status: KubernetesStatus | undefined;
   #role: "server" | "worker" | undefined;
   #restoring: RestoreRequest | undefined;
-  #isTurnAwaited = false;
-  /** Whether this process has brought up what the disk says this machine is: once after each start. */
+  #isRoleChangePending = false;
+  /** Whether this process has started the Kubernetes services for the role on disk. This happens once after each start. */
   #isResumed = false;
 
   constructor(options: KubernetesControllerOptions) {
     this.#options = options;
     this.#roles = new RoleChanges(options, {
-      carryThrough: (act, epoch, run) => this.#carryThrough(act, epoch, "joining", run),
-      begin: (act, epoch) => this.#begin(act, epoch, "joining"),
-      end: (act, epoch) => this.#end(act, epoch),
-      forget: () => this.#forget(),
+      carryThrough: (act, epoch, run) => this.#runOperation(act, epoch, "joining", run),
+      begin: (act, epoch) => this.#startOperation(act, epoch, "joining"),
+      end: (act, epoch) => this.#completeOperation(act, epoch),
+      forget: () => this.#clear(),
     });
   }
 
@@ -81,53 +81,53 @@ export class KubernetesController {
     return this.#state;
   }
 
-  /** What this machine is in Kubernetes, whatever it is to be; undefined until its first act is through. */
+  /** This node's current Kubernetes role, which may differ from the elected one; undefined until an operation has completed. */
   get role(): "server" | "worker" | undefined {
     return this.#role;
   }
 
-  /** A restoration that was begun and is not through. */
+  /** The restore in progress, if there is one. */
   get restoring(): RestoreRequest | undefined {
     return this.#restoring;
   }
 
-  /** Whether a change of role waits for its turn: then the next round is not to wait long. */
+  /** Whether a role change is waiting to start, in which case the next pass should run soon. */
   get isTurnAwaited(): boolean {
-    return this.#isTurnAwaited;
+    return this.#isRoleChangePending;
   }
 
-  /** How things stood in the last round; undefined while there is nothing of Kubernetes to look at. */
+  /** The status in the last pass; undefined while this node has no Kubernetes. */
   get status(): KubernetesStatus | undefined {
     return this.#status;
   }
 
-  /** One round: look, plan, and carry one act through. */
+  /** Runs one reconcile pass: observes, plans and executes one operation. */
   async round(signal: AbortSignal): Promise<void> {
     const { logger, distribution, record } = this.#options;
     const stored = await record.read();
     this.#role = stored?.isComplete ? roleAfter(stored.act) : undefined;
     this.#restoring = stored?.isComplete === false ? stored.restore : undefined;
     const observed = { ...this.#options.observe(), record: stored };
-    this.#isTurnAwaited = false;
-    const request = this.#restoration.request;
+    this.#isRoleChangePending = false;
+    const request = this.#restoreQueue.request;
     const action: KubernetesAction = request
       ? { kind: "restore", epoch: observed.epoch, request }
       : planKubernetes(observed);
     switch (action.kind) {
       case "wait":
-        return this.#tell("waiting", observed.epoch);
+        return this.#setState("waiting", observed.epoch);
       case "reset":
         logger.warn("resetting an incomplete Kubernetes setup", { reason: action.reason });
-        this.#tell("waiting", observed.epoch);
+        this.#setState("waiting", observed.epoch);
         await this.#options.agent.stop(signal);
         if (action.mayVote) await distribution.withdraw(this.#options.placement().servers, signal);
         await distribution.reset(signal);
-        return this.#forget();
+        return this.#clear();
       case "serve":
-        return this.#serve(stored as ActRecord, signal);
+        return this.#runJoined(stored as ActRecord, signal);
       case "init-server":
-        if (!(await this.#options.mayBegin(signal, true))) return this.#tell("waiting", observed.epoch);
-        return this.#carryThrough("init-server", action.epoch, "initialising", async () => {
+        if (!(await this.#options.mayBegin(signal, true))) return this.#setState("waiting", observed.epoch);
+        return this.#runOperation("init-server", action.epoch, "initialising", async () => {
           await distribution.initServer({ ...this.#options.placement() }, signal);
           await this.#options.afterInit(signal);
         });
@@ -136,45 +136,45 @@ export class KubernetesController {
         return this.#join(action, signal);
       case "promote":
       case "step-down":
-        // Until it is this machine's turn, it goes on as what it is.
-        this.#isTurnAwaited = !(this.#isResumed && (await this.#roles.change(action, signal)));
-        if (!this.#isTurnAwaited) return;
-        return this.#serve(stored as ActRecord, signal);
+        // The node keeps its current role until the change is granted.
+        this.#isRoleChangePending = !(this.#isResumed && (await this.#roles.change(action, signal)));
+        if (!this.#isRoleChangePending) return;
+        return this.#runJoined(stored as ActRecord, signal);
       case "recover":
-        this.#tell("starting", action.epoch);
-        // It may have a vote already that the others need in order to help.
+        this.#setState("starting", action.epoch);
+        // It may already be a voter that the other servers need for quorum.
         if (!this.#isResumed) await this.#resumeRemainder(signal);
         return this.#roles.recover(action, signal);
       case "restore":
-        return this.#restoration.carryOut(() => this.#restore(action.request, action.epoch, signal));
+        return this.#restoreQueue.carryOut(() => this.#restore(action.request, action.epoch, signal));
       default:
         action satisfies never;
     }
   }
 
-  /** Has etcd begin anew here in the next round; resolves when that is through. */
+  /** Restores etcd on this node in the next pass. Resolves when the restore is complete. */
   restore(request: RestoreRequest): Promise<void> {
-    return this.#restoration.ask(request);
+    return this.#restoreQueue.ask(request);
   }
 
   async #restore(request: RestoreRequest, epoch: number, signal: AbortSignal): Promise<void> {
     const { distribution, onRestored } = this.#options;
-    await this.#begin("restore", epoch, "starting", request);
+    await this.#startOperation("restore", epoch, "starting", request);
     await distribution.restore(request, signal);
     await onRestored(request);
-    await this.#end("restore", epoch);
+    await this.#completeOperation("restore", epoch);
   }
 
-  /** Ends all that runs here of Kubernetes, for good. No round may run any more. */
+  /** Removes Kubernetes from this node permanently. Stop the loops first. */
   async leave(signal: AbortSignal): Promise<void> {
     const { agent, distribution, record } = this.#options;
     await agent.stop(signal);
-    await this.#withdrawIfItCan(signal);
+    await this.#tryWithdraw(signal);
     await distribution.reset(signal);
     await record.remove();
   }
 
-  /** Ends all that runs here of a cluster that is no more. What a server had of it is moved where nothing reads it. */
+  /** Like {@link leave}, for a cluster that no longer exists. A server's data is archived. */
   async abandon(signal: AbortSignal): Promise<void> {
     const { agent, distribution, record } = this.#options;
     await agent.stop(signal);
@@ -184,8 +184,8 @@ export class KubernetesController {
     await record.remove();
   }
 
-  /** Who leaves does so, whether the others answer or not. */
-  async #withdrawIfItCan(signal: AbortSignal): Promise<void> {
+  /** Removes the etcd member of an incomplete join, if possible. The node leaves even if the other servers are unreachable. */
+  async #tryWithdraw(signal: AbortSignal): Promise<void> {
     const { record, distribution, placement, logger } = this.#options;
     const stored = await record.read();
     if (stored?.act !== "join-server" || stored.isComplete) return;
@@ -203,12 +203,12 @@ export class KubernetesController {
   ): Promise<void> {
     const { distribution } = this.#options;
     const role = action.kind === "join-server" ? "server" : "worker";
-    this.#tell("waiting", action.epoch);
+    this.#setState("waiting", action.epoch);
     if (!(await this.#options.mayBegin(signal))) return;
-    // Asked for before the record is written: a server whose turn it is not yet is told so here, and has begun nothing.
+    // Request them before writing the record, so that a server that has to wait for the lock has not started anything.
     const credentials = await this.#options.requestCredentials(action.from, role, "join", signal);
     if (!credentials) return;
-    await this.#carryThrough(action.kind, action.epoch, "joining", async () => {
+    await this.#runOperation(action.kind, action.epoch, "joining", async () => {
       const request = { ...this.#options.placement(), credentials };
       if (credentials.role === "server") await distribution.joinServer({ ...request, credentials }, signal);
       else await distribution.joinWorker(request, signal);
@@ -216,18 +216,18 @@ export class KubernetesController {
     if (role === "server") this.#options.onChanged(action.from);
   }
 
-  async #carryThrough(
+  async #runOperation(
     act: ActRecord["act"],
     epoch: number,
     state: KubernetesState,
     run: () => Promise<void>,
   ): Promise<void> {
-    await this.#begin(act, epoch, state);
+    await this.#startOperation(act, epoch, state);
     await run();
-    await this.#end(act, epoch);
+    await this.#completeOperation(act, epoch);
   }
 
-  async #begin(
+  async #startOperation(
     act: ActRecord["act"],
     epoch: number,
     state: KubernetesState,
@@ -238,13 +238,13 @@ export class KubernetesController {
     await record.write({ act, epoch, rolesEpoch, isComplete: false, ...(restore && { restore }) });
     this.#role = undefined;
     this.#restoring = restore;
-    this.#tell(state, epoch);
+    this.#setState(state, epoch);
     step(act);
   }
 
-  async #end(act: ActRecord["act"], epoch: number): Promise<void> {
+  async #completeOperation(act: ActRecord["act"], epoch: number): Promise<void> {
     const { distribution, record, step, onJoined, observe } = this.#options;
-    // A complete action is never repeated, so its files have to be on the disk before the record is.
+    // A complete operation is never repeated, so its files have to be on the disk before the record is.
     await distribution.flush?.();
     await record.write({ act, epoch, rolesEpoch: observe().rolesEpoch, isComplete: true });
     this.#isResumed = act !== "set-aside";
@@ -252,19 +252,19 @@ export class KubernetesController {
     this.#restoring = undefined;
     step(`${act} done`);
     if (isFirstServer(act)) await onJoined(epoch);
-    this.#tell("starting", epoch);
+    this.#setState("starting", epoch);
   }
 
-  /** There is nothing of Kubernetes here any more. */
-  async #forget(): Promise<void> {
+  /** Clears the record and the state after Kubernetes was removed from this node. */
+  async #clear(): Promise<void> {
     await this.#options.record.remove();
     this.#isResumed = false;
     this.#status = undefined;
     this.#role = undefined;
   }
 
-  async #serve(stored: ActRecord, signal: AbortSignal): Promise<void> {
-    // Told again at each round, since a restarted protocol may not have it on disk; it ignores what it knows.
+  async #runJoined(stored: ActRecord, signal: AbortSignal): Promise<void> {
+    // Reported in every pass, because a restarted protocol may not have it on disk. The protocol ignores duplicates.
     if (isFirstServer(stored.act)) await this.#options.onJoined(stored.epoch);
     if (!this.#isResumed) await this.#resume(signal);
     await this.#followRecovery(stored, signal);
@@ -273,12 +273,12 @@ export class KubernetesController {
     this.#status = status;
     const isReady =
       status.kind === "server" ? status.apiReady : status.kind === "worker" && status.kubeletActive;
-    this.#tell(isReady ? "ready" : "starting", stored.epoch);
+    this.#setState(isReady ? "ready" : "starting", stored.epoch);
     await this.#options.maintain(status, signal);
     if (status.kind === "server" && isReady) await this.#options.distribution.removeShutdownPods?.(signal);
   }
 
-  /** Once after each recovery: what etcd began from may be older than this machine's Node. */
+  /** Registers a worker again once after each recovery, because the restored etcd may be older than its Node. */
   async #followRecovery(stored: ActRecord, signal: AbortSignal): Promise<void> {
     const { observe, distribution, record } = this.#options;
     const { rolesEpoch } = observe();
@@ -302,7 +302,7 @@ export class KubernetesController {
     }
   }
 
-  #tell(state: KubernetesState, epoch: number): void {
+  #setState(state: KubernetesState, epoch: number): void {
     if (state !== this.#state) {
       this.#options.logger.info("Kubernetes state changed", { state, epoch });
       if (state === "ready") this.#options.step("kubernetes ready");
@@ -312,7 +312,7 @@ export class KubernetesController {
   }
 }
 
-/** Whether the act counts for establishing the cluster. */
+/** Whether the operation counts toward establishing the cluster. */
 function isFirstServer(act: ActRecord["act"]): boolean {
   return act === "init-server" || act === "join-server";
 }

@@ -12,26 +12,26 @@ export const JOIN_DONE_TOPIC = "join-done";
 
 export interface CredentialsGranterOptions {
   readonly distribution: Pick<Distribution, "credentials" | "removeMember" | "removeVoter">;
-  /** etcd's members under the names of their nodes. */
+  /** Returns etcd's members with their node names. */
   readonly members: (signal: AbortSignal) => Promise<readonly EtcdMemberStatus[]>;
-  /** The join slot, while this machine is a ready server; undefined otherwise. */
+  /** The etcd change lock; undefined unless this node is a ready server. */
   readonly slot: () => Pick<JoinSlot, "tryTake"> | undefined;
   readonly epoch: () => number;
   readonly rolesEpoch: () => number;
   readonly servers: () => readonly NodeId[];
-  /** The authority key's seed: a server holds it, and gets it with the credentials of its first act as one. */
+  /** The authority key's seed. Every server has it; a new server receives it with its credentials. */
   readonly authoritySeed: () => Uint8Array | undefined;
   readonly record: RecordAct;
 }
 
-/** The answer: the distribution's credentials, and for a server what else only servers hold. */
+/** The response: the distribution's credentials and, for a server, the authority key's seed. */
 const GrantedCredentials = z.object({
   credentials: JoinCredentials,
   authoritySeed: z.custom<Uint8Array>((value) => value instanceof Uint8Array).optional(),
 });
 export type GrantedCredentials = z.infer<typeof GrantedCredentials>;
 
-/** On a server: mints credentials for the one act the asking node was elected to, and for nothing else. */
+/** Returns a server's handler that issues credentials, only for the role that the requesting node was elected to. */
 export function credentialsHandler(options: CredentialsGranterOptions): PeerHandler {
   return async (from, body, signal) => {
     const request = JoinCredentialsRequest.parse(decodeCbor(body));
@@ -43,21 +43,21 @@ export function credentialsHandler(options: CredentialsGranterOptions): PeerHand
         `this server is at bootstrap epoch ${options.epoch()}, but the request is for ${request.epoch}`,
       );
     }
-    if (request.role === "server") await readyEtcd(from, request, slot, options, signal);
-    // A machine that begins anew - it was reset, or lost its disk - is still listed with its earlier life, and a join is
-    // refused while etcd lists a member that does not answer. One that is promoted keeps its Node and its pods.
+    if (request.role === "server") await prepareEtcd(from, request, slot, options, signal);
+    // A node that rejoins after a reset or a disk loss is still listed from before, and etcd rejects a join while it lists an
+    // unreachable member. A promoted node keeps its Node and its pods.
     if (request.act === "join") await options.distribution.removeMember(nodeName(from), signal);
     const credentials = await options.distribution.credentials(request.role, signal);
     const authoritySeed = request.role === "server" ? options.authoritySeed() : undefined;
-    // Before it is out of our hands. Serving founders have it since genesis.
+    // Audit before the key leaves this server. The initial servers have had it since genesis.
     if (authoritySeed && request.rolesEpoch > 0)
       await options.record({ kind: "authority", nodeId: from, epoch: request.rolesEpoch }, from);
     return encodeCbor({ credentials, ...(authoritySeed && { authoritySeed }) } satisfies GrantedCredentials);
   };
 }
 
-/** Whoever is to become a server is ready now; only now does etcd forget those whose place it takes. */
-async function readyEtcd(
+/** Prepares etcd for a new server. Failed members that it replaces are removed only now that it is ready to join. */
+async function prepareEtcd(
   from: NodeId,
   request: JoinCredentialsRequest,
   slot: Pick<JoinSlot, "tryTake">,
@@ -76,9 +76,9 @@ async function readyEtcd(
     throw new PeerApiError(403, "only an elected server can get server credentials");
   if (!(await slot.tryTake(from))) throw new PeerApiError(503, "another node is being promoted to a server");
   const members = await options.members(signal);
-  const verdict = judgeJoin({ name: nodeName(from), members, servers: servers.map(nodeName) });
-  if (verdict.kind === "wait") throw new PeerApiError(503, verdict.reason);
-  for (const name of verdict.buried) {
+  const decision = judgeJoin({ name: nodeName(from), members, servers: servers.map(nodeName) });
+  if (decision.kind === "wait") throw new PeerApiError(503, decision.reason);
+  for (const name of decision.buried) {
     await options.record({ kind: "removal", name, epoch: request.rolesEpoch }, from);
     await distribution.removeMember(name, signal);
   }
@@ -87,34 +87,37 @@ async function readyEtcd(
 
 export type JoinVerdict =
   | { readonly kind: "wait"; readonly reason: string }
-  /** It may join as soon as etcd has forgotten these. */
+  /** The node may join once these dead members are removed from etcd. */
   | { readonly kind: "join"; readonly buried: readonly string[] };
 
-/** Pure: whether a machine may join etcd now, and who has to go first. */
-export function judgeJoin(asked: {
+/** Decides whether a node may join etcd now, and which members have to be removed first. */
+export function judgeJoin(input: {
   readonly name: string;
   readonly members: readonly EtcdMemberStatus[];
   readonly servers: readonly string[];
 }): JoinVerdict {
-  const { name, members, servers } = asked;
+  const { name, members, servers } = input;
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const well = voters.filter(({ healthy }) => healthy);
-  if (well.length * 2 <= voters.length) return { kind: "wait", reason: "etcd has no quorum" };
+  const healthyVoters = voters.filter(({ healthy }) => healthy);
+  if (healthyVoters.length * 2 <= voters.length) return { kind: "wait", reason: "etcd has no quorum" };
   const others = members.filter((member) => member.name !== name);
-  const unwell = others.find(
+  const unhealthy = others.find(
     ({ healthy, isLearner, name: other }) => !healthy && !isLearner && servers.includes(other),
   );
-  if (unwell) return { kind: "wait", reason: `${unwell.name} is not responding, so no server can join now` };
-  const buried = others.filter((member) => !member.healthy && !servers.includes(member.name));
-  return { kind: "join", buried: buried.map((member) => member.name).filter((other) => other !== "") };
+  if (unhealthy)
+    return { kind: "wait", reason: `${unhealthy.name} is not responding, so no server can join now` };
+  const dead = others.filter((member) => !member.healthy && !servers.includes(member.name));
+  return { kind: "join", buried: dead.map((member) => member.name).filter((other) => other !== "") };
 }
 
-/** On a server: a joiner says that it is through, so the next one need not wait for its slot to expire. */
+/**
+ * Returns a server's handler that releases the lock of a node that has finished, so that the next need not wait for its expiry.
+ */
 export function joinDoneHandler(slot: () => Pick<JoinSlot, "release"> | undefined): PeerHandler {
   return async (from) => {
-    const held = slot();
-    if (!held) throw new PeerApiError(503, "this server is not ready to release the etcd change lock");
-    await held.release(from);
+    const lock = slot();
+    if (!lock) throw new PeerApiError(503, "this server is not ready to release the etcd change lock");
+    await lock.release(from);
     return new Uint8Array();
   };
 }
@@ -127,12 +130,18 @@ export interface CredentialsAsk {
   readonly signal: AbortSignal;
 }
 
-/** Asks a ready server for credentials. Undefined means "not yet": ask again in the next round. */
-export async function askForCredentials(ask: CredentialsAsk): Promise<GrantedCredentials | undefined> {
-  const body = encodeCbor(ask.request);
+/** Requests credentials from a ready server. Returns undefined if the request should be retried in the next pass. */
+export async function askForCredentials(options: CredentialsAsk): Promise<GrantedCredentials | undefined> {
+  const body = encodeCbor(options.request);
   try {
-    const call = { to: ask.from, address: ask.address, topic: CREDENTIALS_TOPIC, body, signal: ask.signal };
-    return GrantedCredentials.parse(decodeCbor(await ask.peers.ask(call)));
+    const call = {
+      to: options.from,
+      address: options.address,
+      topic: CREDENTIALS_TOPIC,
+      body,
+      signal: options.signal,
+    };
+    return GrantedCredentials.parse(decodeCbor(await options.peers.ask(call)));
   } catch (error) {
     if (error instanceof PeerApiError && error.status === 503) return undefined;
     throw error;

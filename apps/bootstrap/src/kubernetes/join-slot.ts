@@ -4,12 +4,12 @@ import type { Clock } from "@cluster-os/std";
 import { NAMESPACE } from "@cluster-os/api";
 import { HeldLease } from "../server/leadership.ts";
 
-/** Longer than any join takes, so that the slot of a machine that died in its join comes free by itself. */
+/** Longer than any join takes. The lock of a node that dies during its join expires after this time. */
 export const SLOT_SECONDS = 180;
 
 /**
- * The one place for a machine that is becoming a server. etcd takes one change of its members at a time; the slot is a
- * Lease in the name of the joining machine, so it holds whichever server is asked.
+ * The etcd change lock, which a node holds while it becomes a server: etcd allows one membership change at a time. The lock is a
+ * Lease in the joining node's name, so it applies whichever server handles the request.
  */
 export class JoinSlot {
   readonly #kube: KubeClient;
@@ -21,12 +21,12 @@ export class JoinSlot {
     this.#clock = clock;
   }
 
-  /** Whether `joiner` may begin now. Asking again while it holds the slot prolongs it. */
+  /** Acquires or renews the lock for `joiner`. Returns whether it holds the lock. */
   async tryTake(joiner: NodeId): Promise<boolean> {
     return this.#leaseOf(joiner).tryHold(this.#clock.now(), this.#clock.wallTime());
   }
 
-  /** The joiner is through, or gave up. Throws if that could not be written. */
+  /** Releases the lock after the joiner has finished or given up. Throws if the write fails. */
   async release(joiner: NodeId): Promise<void> {
     await this.#leaseOf(joiner).release();
     this.#held.delete(joiner);

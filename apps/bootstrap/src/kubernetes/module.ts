@@ -48,7 +48,10 @@ interface Dependencies {
   readonly upgrade: UpgradeModule;
 }
 
-/** Makes this node the Kubernetes server or worker that it was elected to be, and maintains it. One loop runs all operations, so none overlap. */
+/**
+ * Turns this node into the Kubernetes server or worker that it was elected to be, and maintains it. One loop runs all operations,
+ * so none overlap.
+ */
 export class KubernetesModule implements Module {
   readonly loops: readonly LoopSpec[];
   readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
@@ -132,7 +135,7 @@ export class KubernetesModule implements Module {
     return this.#controller.role ?? (view.isServer(self) ? "server" : "worker");
   }
 
-  /** The status in the last round; undefined before this node has joined. */
+  /** The status in the last pass; undefined before this node has joined. */
   get status(): KubernetesStatus | undefined {
     return this.#controller.status;
   }
@@ -214,7 +217,7 @@ export class KubernetesModule implements Module {
     });
   }
 
-  /** Runs in each round on a node that has joined. */
+  /** Runs in each pass on a node that has joined. */
   async #maintain(status: KubernetesStatus, signal: AbortSignal): Promise<void> {
     const { self, view, distribution } = this.#context;
     const { firewall, upgrade } = this.#modules;
@@ -256,7 +259,7 @@ export class KubernetesModule implements Module {
       placement: () => this.#placement,
       requestCredentials: (from, role, act, signal) =>
         this.#others.requestCredentials(from, role, act, signal),
-      askToStepDown: (from, wish, signal) => this.#others.askToStepDown(from, wish, signal),
+      askToStepDown: (from, mode, signal) => this.#others.askToStepDown(from, mode, signal),
       onServerNoMore: () => feed({ kind: "forget-authority" }),
       onChanged: (grantedBy) => this.#slot.owe(grantedBy),
       onState: (state, epoch) =>
@@ -272,7 +275,7 @@ export class KubernetesModule implements Module {
           servers: [self],
           decidedAt: Math.round(clock.wallTime()),
         }),
-      mayBegin: (signal, isFounding) => time.clocks.mayBegin(signal, isFounding),
+      mayBegin: (signal, isBootstrapping) => time.clocks.mayBegin(signal, isBootstrapping),
       maintain: (status, signal) => this.#maintain(status, signal),
       afterInit: () => createBaseObjects(distribution, settings.manifestsPath, timeoutScale),
       agent,

@@ -8,7 +8,7 @@ import type { View } from "../view.ts";
 import { balancedServers } from "./balanced-servers.ts";
 import type { KubernetesObserved } from "./plan.ts";
 
-/** What the plan of Kubernetes looks at, from what this machine knows of the cluster. */
+/** Builds the Kubernetes planner's inputs from this node's view of the cluster. */
 export function observeKubernetes(
   view: View,
   self: NodeId,
@@ -37,13 +37,13 @@ export function livingServers(view: View, self: NodeId): readonly OtherServer[] 
     .map(({ member: { nodeId, name }, meshAddress }) => ({ nodeId, name, meshAddress }));
 }
 
-/** Names of the other servers that do not say that their API server answers. */
+/** Returns the names of the other servers that do not report a ready API server. */
 export function unreadyServers(view: View, self: NodeId): readonly string[] {
   const ready = view.readyServers(view.epoch.epoch);
   return view.servers.filter((server) => server !== self && !ready.includes(server)).map(nodeName);
 }
 
-/** This machine as Kubernetes is to know it. */
+/** Returns this node's Kubernetes configuration: its name, addresses and API servers. */
 export function placementOf(view: View, self: NodeId, meshMtu: number): NodePlacement {
   const { addressPlan, selfIndex, selfAddress } = view;
   if (!addressPlan || selfIndex === undefined || selfAddress === undefined) {
@@ -60,7 +60,7 @@ export function placementOf(view: View, self: NodeId, meshMtu: number): NodePlac
   };
 }
 
-/** etcd's members under the names of their nodes: one that never started has none, and is known by its address. */
+/** Returns etcd's members with their node names. A member that never started has no name, and is identified by its address. */
 export async function namedMembers(
   distribution: Pick<Distribution, "status">,
   view: View,
@@ -72,7 +72,7 @@ export async function namedMembers(
   );
 }
 
-/** The members as autopilot looks at them. Who said goodbye is none. */
+/** Returns the members as autopilot's input, without those that have left. */
 export function autopilotNodes(view: View): AutopilotSnapshot["nodes"] {
   const { epoch } = view.epoch;
   return view.members().flatMap(({ member: { nodeId, status, description }, index }) =>
@@ -93,7 +93,7 @@ export function autopilotNodes(view: View): AutopilotSnapshot["nodes"] {
   );
 }
 
-/** What a machine that is leaving says of itself. */
+/** Reads the retirement state from a node's gossiped roles. */
 function retirementIn(roles: readonly string[]): {
   readonly isRetiring: boolean;
   readonly mayReduce: boolean;

@@ -2,18 +2,18 @@ import type { NodeId } from "@cluster-os/identity";
 import type { JoinSlot } from "./join-slot.ts";
 import type { RenewalSlot } from "./renewal.ts";
 
-/** The slot for changes of the control plane, as a server takes it for itself; `slot` gives none while its API does not answer. */
+/** Wraps the etcd change lock for a server that acquires it for itself. `slot` returns undefined while its API is unreachable. */
 export function ownTurn(slot: () => JoinSlot | undefined, self: NodeId): RenewalSlot {
   return {
     take: async () => {
-      const it = slot();
-      if (!it) return "unreachable";
-      return (await it.tryTake(self)) ? "taken" : "another node is changing the control plane";
+      const lock = slot();
+      if (!lock) return "unreachable";
+      return (await lock.tryTake(self)) ? "taken" : "another node is changing the control plane";
     },
     giveBack: async () => {
-      const it = slot();
-      if (!it) throw new Error("this node's API server is not responding");
-      await it.release(self);
+      const lock = slot();
+      if (!lock) throw new Error("this node's API server is not responding");
+      await lock.release(self);
     },
   };
 }

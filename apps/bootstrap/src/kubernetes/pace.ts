@@ -4,7 +4,7 @@ import { scaledPeriod } from "../module.ts";
 
 const CLOCKS_MS = 200;
 const BUSY_MS = 1_000;
-/** Lets one round serve checks that are due at almost the same time. */
+/** Lets one pass handle checks that are due at almost the same time. */
 const SLACK_MS = 1_000;
 const UNSETTLED_MS = 10_000;
 /** A server's own probe is the fallback if the control plane's requests do not reveal a failure. */
@@ -25,7 +25,7 @@ export interface PaceInput {
   readonly timeoutScale: number;
 }
 
-/** Returns the milliseconds until the next Kubernetes round, if no trigger fires. */
+/** Returns the milliseconds until the next Kubernetes pass, if no trigger fires. */
 export function kubernetesPeriodMs(input: PaceInput): number {
   const { awaitsClocks, isBusy, certificatesMs, status, servers, repairMs, timeoutScale } = input;
   if (awaitsClocks) return CLOCKS_MS;

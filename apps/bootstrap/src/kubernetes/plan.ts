@@ -1,64 +1,69 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { RestoreRequest } from "@cluster-os/kubernetes";
 
-/** Acts by which a machine begins as something of Kubernetes; what is cut off is wiped and begun anew. */
+/** The operations that first set up Kubernetes on a node. An interrupted one is reset and repeated. */
 export type FirstAct = "init-server" | "join-server" | "join-worker";
 
-/** Acts by which it changes its role in place; what is cut off is set aside, and the machine is a worker again. */
+/**
+ * The operations that change a node's role in place. After an interruption, the server state is archived and the node is a
+ * worker.
+ */
 export type RoleAct = "promote" | "demote" | "set-aside";
 
-/** What was begun on this machine, as its disk says: written before an act starts, and again when it is through. */
+/** The last operation on this node, as stored on disk. It is written before the operation starts, and again when it completes. */
 export interface ActRecord {
   readonly act: FirstAct | RoleAct | "restore";
-  /** The initialiser epoch the act belongs to. What was begun under an older epoch is void. */
+  /** The bootstrap epoch of the operation. An operation from an older epoch is void. */
   readonly epoch: number;
-  /** The epoch of the roles by which it was done, or of the last recovery since; 0 for those of genesis. */
+  /** The roles epoch of the operation, or of the last recovery since; 0 for the initial roles. */
   readonly rolesEpoch: number;
   readonly isComplete: boolean;
-  /** Of a restoration: what and from where. */
+  /** For a restore: its ID and source. */
   readonly restore?: RestoreRequest | undefined;
 }
 
 export interface KubernetesObserved {
   readonly self: NodeId;
-  /** Whether this machine is a member and its mesh interface is up: nothing of Kubernetes starts before. */
+  /** Whether this node is a member and its mesh interface is up. Kubernetes does not start before that. */
   readonly isReachable: boolean;
-  /** Nodes that are to run the control plane. */
+  /** The elected control-plane nodes. */
   readonly servers: readonly NodeId[];
-  /** Which decision that is. */
+  /** The roles epoch of `servers`. */
   readonly rolesEpoch: number;
-  /** Under which epoch Kubernetes is being made, and who initialises it. */
+  /** The bootstrap epoch, in which `initialiser` initialises Kubernetes. */
   readonly epoch: number;
   readonly initialiser: NodeId | undefined;
-  /** Whether a majority of the servers has joined: from then on the epoch never changes. */
+  /** Whether a majority of the servers has joined. From then on the bootstrap epoch never changes. */
   readonly isEstablished: boolean;
   readonly record: ActRecord | undefined;
-  /** Live servers that say their API server answers, under this very epoch, lowest index first. */
+  /** The live servers that report a ready API server in this bootstrap epoch, lowest index first. */
   readonly readyServers: readonly NodeId[];
 }
 
 export type KubernetesAction =
   | { readonly kind: "wait"; readonly reason: string }
-  /** `mayVote`: etcd may count on it already, and has to forget it first. */
+  /** `mayVote`: the node may already be an etcd member, and has to be removed from etcd first. */
   | { readonly kind: "reset"; readonly reason: string; readonly mayVote: boolean }
   | { readonly kind: "init-server"; readonly epoch: number }
   | { readonly kind: "join-server"; readonly epoch: number; readonly from: NodeId }
   | { readonly kind: "join-worker"; readonly epoch: number; readonly from: NodeId }
   | { readonly kind: "promote"; readonly epoch: number; readonly from: NodeId }
-  /** This machine serves, and is to serve no more: ask `from` how. */
+  /** This node is a server but is no longer elected. It asks `from` how to step down. */
   | { readonly kind: "step-down"; readonly epoch: number; readonly from: NodeId }
-  /** A change of role was cut off: finish it if it is as good as through, else ask `from` for leave to take it back. */
+  /**
+   * A role change was interrupted. Finish it if it is effectively complete; otherwise ask `from` for permission to roll it back.
+   */
   | {
       readonly kind: "recover";
       readonly act: RoleAct;
       readonly epoch: number;
       readonly from: NodeId | undefined;
     }
-  /** etcd begins anew on this machine alone, as a person asked for. */
+  /** Restore etcd with this node as its only member, at an administrator's request. */
   | { readonly kind: "restore"; readonly epoch: number; readonly request: RestoreRequest }
   | { readonly kind: "serve" };
 
-/** What an act makes of a machine once it is through. */
+/** Returns the node's role after the operation has completed. */
 export function roleAfter(act: ActRecord["act"]): "server" | "worker" {
   switch (act) {
     case "init-server":
@@ -76,9 +81,9 @@ export function roleAfter(act: ActRecord["act"]): "server" | "worker" {
 }
 
 /**
- * The one next act on this machine. It needs no memory but the act record. A first act that was interrupted is wiped and
- * begun again, because kubeadm does not resume half of an init or a join; a change of role is taken back, so that the pods
- * go on.
+ * Plans the next operation on this node. The operation record is its only persistent state. An interrupted setup is reset and
+ * repeated, because kubeadm cannot resume an init or a join. An interrupted role change is rolled back, so that pods keep
+ * running.
  */
 export function planKubernetes(observed: KubernetesObserved): KubernetesAction {
   const { record } = observed;
@@ -87,17 +92,17 @@ export function planKubernetes(observed: KubernetesObserved): KubernetesAction {
     return {
       kind: "reset",
       reason: `bootstrap epoch ${observed.epoch} replaced epoch ${record.epoch}, in which the setup started`,
-      // Nobody is to go on with that cluster.
+      // The cluster of the old epoch is abandoned.
       mayVote: false,
     };
   }
-  if (!record) return planFirstAct(observed);
+  if (!record) return planSetup(observed);
   if (record.isComplete) return planRole(observed, record);
   const { act, restore } = record;
-  // Nobody else can help, and half of it is no control plane.
+  // No other server can help, and a partial restore is not a working control plane.
   if (act === "restore" && restore) return { kind: "restore", epoch: record.epoch, request: restore };
   if (act === "promote" || act === "demote" || act === "set-aside") {
-    return { kind: "recover", act, epoch: record.epoch, from: helper(observed) };
+    return { kind: "recover", act, epoch: record.epoch, from: otherReadyServer(observed) };
   }
   return {
     kind: "reset",
@@ -106,30 +111,30 @@ export function planKubernetes(observed: KubernetesObserved): KubernetesAction {
   };
 }
 
-function planFirstAct(observed: KubernetesObserved): KubernetesAction {
+function planSetup(observed: KubernetesObserved): KubernetesAction {
   const isServer = observed.servers.includes(observed.self);
-  // Once established there is a cluster to join, so nobody initialises a second one, not even the initialiser.
+  // An established cluster can be joined, so not even the initialiser initialises a second one.
   if (isServer && observed.initialiser === observed.self && !observed.isEstablished) {
     return { kind: "init-server", epoch: observed.epoch };
   }
   if (!isServer && !observed.isEstablished)
     return { kind: "wait", reason: "a majority of the servers has not joined yet" };
-  const from = helper(observed);
+  const from = otherReadyServer(observed);
   if (from === undefined) return { kind: "wait", reason: "no server is responding yet" };
   return { kind: isServer ? "join-server" : "join-worker", epoch: observed.epoch, from };
 }
 
-/** A machine that is whole follows the roles; while nobody can help it, it goes on as what it is. */
+/** Plans a role change for a node that has joined. The node keeps its role while no other server is ready to assist. */
 function planRole(observed: KubernetesObserved, record: ActRecord): KubernetesAction {
   const { epoch } = record;
   const wanted = observed.servers.includes(observed.self) ? "server" : "worker";
-  const from = helper(observed);
+  const from = otherReadyServer(observed);
   if (roleAfter(record.act) === wanted || !observed.isEstablished || from === undefined)
     return { kind: "serve" };
   return { kind: wanted === "server" ? "promote" : "step-down", epoch, from };
 }
 
-/** Another server that answers. */
-function helper({ readyServers, self }: KubernetesObserved): NodeId | undefined {
+/** Returns another ready server. */
+function otherReadyServer({ readyServers, self }: KubernetesObserved): NodeId | undefined {
   return readyServers.find((server) => server !== self);
 }

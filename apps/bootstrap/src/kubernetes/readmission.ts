@@ -2,21 +2,21 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Distribution, JoinCredentials, NodePlacement } from "@cluster-os/kubernetes";
 import type { Clock, Instant, Logger } from "@cluster-os/std";
 
-/** Between two looks, in milliseconds. */
-const LOOK_MS = 60_000;
-/** While somebody is to answer, it is looked sooner. */
-const SOON_MS = 5_000;
-/** What a kubelet asks with lasts for fifteen minutes; one that got nothing for so long is given another. */
-const ASKING_MS = 10 * 60_000;
+/** The interval between checks. */
+const CHECK_MS = 60_000;
+/** The shorter interval while the kubelet has no valid certificate. */
+const RETRY_MS = 5_000;
+/** A kubelet's bootstrap credentials last fifteen minutes. It gets new ones if it has no certificate after this time. */
+const REQUEST_TIMEOUT_MS = 10 * 60_000;
 
 export interface ReadmissionOptions {
   readonly distribution: Pick<Distribution, "kubeletAccess" | "readmit" | "endReadmission">;
   readonly placement: () => NodePlacement;
-  /** Another server that answers. */
+  /** Returns another ready server. */
   readonly helper: () => NodeId | undefined;
-  /** Undefined while it is not this machine's turn. */
+  /** Returns undefined if the server cannot grant credentials yet. */
   readonly requestCredentials: (from: NodeId, signal: AbortSignal) => Promise<JoinCredentials | undefined>;
-  /** Whether this clock is that of the servers that answer: by another one, a good certificate looks ended. */
+  /** Whether this clock agrees with the reachable servers. With a wrong clock, a valid certificate can appear expired. */
   readonly isClockRight: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly patience: number;
@@ -25,40 +25,40 @@ export interface ReadmissionOptions {
 }
 
 /**
- * Gets this machine's kubelet another certificate when its own has ended: the machine was off, or no API answered, for the last third of
- * its life. Nobody believes the kubelet then, so it can no longer renew it as it does otherwise.
+ * Gets a new certificate for this node's kubelet after its certificate has expired. That happens if the node was off, or the API
+ * was unreachable, for the last third of its lifetime. The kubelet can then no longer authenticate to renew it itself.
  */
 export class Readmission {
   readonly #options: ReadmissionOptions;
-  #lookAt: Instant = Number.NEGATIVE_INFINITY;
-  #askedAt: Instant | undefined;
+  #checkAt: Instant = Number.NEGATIVE_INFINITY;
+  #requestedAt: Instant | undefined;
 
   constructor(options: ReadmissionOptions) {
     this.#options = options;
   }
 
-  /** When the next round is due. */
+  /** When the next check is due. */
   get dueAt(): Instant {
-    return this.#lookAt;
+    return this.#checkAt;
   }
 
-  /** One look, if it is time for one, and what follows from it. What fails is thrown, and tried again. */
+  /** Checks the certificate if a check is due, and replaces it if needed. Errors are thrown, and a later pass retries. */
   async round(kind: "server" | "worker" | "none", signal: AbortSignal): Promise<void> {
     const { distribution, clock, patience, step } = this.#options;
-    if (kind === "none" || clock.now() < this.#lookAt) return;
+    if (kind === "none" || clock.now() < this.#checkAt) return;
     const access = await distribution.kubeletAccess();
-    this.#lookAt = clock.now() + (access === "good" ? LOOK_MS : SOON_MS) * patience;
+    this.#checkAt = clock.now() + (access === "good" ? CHECK_MS : RETRY_MS) * patience;
     switch (access) {
       case "good":
-        this.#askedAt = undefined;
+        this.#requestedAt = undefined;
         return;
       case "granted":
         await distribution.endReadmission();
         step("kubelet has another certificate");
         return;
       case "asking":
-        this.#askedAt ??= clock.now();
-        if (clock.now() - this.#askedAt < ASKING_MS * patience) return;
+        this.#requestedAt ??= clock.now();
+        if (clock.now() - this.#requestedAt < REQUEST_TIMEOUT_MS * patience) return;
         return this.#readmit(kind, signal);
       case "ended":
         return this.#readmit(kind, signal);
@@ -74,7 +74,7 @@ export class Readmission {
     if (kind === "worker" && !credentials) return;
     logger.warn("the kubelet's certificate has expired or is rejected; requesting a new one", { kind });
     await distribution.readmit({ ...placement(), ...(credentials && { credentials }) }, signal);
-    this.#askedAt = clock.now();
+    this.#requestedAt = clock.now();
   }
 
   async #request(signal: AbortSignal): Promise<JoinCredentials | undefined> {

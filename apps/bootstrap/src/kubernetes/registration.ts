@@ -18,7 +18,7 @@ export class Registration {
   readonly #requests = new Notifier();
   #isRequested = false;
 
-  /** Fires when a request waits for the next round. */
+  /** Fires when a request waits for the next pass. */
   readonly requested: Trigger = this.#requests.trigger;
 
   constructor(options: RegistrationOptions) {

@@ -7,16 +7,16 @@ import type {
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { SLOT_SECONDS } from "./join-slot.ts";
 
-/** Between two looks at the certificates, and between two tries where there is no time to lose. */
-const LOOK_MS = 60_000;
-/** After a renewal that failed while there is time: each takes this machine's API server away for a while. */
+/** The interval between certificate checks, and between attempts at a critical renewal. */
+const CHECK_MS = 60_000;
+/** The delay after a failed renewal that is not critical. Each attempt takes this node's API server down for a while. */
 const RETRY_MS = 3_600_000;
 
-/** The one place for whoever changes, or restarts, what the control plane rests on. */
+/** The etcd change lock, held by a node that changes or restarts a control-plane component. */
 export interface RenewalSlot {
-  /** Taken, or prolonged; or why not. "unreachable": this machine's API does not answer. */
+  /** Acquires or renews the lock, or returns why it cannot. "unreachable" refers to this node's API server. */
   readonly take: () => Promise<"taken" | "another node is changing the control plane" | "unreachable">;
-  /** Throws if that could not be written; then it comes free by itself after {@link SLOT_SECONDS}. */
+  /** Releases the lock. Throws if the write fails; the lock then expires after {@link SLOT_SECONDS}. */
   readonly giveBack: () => Promise<void>;
 }
 
@@ -26,9 +26,11 @@ export interface RenewalOptions {
     "certificates" | "renewCertificates" | "isRestartPending" | "restart"
   >;
   readonly slot: RenewalSlot;
-  /** Whether this clock is that of the servers that answer: by another one, certificates would be renewed that are not due. */
+  /**
+   * Whether this clock agrees with the reachable servers. With a wrong clock, certificates would be renewed before they are due.
+   */
   readonly isClockRight: (signal: AbortSignal) => Promise<boolean>;
-  /** Puts into the audit log that this server renewed its certificates at that time (Unix milliseconds). Throws if that cannot be. */
+  /** Records in the audit log that this server renewed its certificates at `at` (Unix milliseconds). Throws on failure. */
   readonly record: (at: number) => Promise<void>;
   readonly clock: Clock;
   readonly patience: number;
@@ -36,109 +38,112 @@ export interface RenewalOptions {
   readonly logger: Logger;
 }
 
-/** What a renewal looks at beside the certificates. */
+/** The control-plane state that a renewal depends on. */
 export interface Surroundings extends Pick<KubernetesStatus, "kind" | "etcdMembers"> {
-  /** Names of other servers that say their API server does not answer, or say nothing. */
+  /** The names of the other servers that do not report a ready API server. */
   readonly unready: readonly string[];
 }
 
-/** Has this machine's certificates renewed long before they end, on one server at a time. Pending restarts take the same turns. */
+/** Renews this node's certificates long before they expire, on one server at a time. Pending restarts use the same lock. */
 export class Renewal {
   readonly #options: RenewalOptions;
-  #lookAt: Instant = Number.NEGATIVE_INFINITY;
-  #toldReason: string | undefined;
-  /** Until when the slot is to be given back. */
-  #owedUntil: Instant | undefined;
-  /** When this server's certificates were renewed, Unix milliseconds, until that is in the audit log. */
+  #checkAt: Instant = Number.NEGATIVE_INFINITY;
+  #loggedReason: string | undefined;
+  /** Set while the lock still has to be released: the time at which it expires anyway. */
+  #releaseBy: Instant | undefined;
+  /** The time of the last renewal in Unix milliseconds, until it is recorded in the audit log. */
   #unrecorded: number | undefined;
 
   constructor(options: RenewalOptions) {
     this.#options = options;
   }
 
-  /** When the next round is due. That is soon while the lock's release or the audit record is outstanding. */
+  /** When the next pass is due. That is soon while the lock's release or the audit record is outstanding. */
   get dueAt(): Instant {
-    const isOwing = this.#owedUntil !== undefined || this.#unrecorded !== undefined;
-    return Math.min(this.#lookAt, isOwing ? this.#options.clock.now() + LOOK_MS / 6 : Infinity);
+    const hasPendingWork = this.#releaseBy !== undefined || this.#unrecorded !== undefined;
+    return Math.min(this.#checkAt, hasPendingWork ? this.#options.clock.now() + CHECK_MS / 6 : Infinity);
   }
 
-  /** One look, if it is time for one, and what follows from it. What fails is thrown, and tried again later. */
-  async round(surroundings: Surroundings, signal: AbortSignal): Promise<void> {
+  /** Checks the certificates if a check is due, and renews them if needed. Errors are thrown, and a later pass retries. */
+  async round(controlPlane: Surroundings, signal: AbortSignal): Promise<void> {
     const { distribution, clock, patience, logger } = this.#options;
-    await this.#settle();
-    if (clock.now() < this.#lookAt) return;
-    this.#lookAt = clock.now() + LOOK_MS * patience;
+    await this.#finishPending();
+    if (clock.now() < this.#checkAt) return;
+    this.#checkAt = clock.now() + CHECK_MS * patience;
     const state = await distribution.certificates();
-    const verdict = judgeRenewal(state, surroundings);
-    if (verdict.kind === "nothing") return this.#restartIfPending(surroundings, signal);
-    if (verdict.kind === "wait") return this.#wait(state, verdict.reason);
-    const reason = await this.#reasonToWait(verdict, signal);
+    const decision = judgeRenewal(state, controlPlane);
+    if (decision.kind === "nothing") return this.#restartIfPending(controlPlane, signal);
+    if (decision.kind === "wait") return this.#wait(state, decision.reason);
+    const reason = await this.#reasonToWait(decision, signal);
     if (reason !== undefined) return this.#wait(state, reason);
-    if (!verdict.isPressing) this.#lookAt = clock.now() + RETRY_MS;
-    this.#toldReason = undefined;
+    if (!decision.isPressing) this.#checkAt = clock.now() + RETRY_MS;
+    this.#loggedReason = undefined;
     logger.info("renewing this node's certificates", { state });
-    await this.#carryOut(surroundings.kind === "server", signal);
+    await this.#renew(controlPlane.kind === "server", signal);
   }
 
-  async #restartIfPending(surroundings: Surroundings, signal: AbortSignal): Promise<void> {
+  async #restartIfPending(controlPlane: Surroundings, signal: AbortSignal): Promise<void> {
     const { distribution, slot, logger } = this.#options;
     if (!(await distribution.isRestartPending?.())) return;
-    const isServer = surroundings.kind === "server";
+    const isServer = controlPlane.kind === "server";
     if (isServer) {
-      if (unwellControlPlane(surroundings.etcdMembers, surroundings.unready) !== undefined) return;
+      if (unwellControlPlane(controlPlane.etcdMembers, controlPlane.unready) !== undefined) return;
       if ((await slot.take().catch(() => "unreachable")) !== "taken") return;
     }
     logger.info("restarting Kubernetes to apply its changed configuration");
     await this.#holdingSlot(isServer, async () => distribution.restart?.(signal));
-    await this.#settle();
+    await this.#finishPending();
   }
 
-  async #carryOut(isServer: boolean, signal: AbortSignal): Promise<void> {
+  async #renew(isServer: boolean, signal: AbortSignal): Promise<void> {
     const { distribution, clock, step } = this.#options;
     await this.#holdingSlot(isServer, () => distribution.renewCertificates(signal));
     step("certificates renewed");
     if (!isServer) return;
     this.#unrecorded = Math.round(clock.wallTime());
-    await this.#settle();
+    await this.#finishPending();
   }
 
   async #holdingSlot(isServer: boolean, run: () => Promise<void>): Promise<void> {
     const { slot, clock } = this.#options;
-    // On slow machines it may take longer than the slot lasts.
-    const prolong = (): void => void slot.take().catch(() => undefined);
-    const timer = isServer ? setInterval(prolong, (SLOT_SECONDS * 1000) / 3) : undefined;
+    // On a slow node, the operation can outlast the lock.
+    const renewLock = (): void => void slot.take().catch(() => undefined);
+    const timer = isServer ? setInterval(renewLock, (SLOT_SECONDS * 1000) / 3) : undefined;
     try {
       await run();
     } finally {
       clearInterval(timer);
     }
-    if (isServer) this.#owedUntil = clock.now() + SLOT_SECONDS * 1000;
+    if (isServer) this.#releaseBy = clock.now() + SLOT_SECONDS * 1000;
   }
 
-  /** Undefined once nothing is in the way. */
-  async #reasonToWait(verdict: Turn, signal: AbortSignal): Promise<string | undefined> {
+  /** Returns why the renewal has to wait, or undefined if it can start. Acquires the lock if it is needed. */
+  async #reasonToWait(decision: RenewNow, signal: AbortSignal): Promise<string | undefined> {
     if (!(await this.#options.isClockRight(signal)))
       return "this node's clock differs from the servers' clocks";
-    if (!verdict.takesTurn) return undefined;
+    if (!decision.takesTurn) return undefined;
     const taken = await this.#options.slot.take().catch(() => "unreachable" as const);
     if (taken === "taken") return undefined;
     if (taken !== "unreachable") return taken;
-    // Perhaps for want of these very certificates.
-    return verdict.isPressing ? undefined : "this node's API server is not responding";
+    // The API may be down because of these certificates.
+    return decision.isPressing ? undefined : "this node's API server is not responding";
   }
 
-  /** It may go on for weeks, so it is told once. Another server's turn is over soon. */
+  /**
+   * Logs each reason once, because it can persist for weeks. Checks again soon, because another server holds the lock only
+   * briefly.
+   */
   #wait(state: CertificateState, reason: string): void {
-    this.#lookAt = Math.min(this.#lookAt, this.#options.clock.now() + LOOK_MS / 6);
-    if (reason === this.#toldReason) return;
-    this.#toldReason = reason;
+    this.#checkAt = Math.min(this.#checkAt, this.#options.clock.now() + CHECK_MS / 6);
+    if (reason === this.#loggedReason) return;
+    this.#loggedReason = reason;
     this.#options.logger.info("certificate renewal is postponed", { state, reason });
   }
 
-  /** What a renewal owes others, until it is done: this machine's API was away a moment ago. */
-  async #settle(): Promise<void> {
+  /** Retries the audit record and the lock's release, which can fail while this node's API server restarts. */
+  async #finishPending(): Promise<void> {
     await this.#record();
-    await this.#giveBack();
+    await this.#releaseSlot();
   }
 
   async #record(): Promise<void> {
@@ -153,31 +158,31 @@ export class Renewal {
     }
   }
 
-  /** Until somebody has heard it, or the slot is free by itself. */
-  async #giveBack(): Promise<void> {
+  /** Tries to release the lock, until that succeeds or the lock has expired. */
+  async #releaseSlot(): Promise<void> {
     const { slot, clock, logger } = this.#options;
-    if (this.#owedUntil === undefined) return;
+    if (this.#releaseBy === undefined) return;
     try {
-      if (clock.now() < this.#owedUntil) await slot.giveBack();
-      this.#owedUntil = undefined;
+      if (clock.now() < this.#releaseBy) await slot.giveBack();
+      this.#releaseBy = undefined;
     } catch (error) {
       logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
     }
   }
 }
 
-interface Turn {
+interface RenewNow {
   readonly kind: "renew";
-  /** Whether it waits until no other machine changes the control plane. */
+  /** Whether the renewal needs the etcd change lock. */
   readonly takesTurn: boolean;
-  /** Whether it goes on although the API, where turns are taken, does not answer. */
+  /** Whether the renewal is critical: it proceeds even if the API, which stores the lock, is unreachable. */
   readonly isPressing: boolean;
 }
 
 export type RenewalVerdict =
-  { readonly kind: "nothing" } | { readonly kind: "wait"; readonly reason: string } | Turn;
+  { readonly kind: "nothing" } | { readonly kind: "wait"; readonly reason: string } | RenewNow;
 
-/** Pure: whether certificates in this state are renewed now, on a machine that sees the control plane so. */
+/** Decides whether to renew certificates in this state now, given the state of the control plane. */
 export function judgeRenewal(
   state: CertificateState,
   { kind, etcdMembers, unready }: Surroundings,
@@ -203,9 +208,9 @@ export function judgeRenewal(
 }
 
 /**
- * What is amiss with etcd or an API server, undefined if nothing is: `unready` are the servers whose API server does not answer. A
- * server that restarts its etcd takes a vote away for a moment, so until it presses all others are waited for: also those that did
- * not get well after the same.
+ * Describes a problem with etcd or an API server, or returns undefined if all are healthy. `unready` names the servers whose API
+ * server is down. Restarting etcd on a server briefly removes a vote, so a renewal that is not urgent waits for all other
+ * servers, including any that did not recover from their own renewal.
  */
 export function unwellControlPlane(
   members: readonly EtcdMemberStatus[],

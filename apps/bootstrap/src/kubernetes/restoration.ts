@@ -1,12 +1,12 @@
 import type { RestoreRequest } from "@cluster-os/kubernetes";
 
-/** A restoration as it is told from others: how high it begins, and the name of what it begins from. */
+/** Identifies a restore by its generation and the name of its source. */
 export interface RestorationName {
   readonly generation: number;
   readonly source: string;
 }
 
-/** The same one goes on where it was cut off; one from another source begins anew. */
+/** Returns the ID of a restore. An interrupted restore with the same ID resumes; one with another ID starts over. */
 export function restorationId({ generation, source }: RestorationName): string {
   return `${generation} ${source}`;
 }
@@ -16,36 +16,36 @@ export function readRestorationId(id: string): RestorationName {
   return { generation: Number(generation), source };
 }
 
-interface Wish {
+interface PendingRestore {
   readonly request: RestoreRequest;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** A person's wish that etcd begin anew on this machine, until the controller's next round takes it up. */
+/** Holds an administrator's request to restore etcd on this node until the controller's next pass executes it. */
 export class Restoration {
-  #wish: Wish | undefined;
+  #pending: PendingRestore | undefined;
 
-  /** Resolves once it is carried through. */
+  /** Queues the request. Resolves when the restore is complete. */
   ask(request: RestoreRequest): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#wish = { request, resolve, reject };
+      this.#pending = { request, resolve, reject };
     });
   }
 
   get request(): RestoreRequest | undefined {
-    return this.#wish?.request;
+    return this.#pending?.request;
   }
 
-  /** Carries it out, and tells who asked how it went. What is cut off goes on by the act record, not by this. */
+  /** Runs the restore and settles the requester's promise. An interrupted restore resumes from the operation record instead. */
   async carryOut(run: () => Promise<void>): Promise<void> {
-    const wish = this.#wish;
-    this.#wish = undefined;
+    const pending = this.#pending;
+    this.#pending = undefined;
     try {
       await run();
-      wish?.resolve();
+      pending?.resolve();
     } catch (error) {
-      wish?.reject(error);
+      pending?.reject(error);
       throw error;
     }
   }

@@ -3,17 +3,17 @@ import type { Distribution, JoinCredentials, KubernetesStatus, NodePlacement } f
 import type { Logger } from "@cluster-os/std";
 import type { KubernetesAction, RoleAct } from "./plan.ts";
 
-/** What another server says and does for a change of role. */
+/** The requests and notifications that a role change needs. */
 export interface RoleHelp {
-  /** Whether etcd lists this machine still; undefined while it is not its turn. */
+  /** Requests permission to step down. Returns whether etcd still lists this node, or undefined if it has to wait. */
   readonly askToStepDown: (
     from: NodeId,
-    wish: "demote" | "set-aside",
+    mode: "demote" | "set-aside",
     signal: AbortSignal,
   ) => Promise<{ readonly isMember: boolean } | undefined>;
-  /** An act that `grantedBy` gave the slot for is through: that is to be given back. */
+  /** Called when an operation has completed, so that the lock that `grantedBy` granted is released. */
   readonly onChanged: (grantedBy: NodeId) => void;
-  /** This machine holds nothing of a server any more. */
+  /** Called when this node no longer has any server state. */
   readonly onServerNoMore: () => Promise<void>;
 }
 
@@ -30,7 +30,7 @@ export interface RoleChangesOptions extends RoleHelp {
   readonly logger: Logger;
 }
 
-/** The act record, as the controller keeps it. */
+/** The controller's functions that update the operation record. */
 export interface ActBook {
   readonly carryThrough: (act: RoleAct, epoch: number, run: () => Promise<void>) => Promise<void>;
   readonly begin: (act: RoleAct, epoch: number) => Promise<void>;
@@ -41,42 +41,42 @@ export interface ActBook {
 type Change = Extract<KubernetesAction, { readonly kind: "promote" | "step-down" }>;
 type Recovery = Extract<KubernetesAction, { readonly kind: "recover" }>;
 
-/** A worker becomes a server, and a server a worker; and what was cut off of it is finished or taken back. */
+/** Promotes a worker, demotes a server, and finishes or rolls back an interrupted role change. */
 export class RoleChanges {
   readonly #options: RoleChangesOptions;
-  readonly #book: ActBook;
+  readonly #operations: ActBook;
 
-  constructor(options: RoleChangesOptions, book: ActBook) {
+  constructor(options: RoleChangesOptions, operations: ActBook) {
     this.#options = options;
-    this.#book = book;
+    this.#operations = operations;
   }
 
-  /** False while it is not this machine's turn: nothing was begun. */
+  /** Executes a role change. Returns false, without having started anything, if it has to wait. */
   async change({ kind, epoch, from }: Change, signal: AbortSignal): Promise<boolean> {
     return kind === "promote" ? this.#promote(epoch, from, signal) : this.#stepDown(epoch, from, signal);
   }
 
-  /** A promotion whose etcd votes and whose API answers is through; anything else is taken back. */
+  /** Completes a promotion if the node is a healthy voter with a ready API server, and rolls back anything else. */
   async recover({ act, epoch, from }: Recovery, signal: AbortSignal): Promise<void> {
     const { distribution, placement, logger } = this.#options;
     const status = await distribution.status(signal);
-    if (act === "promote" && isWhole(status, placement().nodeName)) {
+    if (act === "promote" && isHealthyServer(status, placement().nodeName)) {
       logger.info("the promotion had already completed");
-      return this.#book.end("promote", epoch);
+      return this.#operations.end("promote", epoch);
     }
     if (from === undefined) return;
-    const answer = await this.#options.askToStepDown(from, "set-aside", signal);
-    if (!answer) return;
+    const response = await this.#options.askToStepDown(from, "set-aside", signal);
+    if (!response) return;
     logger.warn("rolling back an incomplete role change", { act });
-    await this.#setAside(epoch, from, signal);
+    await this.#archive(epoch, from, signal);
   }
 
   async #promote(epoch: number, from: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { distribution, placement, requestCredentials, onChanged, mayBegin } = this.#options;
-    if (!(await mayBegin(signal))) return false;
+    const { distribution, placement, requestCredentials, onChanged, mayBegin: mayStart } = this.#options;
+    if (!(await mayStart(signal))) return false;
     const credentials = await requestCredentials(from, "server", "promote", signal);
     if (credentials?.role !== "server") return false;
-    await this.#book.carryThrough("promote", epoch, () =>
+    await this.#operations.carryThrough("promote", epoch, () =>
       distribution.promote({ ...placement(), credentials }, signal),
     );
     onChanged(from);
@@ -84,36 +84,36 @@ export class RoleChanges {
   }
 
   async #stepDown(epoch: number, from: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { distribution, askToStepDown, onChanged, onServerNoMore } = this.#options;
-    const answer = await askToStepDown(from, "demote", signal);
-    if (!answer) return false;
-    if (!answer.isMember) {
-      await this.#setAside(epoch, from, signal);
+    const { distribution, askToStepDown, onChanged, onServerNoMore: onDemoted } = this.#options;
+    const response = await askToStepDown(from, "demote", signal);
+    if (!response) return false;
+    if (!response.isMember) {
+      await this.#archive(epoch, from, signal);
       return true;
     }
-    await this.#book.carryThrough("demote", epoch, async () => {
+    await this.#operations.carryThrough("demote", epoch, async () => {
       await distribution.demote(signal);
-      // Part of the act: who is cut off here forgets it all the same.
-      await onServerNoMore();
+      // Inside the operation, so that the authority key is dropped even if the operation is interrupted here.
+      await onDemoted();
     });
     onChanged(from);
     return true;
   }
 
-  async #setAside(epoch: number, from: NodeId, signal: AbortSignal): Promise<void> {
-    const { distribution, onChanged, onServerNoMore } = this.#options;
-    await this.#book.begin("set-aside", epoch);
+  async #archive(epoch: number, from: NodeId, signal: AbortSignal): Promise<void> {
+    const { distribution, onChanged, onServerNoMore: onDemoted } = this.#options;
+    await this.#operations.begin("set-aside", epoch);
     await distribution.setAside(signal);
-    await onServerNoMore();
+    await onDemoted();
     const { kind } = await distribution.status(signal);
-    if (kind === "worker") await this.#book.end("set-aside", epoch);
-    else await this.#book.forget();
+    if (kind === "worker") await this.#operations.end("set-aside", epoch);
+    else await this.#operations.forget();
     onChanged(from);
   }
 }
 
-/** Whether nothing of a server is missing on this machine. */
-function isWhole({ kind, apiReady, etcdMembers }: KubernetesStatus, nodeName: string): boolean {
+/** Whether this node is a fully working server. */
+function isHealthyServer({ kind, apiReady, etcdMembers }: KubernetesStatus, nodeName: string): boolean {
   const own = etcdMembers.find(({ name }) => name === nodeName);
   return kind === "server" && apiReady && own?.healthy === true && !own.isLearner;
 }

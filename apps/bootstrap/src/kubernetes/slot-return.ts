@@ -3,54 +3,54 @@ import { describeError, type Clock, type Instant, type Logger } from "@cluster-o
 import { SLOT_SECONDS } from "./join-slot.ts";
 
 export interface SlotReturnOptions {
-  /** Tells a server that this machine's change of etcd is through. Throws unless that one gave the slot back. */
+  /** Asks a server to release this node's etcd change lock. Throws unless it did. */
   readonly tell: (server: NodeId, signal: AbortSignal) => Promise<void>;
-  /** Other servers that live. */
+  /** The other live servers. */
   readonly servers: () => readonly NodeId[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * The slot for changes of etcd, to be given back: the next machine waits for it, up to {@link SLOT_SECONDS}. At the end of
- * a change etcd elects and API servers stall, so this is said until somebody has heard it, or the slot is free by itself.
+ * Releases the etcd change lock, for which the next node otherwise waits up to {@link SLOT_SECONDS}. After a membership change
+ * etcd holds an election and API servers stall, so the request is retried until it succeeds or the lock expires.
  */
 export class SlotReturn {
   readonly #options: SlotReturnOptions;
-  #owed: { readonly to: NodeId; readonly until: Instant } | undefined;
+  #pending: { readonly to: NodeId; readonly until: Instant } | undefined;
 
   constructor(options: SlotReturnOptions) {
     this.#options = options;
   }
 
-  /** Whether nobody has heard it yet. */
+  /** Whether a release is still pending. */
   get isOwed(): boolean {
-    return this.#owed !== undefined;
+    return this.#pending !== undefined;
   }
 
-  /** This machine's change is through; `to` is who granted it. */
+  /** Schedules the release after this node's change has completed. `to` is the server that granted the lock. */
   owe(to: NodeId): void {
-    this.#owed = { to, until: this.#options.clock.now() + SLOT_SECONDS * 1000 };
+    this.#pending = { to, until: this.#options.clock.now() + SLOT_SECONDS * 1000 };
   }
 
-  /** This machine has the slot anew, and needs it. */
+  /** Cancels a pending release, because this node has acquired the lock again. */
   keep(): void {
-    this.#owed = undefined;
+    this.#pending = undefined;
   }
 
-  /** One try, with who granted it and then with the others. That nobody hears it is no failure here. */
+  /** Tries the granting server, and then the others, once each. Does not throw if all of them fail. */
   async giveBack(signal: AbortSignal): Promise<void> {
-    const { tell, servers, clock, logger } = this.#options;
-    const owed = this.#owed;
-    if (!owed) return;
-    if (clock.now() > owed.until) {
-      this.#owed = undefined;
+    const { tell: requestRelease, servers, clock, logger } = this.#options;
+    const pending = this.#pending;
+    if (!pending) return;
+    if (clock.now() > pending.until) {
+      this.#pending = undefined;
       return;
     }
-    for (const server of new Set([owed.to, ...servers()])) {
+    for (const server of new Set([pending.to, ...servers()])) {
       try {
-        await tell(server, signal);
-        this.#owed = undefined;
+        await requestRelease(server, signal);
+        this.#pending = undefined;
         return;
       } catch (error) {
         signal.throwIfAborted();

@@ -10,20 +10,20 @@ export const STEP_DOWN_TOPIC = "step-down";
 
 export interface StepDownOptions {
   readonly distribution: Pick<Distribution, "removeVoter">;
-  /** etcd's members under the names of their nodes. */
+  /** Returns etcd's members with their node names. */
   readonly members: (signal: AbortSignal) => Promise<readonly EtcdMemberStatus[]>;
-  /** The slot of who changes the set of etcd's members, while this machine is a ready server; undefined otherwise. */
+  /** The etcd change lock; undefined unless this node is a ready server. */
   readonly slot: () => Pick<JoinSlot, "tryTake"> | undefined;
   readonly rolesEpoch: () => number;
-  /** Who is to serve, by node ID. */
+  /** The node IDs of the elected servers. */
   readonly servers: () => readonly NodeId[];
   readonly record: RecordAct;
 }
 
 /**
- * On a server: how another one may become a worker. One that etcd lists no more, or that does not answer it, has nothing
- * to hand over: its member is removed, and it sets aside what it has. One that is well leaves in good order, but only
- * while all others are well, and after whoever takes its place.
+ * Returns a server's handler that decides how another server becomes a worker. A node that etcd no longer lists, or whose member
+ * is unhealthy, has nothing to hand over: its member is removed, and it archives its data. A healthy one leaves gracefully, but
+ * only while all other voters are healthy, and after its replacement has joined.
  */
 export function stepDownHandler(options: StepDownOptions): PeerHandler {
   return async (from, body, signal) => {
@@ -37,55 +37,56 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
       );
     }
     const name = nodeName(from);
-    const isToServe = options.servers().includes(from);
-    // A machine that takes a promotion back may do so although it is to serve: it is promoted again.
-    if (isToServe && request.wish === "demote")
+    const isElected = options.servers().includes(from);
+    // An elected server may roll back an incomplete promotion, after which it is promoted again.
+    if (isElected && request.wish === "demote")
       throw new PeerApiError(409, `${name} is still an elected server`);
-    const how = judgeStepDown({
+    const decision = judgeStepDown({
       name,
       members: await options.members(signal),
       servers: options.servers().map(nodeName),
       wish: request.wish,
     });
-    if (how.kind === "wait") throw new PeerApiError(503, how.reason);
-    // Who has no part in etcd any more changes nothing of it: nobody waits for that one, nor that one for anybody.
-    if (how.kind !== "forgotten" && !(await slot.tryTake(from)))
+    if (decision.kind === "wait") throw new PeerApiError(503, decision.reason);
+    // A node that is not an etcd member does not change the membership, so it needs no lock.
+    if (decision.kind !== "forgotten" && !(await slot.tryTake(from)))
       throw new PeerApiError(503, "another node is changing its etcd membership");
     const { rolesEpoch: epoch, wish } = request;
     await options.record({ kind: "step-down", nodeId: from, epoch, wish }, from);
-    if (how.kind === "remove") await options.distribution.removeVoter(name, signal);
-    return encodeCbor({ isMember: how.kind === "hand-over" } satisfies StepDownAnswer);
+    if (decision.kind === "remove") await options.distribution.removeVoter(name, signal);
+    return encodeCbor({ isMember: decision.kind === "hand-over" } satisfies StepDownAnswer);
   };
 }
 
 export type StepDownVerdict =
-  /** It leaves etcd in good order itself. */
+  /** The node leaves etcd gracefully by itself. */
   | { readonly kind: "hand-over" }
-  /** etcd is to forget it. */
+  /** This server removes the node's etcd member. */
   | { readonly kind: "remove" }
-  /** etcd does not list it. */
+  /** etcd does not list the node. */
   | { readonly kind: "forgotten" }
   | { readonly kind: "wait"; readonly reason: string };
 
-/** Pure: what etcd's list means for a server that is to be one no more. */
-export function judgeStepDown(asked: {
+/** Decides from etcd's member list how a server steps down. */
+export function judgeStepDown(input: {
   readonly name: string;
   readonly members: readonly EtcdMemberStatus[];
-  /** Names of all that are to serve. */
+  /** The names of the elected servers. */
   readonly servers: readonly string[];
   readonly wish: StepDownRequest["wish"];
 }): StepDownVerdict {
-  const { name, members, servers, wish } = asked;
+  const { name, members, servers, wish } = input;
   if (members.length === 0) return { kind: "wait", reason: "etcd is not responding" };
   const own = members.find((member) => member.name === name);
   if (!own) return { kind: "forgotten" };
   const others = members.filter((member) => member !== own && !member.isLearner);
-  const well = others.filter(({ healthy }) => healthy);
-  if (well.length * 2 <= others.length)
+  const healthyVoters = others.filter(({ healthy }) => healthy);
+  if (healthyVoters.length * 2 <= others.length)
     return { kind: "wait", reason: "etcd would lose quorum without this node" };
   if (own.isLearner || !own.healthy) return { kind: "remove" };
-  const unwell = others.find(({ healthy }) => !healthy);
-  if (unwell) return { kind: "wait", reason: `${unwell.name} is not responding, and its vote is needed` };
+  const unhealthy = others.find(({ healthy }) => !healthy);
+  if (unhealthy)
+    return { kind: "wait", reason: `${unhealthy.name} is not responding, and its vote is needed` };
   const missing = servers.find(
     (server) => server !== name && !others.some((member) => member.name === server),
   );
@@ -102,13 +103,19 @@ export interface StepDownAsk {
   readonly signal: AbortSignal;
 }
 
-/** Asks a ready server how to step down. Undefined means "not yet": ask again in the next round. */
-export async function askToStepDown(ask: StepDownAsk): Promise<StepDownAnswer | undefined> {
-  const { rolesEpoch, wish } = ask;
+/** Asks a ready server how to step down. Returns undefined if the request should be retried in the next pass. */
+export async function askToStepDown(options: StepDownAsk): Promise<StepDownAnswer | undefined> {
+  const { rolesEpoch, wish } = options;
   const body = encodeCbor({ rolesEpoch, wish } satisfies StepDownRequest);
   try {
-    const call = { to: ask.from, address: ask.address, topic: STEP_DOWN_TOPIC, body, signal: ask.signal };
-    return StepDownAnswer.parse(decodeCbor(await ask.peers.ask(call)));
+    const call = {
+      to: options.from,
+      address: options.address,
+      topic: STEP_DOWN_TOPIC,
+      body,
+      signal: options.signal,
+    };
+    return StepDownAnswer.parse(decodeCbor(await options.peers.ask(call)));
   } catch (error) {
     if (error instanceof PeerApiError && error.status === 503) return undefined;
     throw error;

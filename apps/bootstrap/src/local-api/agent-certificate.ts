@@ -25,8 +25,8 @@ export interface AgentCertificateOptions {
 }
 
 /**
- * A client certificate for this machine's node-agent. On a ready server it is had from the cluster directly; elsewhere the
- * ready servers are asked, which believe this machine's signature and nothing else.
+ * Gets a client certificate for this node's node-agent. A ready server requests it from the API directly. Other nodes ask the
+ * ready servers, which authenticate them by their signature.
  */
 export async function certificateOfAgent(options: AgentCertificateOptions): Promise<AgentCertificateAnswer> {
   const { self } = options;
@@ -47,6 +47,6 @@ async function issue(options: AgentCertificateOptions): Promise<IssuedAgentCerti
     return address === undefined ? [] : [{ to, address }];
   });
   const body = encodeCbor(AgentCertificateRequest.parse({ csrPem }));
-  const answer = await askInTurn(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
-  return IssuedAgentCertificate.parse(decodeCbor(answer));
+  const response = await askInTurn(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
+  return IssuedAgentCertificate.parse(decodeCbor(response));
 }

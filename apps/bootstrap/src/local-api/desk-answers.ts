@@ -6,48 +6,51 @@ import type { PendingNode } from "../server/admission/applicants.ts";
 import type { Desk } from "../server/admission/desk.ts";
 
 export interface DeskAnswersOptions {
-  /** Throws a PeerApiError where this machine is no server that answers. */
+  /** Throws a PeerApiError unless this node is a ready server. */
   readonly desk: () => Desk;
   readonly protocol: NodeProtocol;
-  /** The join key of the given file, in base64. */
+  /** The join key from the config file, in base64. */
   readonly given: string | undefined;
-  /** In whose name people decide here. */
+  /** The actor that is recorded for administrators' decisions on this node. */
   readonly decidedBy: string;
-  /** Something was decided that the server that leads acts on. */
+  /** Called after a decision that the leader has to act on. */
   readonly changed: () => void;
   readonly clock: Clock;
 }
 
-/** What the local API answers about who may be in the cluster. */
+/** Returns the local API's handlers for node admission, revocation, join keys and the audit log. */
 export function deskAnswers(
   options: DeskAnswersOptions,
 ): Pick<LocalApiAnswers, "revoke" | "pending" | "approve" | "joinKeys" | "rotateJoinKey" | "audit"> {
-  const { desk, protocol, given, decidedBy, changed, clock } = options;
+  const { desk: admission, protocol, given: configuredKey, decidedBy, changed, clock } = options;
   const joinKeys = (): JoinKeyList => {
-    const inForce = protocol.joinKeyInForce?.key;
-    const keys = [...(inForce ? [toBase64(inForce)] : []), ...(given === undefined ? [] : [given])];
+    const active = protocol.joinKeyInForce?.key;
+    const keys = [
+      ...(active ? [toBase64(active)] : []),
+      ...(configuredKey === undefined ? [] : [configuredKey]),
+    ];
     return [...new Set(keys)].map((joinKey) => {
       const id = joinKeyId(fromBase64(joinKey));
-      return { id, joinKey, isRetired: protocol.isRetired(id), isGiven: joinKey === given };
+      return { id, joinKey, isRetired: protocol.isRetired(id), isGiven: joinKey === configuredKey };
     });
   };
   return {
     revoke: async ({ node }) =>
-      revokeAnswer(await desk().revocations.revoke(node, decidedBy, clock.wallTime())),
-    pending: async () => (await desk().applicants.list()).map(pendingEntry),
+      revokeResponse(await admission().revocations.revoke(node, decidedBy, clock.wallTime())),
+    pending: async () => (await admission().applicants.list()).map(pendingEntry),
     approve: async ({ node }) => {
-      const approved = await desk().applicants.approve(node, clock.wallTime());
+      const approved = await admission().applicants.approve(node, clock.wallTime());
       changed();
       return pendingEntry(approved);
     },
     joinKeys: () => Promise.resolve(joinKeys()),
     rotateJoinKey: async () => {
-      await desk().joinKey.rotate(clock.wallTime());
+      await admission().joinKey.rotate(clock.wallTime());
       changed();
       return joinKeys();
     },
     audit: async () => {
-      const { genesis, entries } = await desk().audit();
+      const { genesis, entries } = await admission().audit();
       const head = protocol.facts().get(AUDIT_HEAD_KEY)?.bytes;
       return {
         genesis: toBase64(genesis.bytes),
@@ -62,7 +65,7 @@ function pendingEntry({ name, nodeId, appliedAt, isApproved }: PendingNode): Pen
   return { name, nodeId, appliedAt, isApproved };
 }
 
-function revokeAnswer({ nodeName: name, nodeId, revokedAt, ...rest }: Revocation): RevokeAnswer {
+function revokeResponse({ nodeName: name, nodeId, revokedAt, ...rest }: Revocation): RevokeAnswer {
   const { wasServer, retiredJoinKeys } = rest;
   return {
     name,

@@ -8,7 +8,7 @@ interface Metric {
   readonly samples: readonly { readonly labels?: Readonly<Record<string, string>>; readonly value: number }[];
 }
 
-/** What bootstrap tells Prometheus (text format 0.0.4): numbers only, no names of nodes and no keys. */
+/** Renders bootstrap's Prometheus metrics (text format 0.0.4). They contain no node names and no keys. */
 export function renderMetrics(status: NodeStatus): string {
   const metrics = [
     ...memberMetrics(status),
@@ -37,7 +37,7 @@ function controlPlaneMetrics({ voters, learners, leader, autopilot }: ControlPla
   ];
 }
 
-/** Of ready servers only. */
+/** Only ready servers have these. */
 function autopilotMetrics({
   epoch,
   wanted,

@@ -31,7 +31,7 @@ export interface StatusModule extends Module {
   readonly metrics: () => Promise<string>;
 }
 
-/** Reports the state of this node and its cluster: status, members, ring keys, metrics and support bundles. */
+/** Reports the state of this node and its cluster: status, members, gossip keys, metrics and support bundles. */
 export function statusModule(context: ModuleContext, modules: Dependencies): StatusModule {
   const { protocol, feed, view, peers, distribution, timeoutScale, clock } = context;
   const status = () => nodeStatus(context, modules);

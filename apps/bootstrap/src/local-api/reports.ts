@@ -22,12 +22,12 @@ import type { Step } from "../steps.ts";
 import type { ClockWatch } from "../time/clock-watch.ts";
 import type { View } from "../view.ts";
 
-/** How a member's status is called outside: the mission's word for alive is healthy. */
+/** Maps a gossip status to the public one, in which "alive" is called "healthy". */
 export function healthOf(status: Member["status"]): MemberHealth {
   return status === "alive" ? "healthy" : status;
 }
 
-/** `cluster-os members -o json`. Of who was revoked the members forget all but that. */
+/** Builds `cluster-os members -o json`. For a revoked node, only its identity is still known. */
 export function memberList(view: Pick<View, "members" | "revoked">): MemberList {
   const admitted = view.members().map(({ member }): MemberListEntry => ({
     name: member.name,
@@ -51,8 +51,8 @@ export function memberList(view: Pick<View, "members" | "revoked">): MemberList 
 }
 
 /**
- * Who serves, by etcd's own list where this machine can ask it, and by the members' word where it cannot. A machine that is to
- * serve no more has its vote until etcd has taken it away, and is told of until then.
+ * Lists the control plane's members: from etcd if this node can query it, and from gossip otherwise. A retiring server is a
+ * voter, and is listed, until etcd has removed it.
  */
 export function controlPlaneStatus(
   view: Pick<View, "members" | "isServer">,
@@ -62,7 +62,7 @@ export function controlPlaneStatus(
   const placed = view.members();
   const servers = placed.filter(({ member }) => view.isServer(member.nodeId));
   const byName = new Map(placed.map((one) => [one.member.name, one]));
-  const isWell = (name: string): boolean => {
+  const isHealthy = (name: string): boolean => {
     const member = byName.get(name)?.member;
     return member?.status === "alive" && member.description?.kubernetes.state === "ready";
   };
@@ -75,7 +75,7 @@ export function controlPlaneStatus(
     const index = byName.get(name)?.index;
     return index === undefined
       ? []
-      : [{ isLearner, entry: { index, name, healthy: healthy && isWell(name) } }];
+      : [{ isLearner, entry: { index, name, healthy: healthy && isHealthy(name) } }];
   });
   const sorted = entries.sort((left, right) => left.entry.index - right.entry.index);
   return {
@@ -86,7 +86,7 @@ export function controlPlaneStatus(
   };
 }
 
-/** What autopilot last saw, for people and programs. */
+/** Converts autopilot's latest state to its API form. */
 export function autopilotStatus(view: AutopilotView | undefined, now: Instant): AutopilotStatus | undefined {
   if (!view) return undefined;
   const { epoch, servers, plan, isLeader, pause } = view;
@@ -126,7 +126,7 @@ export function clusterStatus(
 
 type MeshFacts = Pick<MeshStatus, "network" | "implementation"> & { readonly device: DeviceState };
 
-/** The mesh interface as it is, with its peers under their node names. */
+/** Describes the mesh interface, with its peers by node name. */
 export function meshStatus(
   view: View,
   self: NodeId,
@@ -159,35 +159,35 @@ export interface NodeReportInput {
   readonly version: string;
   readonly label: string | undefined;
   readonly underlayAddresses: readonly string[];
-  /** Names of the interfaces on which it looks for others. */
+  /** The names of the interfaces on which it discovers other nodes. */
   readonly interfaces: readonly string[];
   readonly kubernetesState: KubernetesState;
-  /** Undefined before there is anything of Kubernetes here. */
+  /** Undefined while this node has no Kubernetes. */
   readonly kubernetes: KubernetesStatus | undefined;
-  /** What this machine is in Kubernetes, or is to be. */
+  /** This node's Kubernetes role, or else its elected role. */
   readonly kubernetesRole: "server" | "worker";
-  /** Undefined on who is no ready server. */
+  /** Undefined unless this node is a ready server. */
   readonly autopilot: AutopilotStatus | undefined;
   /** Undefined before the mesh is up. */
   readonly mesh: (Pick<MeshStatus, "implementation"> & { readonly device: DeviceState }) | undefined;
-  /** Why the mesh cannot be looked at, if it is to be there and is not. */
+  /** Why the mesh interface cannot be read, if it should be up. */
   readonly meshError: string | undefined;
   readonly steps: readonly Step[];
   readonly clocks: Pick<ClockWatch, "offsets" | "isAwaited">;
   readonly counters: Readonly<Record<string, number>>;
-  /** Why the firewall is not in place, if it shall be and is not. */
+  /** Why the firewall rules could not be applied, if they could not. */
   readonly firewallError: string | undefined;
-  /** What it waits for before it leaves; undefined unless it is about to. */
+  /** What a departure in progress waits for; otherwise undefined. */
   readonly leaving: string | undefined;
-  /** Why the state is not on disk; undefined while it is. */
+  /** Why the protocol's state cannot be saved; undefined while it can. */
   readonly stateError: string | undefined;
-  /** Why the ClusterConfiguration is not followed as it is; undefined while it is. */
+  /** Why the ClusterConfiguration is invalid; undefined while it is valid. */
   readonly settingsProblem: string | undefined;
-  /** What is wrong with the paths of the mesh, if anything is. */
+  /** A path MTU problem in the mesh, if there is one. */
   readonly pathProblem: string | undefined;
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
-  /** How many times slower than usual the machines are. */
+  /** The timeout scale. */
   readonly patience: number;
 }
 
@@ -229,7 +229,7 @@ function discoveryOf(protocol: NodeProtocolStatus, interfaces: readonly string[]
   };
 }
 
-/** `GET /v1/status`: this machine. */
+/** Builds `GET /v1/status`, the status of this node. */
 export function nodeReport(input: NodeReportInput): NodeStatus {
   const { protocol, view, mesh } = input;
   const { epoch } = view.epoch;

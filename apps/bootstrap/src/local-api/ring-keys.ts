@@ -6,7 +6,7 @@ import { PeerApiError } from "../peer-api/protocol.ts";
 import { healthOf } from "./reports.ts";
 import type { View } from "../view.ts";
 
-/** `GET /v1/ring-keys`: the newest ring key, and who holds it. */
+/** Builds `GET /v1/ring-keys`: the newest gossip encryption key, and which members have it. */
 export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): RingKeyReport {
   if (!ringKey) throw new PeerApiError(503, "this node is not in a cluster yet");
   return {
@@ -26,7 +26,7 @@ export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): Ring
   };
 }
 
-/** Refuses where no key can be made: only servers hold the authority key, which signs the record of it. */
+/** Throws unless this node can create a gossip key. Only servers have the authority key, which signs the key's record. */
 export function requireAuthority(view: View, { clusterId, hasAuthorityKey }: NodeProtocolStatus): void {
   if (clusterId === undefined) throw new PeerApiError(409, "this node is not in a cluster yet");
   if (hasAuthorityKey) return;

@@ -33,7 +33,7 @@ import { describeError, type Logger } from "@cluster-os/std";
 import { z } from "zod";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
-/** What the local API answers with, worked out anew for each request. */
+/** The local API's handlers, by endpoint. */
 export interface LocalApiAnswers {
   status(): Promise<NodeStatus>;
   cluster(): Promise<ClusterStatus>;
@@ -42,7 +42,7 @@ export interface LocalApiAnswers {
   agentCertificate(request: AgentCertificateRequest, signal: AbortSignal): Promise<AgentCertificateAnswer>;
   ringKeys(): Promise<RingKeyReport>;
   rotateRingKey(): Promise<RingKeyReport>;
-  /** Called off when the signal is. */
+  /** Aborting the signal cancels the departure during the handover. */
   leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer>;
   recover(request: RecoverRequest): Promise<RecoverAnswer>;
   release(): Promise<ReleaseReport>;
@@ -60,23 +60,23 @@ export interface LocalApiAnswers {
 }
 
 export interface LocalApiOptions {
-  /** One socket per access; who may open it is who may ask. */
+  /** One socket per access level. Permission to open a socket is permission to use its endpoints. */
   readonly sockets: Readonly<Record<LocalApiAccess, string>>;
   readonly answers: LocalApiAnswers;
   readonly logger: Logger;
 }
 
 /**
- * Modes of the sockets. The group is the folder's, which the package makes set-group-ID: connecting to a socket takes
- * write permission on it (unix(7)), so these modes are the whole access control.
+ * The sockets' modes. They inherit the group of their directory, which the package makes set-group-ID. Connecting to a socket
+ * requires write permission on it (unix(7)), so these modes are the only access control.
  */
 const MODES = { group: 0o660, root: 0o600 } as const satisfies Record<LocalApiAccess, number>;
 
 const BODY_LIMIT_BYTES = 64 * 1024;
 
 /**
- * HTTP over two unix sockets: how `cluster-os` and node-agent talk to this machine's bootstrap. One is for root and the
- * group cluster-os, the other for root alone. Dispose it to stop listening.
+ * Serves the HTTP API through which `cluster-os` and node-agent reach this node's bootstrap. It listens on two Unix sockets: one
+ * for root and the group cluster-os, and one for root only. Dispose of it to stop listening.
  */
 export async function serveLocalApi(options: LocalApiOptions): Promise<AsyncDisposable> {
   const stopping = new AbortController();
@@ -84,7 +84,7 @@ export async function serveLocalApi(options: LocalApiOptions): Promise<AsyncDisp
   for (const access of ["group", "root"] as const) {
     const server = createServer(
       { requestTimeout: 10_000 },
-      (request, response) => void answer(options, access, request, response, stopping.signal),
+      (request, response) => void respond(options, access, request, response, stopping.signal),
     );
     listening.use(await listen(server, options.sockets[access], MODES[access]));
   }
@@ -97,11 +97,11 @@ export async function serveLocalApi(options: LocalApiOptions): Promise<AsyncDisp
 }
 
 async function listen(server: Server, socketPath: string, mode: number): Promise<AsyncDisposable> {
-  // A socket that a killed predecessor left would refuse the new one its name.
+  // A socket left by a killed process would make the bind fail.
   await rm(socketPath, { force: true });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    // Until its mode is set, the umask leaves it to root.
+    // Until its mode is set, the umask restricts it to root.
     server.listen(socketPath, resolve);
   });
   await chmod(socketPath, mode);
@@ -113,7 +113,7 @@ async function listen(server: Server, socketPath: string, mode: number): Promise
   };
 }
 
-async function answer(
+async function respond(
   options: LocalApiOptions,
   access: LocalApiAccess,
   request: IncomingMessage,
@@ -127,9 +127,12 @@ async function answer(
   try {
     const endpoint = findEndpoint(request.method ?? "", request.url ?? "", access);
     if (typeof endpoint !== "string") return refuse(endpoint.status, endpoint.problem);
-    const hangsUp = new AbortController();
-    response.on("close", () => hangsUp.abort(new Error("the client closed the connection")));
-    send(200, await ask(options.answers, endpoint, request, AbortSignal.any([signal, hangsUp.signal])));
+    const disconnected = new AbortController();
+    response.on("close", () => disconnected.abort(new Error("the client closed the connection")));
+    send(
+      200,
+      await dispatch(options.answers, endpoint, request, AbortSignal.any([signal, disconnected.signal])),
+    );
   } catch (error) {
     if (error instanceof PeerApiError) return refuse(error.status, { error: describeError(error) });
     if (error instanceof z.ZodError)
@@ -139,53 +142,53 @@ async function answer(
   }
 }
 
-async function ask(
-  answers: LocalApiAnswers,
+async function dispatch(
+  handlers: LocalApiAnswers,
   endpoint: LocalApiName,
   request: IncomingMessage,
   signal: AbortSignal,
 ): Promise<unknown> {
   switch (endpoint) {
     case "status":
-      return answers.status();
+      return handlers.status();
     case "cluster":
-      return answers.cluster();
+      return handlers.cluster();
     case "members":
-      return answers.members();
+      return handlers.members();
     case "firewall":
-      return answers.firewall();
+      return handlers.firewall();
     case "ringKeys":
-      return answers.ringKeys();
+      return handlers.ringKeys();
     case "rotateRingKey":
-      return answers.rotateRingKey();
+      return handlers.rotateRingKey();
     case "agentCertificate":
-      return answers.agentCertificate(AgentCertificateRequest.parse(await readJson(request)), signal);
+      return handlers.agentCertificate(AgentCertificateRequest.parse(await readJson(request)), signal);
     case "leave":
-      return answers.leave(LeaveRequest.parse(await readJson(request)), signal);
+      return handlers.leave(LeaveRequest.parse(await readJson(request)), signal);
     case "recover":
-      return answers.recover(RecoverRequest.parse(await readJson(request)));
+      return handlers.recover(RecoverRequest.parse(await readJson(request)));
     case "upgrade":
     case "release":
     case "cancelRelease":
-      return answers[endpoint]();
+      return handlers[endpoint]();
     case "upgradeRelease":
-      return answers.upgradeRelease(ReleaseRequest.parse(await readJson(request)));
+      return handlers.upgradeRelease(ReleaseRequest.parse(await readJson(request)));
     case "upgradeKubernetes":
-      return answers.upgradeKubernetes(UpgradeRequest.parse(await readJson(request)));
+      return handlers.upgradeKubernetes(UpgradeRequest.parse(await readJson(request)));
     case "revoke":
-      return answers.revoke(RevokeRequest.parse(await readJson(request)));
+      return handlers.revoke(RevokeRequest.parse(await readJson(request)));
     case "pending":
-      return answers.pending();
+      return handlers.pending();
     case "approve":
-      return answers.approve(ApproveRequest.parse(await readJson(request)));
+      return handlers.approve(ApproveRequest.parse(await readJson(request)));
     case "joinKeys":
-      return answers.joinKeys();
+      return handlers.joinKeys();
     case "rotateJoinKey":
-      return answers.rotateJoinKey();
+      return handlers.rotateJoinKey();
     case "supportReport":
-      return answers.supportReport(SupportReportRequest.parse(await readJson(request)), signal);
+      return handlers.supportReport(SupportReportRequest.parse(await readJson(request)), signal);
     case "audit":
-      return answers.audit();
+      return handlers.audit();
     default:
       return endpoint satisfies never;
   }

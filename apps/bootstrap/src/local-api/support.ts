@@ -9,7 +9,7 @@ import type { View } from "../view.ts";
 export const SUPPORT_TOPIC = "support-report";
 const TIMEOUT_MS = 240_000;
 
-/** Gives this node's logs to a server. The CLI collects them and removes secrets, in a process of its own. */
+/** Returns the handler that sends this node's logs to a server. The CLI collects them and removes secrets, in its own process. */
 export function supportHandler(view: Pick<View, "isServer">, program = "cluster-os"): PeerHandler {
   return async (from, _, signal) => {
     if (!view.isServer(from)) throw new PeerApiError(403, "only a server can collect other nodes' logs");

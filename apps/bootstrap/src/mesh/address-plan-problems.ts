@@ -2,7 +2,7 @@ import type { Problem } from "@cluster-os/api";
 import { describeAddressPlan, planOverlaps, type AddressPlan, type HostNetwork } from "@cluster-os/mesh";
 
 /** A message names at most this many overlaps. */
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 export interface AddressPlanFacts {
   /** The cluster's plan; undefined until this node is a member. */
@@ -22,9 +22,9 @@ function overlapProblem(plan: AddressPlan, networks: readonly HostNetwork[]): re
     ({ name, network }) => `the cluster's ${name} network ${plan[name]} overlaps ${describeNetwork(network)}`,
   );
   if (overlaps.length === 0) return [];
-  const more = overlaps.length > MOST_NAMED ? [`and ${overlaps.length - MOST_NAMED} more`] : [];
+  const more = overlaps.length > MAX_NAMED ? [`and ${overlaps.length - MAX_NAMED} more`] : [];
   const message =
-    `${[...overlaps.slice(0, MOST_NAMED), ...more].join("; ")}. ` +
+    `${[...overlaps.slice(0, MAX_NAMED), ...more].join("; ")}. ` +
     "For each address in the overlap, this node can reach either the outside host or the cluster's node, pod or " +
     "service, but not both. Renumber that network or name server, or remove or narrow the route. A cluster's address " +
     "plan cannot be changed: to use other networks, set addressPlan in the config file and found a new cluster.";

@@ -16,24 +16,24 @@ import type { MeshView } from "./view.ts";
 export interface MeshControllerOptions {
   readonly mesh: MeshInterface;
   readonly link: Pick<LinkDriver, "observe" | "act" | "meshMtu">;
-  /** The key in use; another one after a rotation. */
+  /** Returns the key in use, which changes with a rotation. */
   readonly key: () => AgreementKey;
-  /** Sends a packet to each mesh address: under a new key, that is what makes the handshakes. */
+  /** Sends a packet to each mesh address, which triggers the handshakes after a key change. */
   readonly nudge: (addresses: readonly string[]) => Promise<void>;
   readonly listenPort: number;
-  /** Undefined until this machine is a member. */
+  /** Undefined until this node is a member. */
   readonly view: () => MeshView | undefined;
-  /** The MTU of the mesh, in bytes, where the machine's interfaces allow that one. */
+  /** Returns the mesh's MTU in bytes, given the largest one that the host's interfaces allow. */
   readonly mtuWithin: (allowed: number) => number;
   readonly onUp: (mtu: number) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Keeps the mesh interface as the members and their indexes say it must be, by differences only. */
+/** Reconciles the mesh interface with the members and their indexes. It applies only the differences. */
 export class MeshController {
   readonly #options: MeshControllerOptions;
-  /** What was carried out last: tells an endpoint that gossip moved from one that WireGuard followed by itself. */
+  /** The last applied state. It distinguishes an endpoint that gossip changed from one to which WireGuard roamed. */
   #previous: MeshWish | undefined;
   readonly #unproven = new Set<NodeId>();
 
@@ -45,10 +45,10 @@ export class MeshController {
     const { mesh, link, view, key, nudge, listenPort, mtuWithin, clock, logger } = this.#options;
     const seen = view();
     if (!seen) return;
-    this.#nameUnproven(seen.unproven);
+    this.#logUnproven(seen.unproven);
     const { privateKey, publicKey } = key();
-    const wish = meshWish({ ...seen, privateKey, publicKey, listenPort });
-    const change = planDevice(await this.#observe(signal), wish, clock.wallTime(), this.#previous);
+    const desired = meshWish({ ...seen, privateKey, publicKey, listenPort });
+    const change = planDevice(await this.#observe(signal), desired, clock.wallTime(), this.#previous);
     if (change) {
       await mesh.device.configure(MESH_INTERFACE, change);
       logger.info("mesh peers changed", {
@@ -57,7 +57,7 @@ export class MeshController {
       });
       if (change.privateKey) await nudge(seen.peers.map(({ index }) => meshAddress(seen.addressPlan, index)));
     }
-    this.#previous = wish;
+    this.#previous = desired;
     const mtu = mtuWithin(await link.meshMtu());
     const actions = planLink(await link.observe(MESH_INTERFACE), { ...seen, mtu });
     for (const action of actions) await link.act(MESH_INTERFACE, action);
@@ -69,8 +69,8 @@ export class MeshController {
     this.#options.onUp(mtu);
   }
 
-  /** Once each: it is said again at every round. */
-  #nameUnproven(nodeIds: readonly NodeId[]): void {
+  /** Logs each of these members once, although every pass reports them. */
+  #logUnproven(nodeIds: readonly NodeId[]): void {
     for (const nodeId of nodeIds) {
       if (this.#unproven.has(nodeId)) continue;
       this.#unproven.add(nodeId);
@@ -81,7 +81,7 @@ export class MeshController {
     }
   }
 
-  /** The device as it is; made to exist first where it does not answer. */
+  /** Reads the device, after creating it if the read fails. */
   async #observe(signal: AbortSignal): Promise<DeviceState> {
     const { mesh } = this.#options;
     try {

@@ -3,20 +3,20 @@ import { WireGuardError, type DeviceState, type WireGuardDevice } from "@cluster
 import type { LinkDriver } from "@cluster-os/mesh/drivers";
 import { describeError, type Logger } from "@cluster-os/std";
 
-/** The mesh interface's name on every machine. */
+/** The mesh interface's name on every node. */
 export const MESH_INTERFACE = "cos0";
 
-/** The mesh interface and what carries it: the same from boot to boot, whatever restarts in between. */
+/** The mesh interface and its WireGuard implementation, which stays the same until the next boot. */
 export interface MeshInterface {
   readonly implementation: MeshImplementation;
   readonly device: WireGuardDevice;
-  /** Makes the interface exist. */
+  /** Creates the interface if it does not exist. */
   ensure(signal: AbortSignal): Promise<void>;
-  /** Ends the interface, and all connections over it. */
+  /** Removes the interface, which breaks all connections over it. */
   remove(signal: AbortSignal): Promise<void>;
 }
 
-/** What is seen of the interface, or why it cannot be seen: its daemon may have died a moment ago. */
+/** Reads the interface's state, or returns why it cannot be read: its daemon may just have died. */
 export async function lookAtMesh({
   implementation,
   device,
@@ -34,18 +34,18 @@ export interface MeshSight {
   readonly error?: string;
 }
 
-/** What tells which implementation carries the mesh. */
+/** The facts from which the WireGuard implementation is chosen. */
 export interface MeshSituation {
-  /** The interface is there, and the kernel's. */
+  /** The interface exists, and is a kernel device. */
   readonly isInKernel: boolean;
-  /** The unit of the userspace daemon runs, or is about to. */
+  /** The userspace daemon's unit is running or starting. */
   readonly isInUserspace: boolean;
   readonly kernelHasWireGuard: boolean;
 }
 
 /**
- * Kernel first, userspace otherwise. An interface that is there stays as it is: bootstrap may be restarted by an upgrade
- * that brought WireGuard to the kernel, and to change over would cut all connections. The next boot begins with none.
+ * Prefers the kernel to userspace, but keeps an existing interface. An upgrade that adds WireGuard to the kernel may restart
+ * bootstrap, and switching then would break all connections. The next boot chooses again.
  */
 export function chooseImplementation(situation: MeshSituation): MeshImplementation {
   if (situation.isInKernel) return "kernel";
@@ -67,7 +67,7 @@ export interface MeshInterfaceOptions {
   readonly logger: Logger;
 }
 
-/** Decides what carries the mesh for as long as this machine runs. */
+/** Chooses the WireGuard implementation, and returns the mesh interface that uses it. */
 export async function openMeshInterface(options: MeshInterfaceOptions): Promise<MeshInterface> {
   const { kernel, userspace, link, daemon, logger } = options;
   const situation = await observe(options);
@@ -102,7 +102,7 @@ async function observe({
     const isInKernel = (await kernel.list()).includes(MESH_INTERFACE);
     return { isInKernel, isInUserspace, kernelHasWireGuard: await kernelHasWireGuard() };
   } catch (error) {
-    // A mesh in a program is better than none, which is what an end here would come to.
+    // Fall back to userspace, because throwing here would leave the node without a mesh.
     logger.warn("could not check the kernel for WireGuard support", { error: describeError(error) });
     return { isInKernel: false, isInUserspace, kernelHasWireGuard: false };
   }

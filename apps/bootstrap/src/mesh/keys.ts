@@ -8,10 +8,10 @@ import type { WireGuardKeyFiles } from "@cluster-os/identity/drivers";
 import { planRotation, type RotationPolicy } from "@cluster-os/mesh";
 import { toHex, type Logger } from "@cluster-os/std";
 
-/** What proofs of WireGuard keys are for: one of another key of the node is none. */
+/** The purpose string of WireGuard key proofs, so that a proof for another of the node's keys is not accepted. */
 const PURPOSE = "wireguard-key";
 
-/** Whether a member that says so has that WireGuard key, and does not only know it. */
+/** Verifies a member's proof that it has the private key of the WireGuard key that it announces. */
 export function isMeshKeyProven(key: Uint8Array, proof: Uint8Array | undefined, nodeId: NodeId): boolean {
   return proof !== undefined && isAgreementKeyProven(key, proof, PURPOSE, nodeId);
 }
@@ -21,7 +21,7 @@ export function proveMeshKey(key: AgreementKey, nodeId: NodeId): Uint8Array {
   return proveAgreementKey(key, PURPOSE, nodeId);
 }
 
-/** The WireGuard keys that a machine has the members know, each with the proof that it is its own. */
+/** The WireGuard keys that a node announces to the members, each with its proof of possession. */
 export interface DescribedKeys {
   readonly wireguardKey: Uint8Array;
   readonly wireguardProof: Uint8Array;
@@ -30,19 +30,19 @@ export interface DescribedKeys {
 }
 
 export interface MeshKeysOptions {
-  /** Whose keys they are. */
+  /** The owner of the keys. */
   readonly nodeId: NodeId;
   readonly current: AgreementKey;
   readonly files: Pick<WireGuardKeyFiles, "currentAgeMs" | "next" | "make" | "adopt">;
-  /** The keys are other ones: the members are to be told. */
+  /** Called when the announced keys have changed, so that they are gossiped. */
   readonly onAnnounced: () => void;
-  /** The key in use is another one: the device is to be told, and then the members. */
+  /** Called when the key in use has changed, so that the device is reconfigured. `onAnnounced` follows. */
   readonly onSwitched: () => void;
   readonly policy?: RotationPolicy;
   readonly logger: Logger;
 }
 
-/** This machine's WireGuard keys, replaced on schedule: announced first, used once the members know them. */
+/** Rotates this node's WireGuard keys on schedule. A new key is announced first, and used once the members know it. */
 export class MeshKeys {
   readonly #options: MeshKeysOptions;
   #current: AgreementKey;
@@ -59,7 +59,7 @@ export class MeshKeys {
     return this.#current;
   }
 
-  /** What the other members are told. */
+  /** Returns the keys to announce to the other members. */
   described(): DescribedKeys {
     const next = this.#next;
     return {
@@ -72,7 +72,7 @@ export class MeshKeys {
   async round(): Promise<void> {
     const { files, onAnnounced, onSwitched, policy, logger } = this.#options;
     const found = await files.next();
-    // Made before a restart: it was announced then, and has to be again.
+    // The key was generated before a restart, and has to be announced again.
     if (found && !this.#next) return this.#announce(found.key);
     const observed = { currentAgeMs: await files.currentAgeMs(), nextAgeMs: found?.ageMs, isAsked: false };
     switch (planRotation(observed, policy)) {
@@ -91,13 +91,13 @@ export class MeshKeys {
     }
   }
 
-  /** Once for each key: it costs some milliseconds. */
+  /** Caches the proof for each key, because it takes several milliseconds to compute. */
   #prove(key: AgreementKey): Uint8Array {
     const known = this.#proofs.get(key);
     if (known) return known;
-    const made = proveMeshKey(key, this.#options.nodeId);
-    this.#proofs.set(key, made);
-    return made;
+    const proof = proveMeshKey(key, this.#options.nodeId);
+    this.#proofs.set(key, proof);
+    return proof;
   }
 
   #announce(next: AgreementKey): void {

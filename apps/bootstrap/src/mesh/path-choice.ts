@@ -63,8 +63,8 @@ export function pathsTo(
 }
 
 /**
- * Both ends get the same cost for a link-local path, so neither undoes the other's choice. IPv4 is taken to leave by the
- * cable if there is one, as the route metrics say. An end of unknown kind counts as wired.
+ * Both ends get the same cost for a link-local path, so neither undoes the other's choice. IPv4 is assumed to use the wired link
+ * if there is one, as the route metrics make it. An end of unknown kind counts as wired.
  */
 export function costOf(
   endpoint: string,

@@ -9,11 +9,11 @@ import { CHANGE_FIELD, toHex, type Clock, type Instant, type Logger } from "@clu
 import type { UnderlayLink } from "../host/machine.ts";
 import { costOf, hostOf, pathsTo, type AnnouncedLinks, type Path } from "./path-choice.ts";
 
-/** A better path must answer in this many rounds in a row, so that a loose cable is not used. */
+/** A better path must respond in this many consecutive passes, so that a loose cable is not used. */
 const STABLE_ROUNDS = 3;
 /** Packets in flight on the old path can make WireGuard roam back, so a move is repeated this often before a pause. */
 const QUICK_MOVES = 10;
-/** The pause before a path that did not answer is tried again. It doubles up to the longest. */
+/** The pause before a path that did not respond is tried again. It doubles up to the longest. */
 const RETRY_MS = 2_000;
 const LONGEST_RETRY_MS = 60_000;
 const MAX_PEERS_PER_ROUND = 16;
@@ -45,17 +45,17 @@ export interface PathSelectorOptions {
 /** What is known of the paths to one peer. It is reset when the links of either end change. */
 interface Progress {
   readonly links: string;
-  /** The counters at the last round. */
+  /** The counters at the last pass. */
   seen?: Pick<PeerState, "rxBytes" | "txBytes">;
   /** Whether the current endpoint must be probed. */
   isInDoubt: boolean;
   checkedAt: Instant;
   retryAt: Instant;
-  /** Checks in a row in which no path answered. */
+  /** Consecutive checks in which no path responded. */
   failures: number;
-  /** Checks in which no better path answered. */
+  /** Checks in which no better path responded. */
   backoff: number;
-  /** The better path that answered last, and in how many rounds in a row. */
+  /** The better path that responded last, and in how many consecutive passes. */
   streak?: { readonly endpoint: string; readonly rounds: number } | undefined;
   moves: number;
   movedAt: Instant;
@@ -141,7 +141,7 @@ export class PathSelector {
   async #check({ peer, current, paths, better, progress }: Watched, signal: AbortSignal): Promise<void> {
     const now = this.#options.clock.now();
     progress.checkedAt = now;
-    if (progress.isInDoubt && !(await this.#answers(current, signal))) {
+    if (progress.isInDoubt && !(await this.#responds(current, signal))) {
       const other = await this.#firstWorking(
         paths.filter(({ endpoint }) => endpoint !== current),
         signal,
@@ -178,11 +178,11 @@ export class PathSelector {
   }
 
   async #firstWorking(paths: readonly Path[], signal: AbortSignal): Promise<Path | undefined> {
-    const answers = await Promise.all(paths.map(({ endpoint }) => this.#answers(endpoint, signal)));
-    return signal.aborted ? undefined : paths[answers.indexOf(true)];
+    const results = await Promise.all(paths.map(({ endpoint }) => this.#responds(endpoint, signal)));
+    return signal.aborted ? undefined : paths[results.indexOf(true)];
   }
 
-  #answers(endpoint: string, signal: AbortSignal): Promise<boolean> {
+  #responds(endpoint: string, signal: AbortSignal): Promise<boolean> {
     return this.#options.ping([...PROBE, hostOf(endpoint)], signal);
   }
 

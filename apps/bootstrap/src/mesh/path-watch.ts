@@ -1,31 +1,31 @@
 import { smallerMtu, type PathCarries } from "@cluster-os/mesh";
 import type { Clock, Instant, Logger } from "@cluster-os/std";
 
-/** A path does not change often, and a look at it is a dozen packets. */
-const AGAIN_MS = 30 * 60_000;
-/** Who answers nothing has perhaps not come up yet, and what was changed takes a moment. */
-const SOON_MS = 60_000;
-/** Only what is so twice in a row is believed: somebody may be changing the interface at this moment. */
-const SURE_MS = 2_000;
-/** Of a large cluster a few at a time: a path that is too narrow shows at any peer behind it. */
-const MOST_AT_ONCE = 4;
+/** The interval between probes of a working path. Paths rarely change, and a probe is a dozen packets. */
+const RECHECK_MS = 30 * 60_000;
+/** The interval after a failed probe: the peer may still be starting, or a new MTU may not be in effect yet. */
+const RETRY_MS = 60_000;
+/** The delay before a result is confirmed by a second probe, because the interface may be being reconfigured. */
+const CONFIRM_MS = 2_000;
+/** A large cluster is probed a few peers at a time. A low path MTU shows at every peer behind that path. */
+const MAX_PER_PASS = 4;
 
 export interface PathWatchOptions {
-  /** Living peers, with their mesh addresses. */
+  /** The live peers, with their mesh addresses. */
   readonly peers: () => readonly { readonly name: string; readonly address: string }[];
-  /** The MTU of the mesh interface as it is, in bytes; undefined until it is up. */
+  /** The mesh interface's current MTU in bytes; undefined until it is up. */
   readonly mtu: () => number | undefined;
   readonly look: (address: string, bytes: number, signal: AbortSignal) => Promise<PathCarries>;
-  /** The mesh interface is to have another MTU. */
+  /** Called when the mesh interface needs another MTU. */
   readonly onLimit: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * Looks now and then whether packets of the mesh's full size reach the peers. Where an interface is set to larger frames than a switch
- * between the machines carries, small packets arrive and every file stalls, and nobody says why. The mesh sends smaller ones then, until
- * the interface is set to another size.
+ * Periodically probes whether full-size mesh packets reach the peers. If an interface has a larger MTU than a switch between the
+ * nodes, small packets arrive while every large transfer stalls without an error. The mesh's MTU is then lowered until the
+ * interface's MTU changes.
  */
 export class PathWatch {
   readonly #options: PathWatchOptions;
@@ -33,19 +33,19 @@ export class PathWatch {
   #allowed: number | undefined;
   #limit: number | undefined;
   #problem: string | undefined;
-  /** Who answered small packets only, and of what size it was asked. */
-  #doubt: string | undefined;
+  /** The peer that responded only to small packets and the probed size, until a second probe confirms it. */
+  #unconfirmed: string | undefined;
 
   constructor(options: PathWatchOptions) {
     this.#options = options;
   }
 
-  /** What is wrong and was done; undefined while all is well. */
+  /** Describes the problem and the workaround; undefined while there is none. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** The MTU for the mesh, in bytes, where this machine's interfaces allow that one. */
+  /** Returns the mesh's MTU in bytes, given the largest one that this host's interfaces allow. */
   mtuWithin(allowed: number): number {
     if (allowed !== this.#allowed) {
       this.#allowed = allowed;
@@ -56,22 +56,22 @@ export class PathWatch {
     return Math.min(allowed, this.#limit ?? allowed);
   }
 
-  /** Gives the time to the next round in milliseconds where it is to be sooner than usual. */
+  /** Probes the peers that are due. Returns the milliseconds until the next pass if it should run early. */
   async round(signal: AbortSignal): Promise<number | void> {
-    const { peers, mtu, look, clock } = this.#options;
+    const { peers, mtu, look: probe, clock } = this.#options;
     const bytes = mtu();
     if (bytes === undefined) return;
     const now = clock.now();
     const due = peers().filter(({ address }) => (this.#dueAt.get(address) ?? -Infinity) <= now);
-    for (const { name, address } of due.slice(0, MOST_AT_ONCE)) {
-      const carries = await look(address, bytes, signal);
+    for (const { name, address } of due.slice(0, MAX_PER_PASS)) {
+      const result = await probe(address, bytes, signal);
       if (signal.aborted) return;
-      if (carries === "small" && this.#doubt !== `${name} ${bytes}`) {
-        this.#doubt = `${name} ${bytes}`;
-        return SURE_MS;
+      if (result === "small" && this.#unconfirmed !== `${name} ${bytes}`) {
+        this.#unconfirmed = `${name} ${bytes}`;
+        return CONFIRM_MS;
       }
-      if (carries === "small") this.#limitTo(smallerMtu(bytes) ?? bytes, name, bytes);
-      this.#dueAt.set(address, now + (carries === "all" ? AGAIN_MS : SOON_MS));
+      if (result === "small") this.#limitTo(smallerMtu(bytes) ?? bytes, name, bytes);
+      this.#dueAt.set(address, now + (result === "all" ? RECHECK_MS : RETRY_MS));
     }
   }
 

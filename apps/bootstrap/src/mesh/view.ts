@@ -4,18 +4,18 @@ import { isMeshKeyProven } from "./keys.ts";
 import type { PathPeer } from "./path-selector.ts";
 import type { View } from "../view.ts";
 
-/** The mesh as this machine is to have it. */
+/** The inputs of this node's desired mesh configuration. */
 export interface MeshView {
-  /** Members that announce a WireGuard key without the proof that it is theirs: they are no peers. */
+  /** Members that announce a WireGuard key without a valid proof of possession. They are not peers. */
   readonly unproven: readonly NodeId[];
   readonly addressPlan: AddressPlan;
   readonly selfIndex: number;
   readonly peers: readonly MeshMember[];
-  /** Indexes of admitted nodes of which nothing was heard yet. */
+  /** Indexes of admitted nodes from which no description has been received yet. */
   readonly unheard: readonly number[];
 }
 
-/** Undefined until this machine is a member. A node that has left is no peer; one that failed is, since it may be back. */
+/** Returns undefined until this node is a member. A node that has left is not a peer; a failed one is, because it may return. */
 export function meshView(
   view: Pick<View, "addressPlan" | "selfIndex" | "roster" | "members">,
   self: NodeId,
@@ -23,7 +23,7 @@ export function meshView(
   const { addressPlan, selfIndex } = view;
   if (!addressPlan || selfIndex === undefined) return undefined;
   const others = view.members().filter(({ member }) => member.nodeId !== self);
-  const heard = new Set(others.filter(({ member }) => member.description).map(({ index }) => index));
+  const described = new Set(others.filter(({ member }) => member.description).map(({ index }) => index));
   const unproven: NodeId[] = [];
   const peers = others.flatMap(({ member, index }) => {
     const { description, address, status } = member;
@@ -47,7 +47,7 @@ export function meshView(
   });
   const unheard = view
     .roster()
-    .filter(({ index }) => index !== selfIndex && !heard.has(index))
+    .filter(({ index }) => index !== selfIndex && !described.has(index))
     .map(({ index }) => index);
   return { addressPlan, selfIndex, peers, unheard, unproven };
 }
@@ -75,7 +75,7 @@ export function pathPeers(view: Pick<View, "members">, self: NodeId): readonly P
   });
 }
 
-/** The address of a member's WireGuard: the host its gossip comes from, at its WireGuard port. */
+/** Returns a member's WireGuard endpoint: the source host of its gossip, with its WireGuard port. */
 function endpointOf(gossipAddress: string, wireguardPort: number): string | undefined {
   const host = /^(.+):[0-9]+$/.exec(gossipAddress)?.[1];
   return host === undefined ? undefined : `${host}:${wireguardPort}`;

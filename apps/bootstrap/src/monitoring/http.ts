@@ -3,7 +3,7 @@ import { createServer, get, type IncomingMessage, type Server } from "node:http"
 import { describeError } from "@cluster-os/std";
 
 const RESPONSE_LIMIT = 2 << 20;
-const MOST_CONNECTIONS = 64;
+const MAX_CONNECTIONS = 64;
 
 /** By path. A string is sent in Prometheus's text format, anything else as JSON. */
 export type Routes = ReadonlyMap<string, () => Promise<string | object>>;
@@ -26,9 +26,9 @@ export async function serve(host: string, port: number, routes: Routes): Promise
       (error: unknown) => send(503, `${describeError(error)}\n`),
     );
   });
-  server.maxConnections = MOST_CONNECTIONS;
+  server.maxConnections = MAX_CONNECTIONS;
   await once(server.setTimeout(30_000).listen({ host, port }), "listening");
-  // A failed accept must not end bootstrap. Prometheus reports the missed scrape.
+  // A failed accept must not crash bootstrap. Prometheus reports the missed scrape.
   return server.on("error", () => undefined);
 }
 

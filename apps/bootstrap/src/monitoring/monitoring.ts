@@ -38,7 +38,7 @@ export class Monitoring implements Disposable {
   #overview: ClusterOverview | undefined;
   #pods: readonly TargetGroup[] = [];
   #podsReadAt = -Infinity;
-  #silentRounds = 0;
+  #failedQueries = 0;
 
   constructor(options: MonitoringOptions) {
     this.#options = options;
@@ -46,17 +46,17 @@ export class Monitoring implements Disposable {
   }
 
   async round(signal: AbortSignal): Promise<number | void> {
-    const { machine, view, isReady, isMeshUp } = this.#options;
+    const { machine: daemon, view, isReady, isMeshUp } = this.#options;
     const address = view.selfAddress;
-    const isEarly = !isReady() && machine.clock.now() - this.#startedAt < HEAD_START_MS;
+    const isEarly = !isReady() && daemon.clock.now() - this.#startedAt < HEAD_START_MS;
     if (address === undefined || !isMeshUp() || isEarly) return 5000;
     this.#server ??= await serve(address, MONITORING_PORTS.discovery, this.#routes());
-    const hasAlerts = this.#isServer && machine.clusterSettings.current.monitoring === true;
+    const hasAlerts = this.#isServer && daemon.clusterSettings.current.monitoring === true;
     this.#overview = this.#isServer
       ? await this.#observe(hasAlerts ? address : undefined, signal)
       : parseOverview(
-          await this.#askServer("/overview", signal).catch(() => undefined),
-          machine.clock.wallTime(),
+          await this.#queryServer("/overview", signal).catch(() => undefined),
+          daemon.clock.wallTime(),
         );
     if (this.#overview) await writeFileAtomic(OVERVIEW_PATH, JSON.stringify(this.#overview), { mode: 0o644 });
     await applyUnits(address, hasAlerts, signal);
@@ -86,12 +86,12 @@ export class Monitoring implements Disposable {
 
   /** While the API is down, the nodes are still listed, with the pods that were last known. */
   async #targets(): Promise<readonly TargetGroup[]> {
-    const { view, controlPlane, machine } = this.#options;
+    const { view, controlPlane, machine: daemon } = this.#options;
     if (!this.#isServer)
       throw new Error("this node is a worker; ask a server, which `cluster-os members` lists");
     const { kube } = controlPlane;
-    if (kube && machine.clock.now() - this.#podsReadAt > TARGETS_LIFE_MS) {
-      this.#podsReadAt = machine.clock.now();
+    if (kube && daemon.clock.now() - this.#podsReadAt > TARGETS_LIFE_MS) {
+      this.#podsReadAt = daemon.clock.now();
       this.#pods = await readPodTargets(kube, limited()).catch(() => this.#pods);
     }
     const addresses = new Map(view.nodeAddresses().map((node) => [node.nodeName, node.address]));
@@ -104,12 +104,12 @@ export class Monitoring implements Disposable {
   }
 
   async #observe(prometheus: string | undefined, signal: AbortSignal): Promise<ClusterOverview> {
-    const { controlPlane, machine } = this.#options;
+    const { controlPlane, machine: daemon } = this.#options;
     const { kube } = controlPlane;
     // `status` and the alerts report an API that is down.
     this.#services = (kube && (await readServices(kube, limited(signal)).catch(() => undefined))) ?? {};
     const alerts = prometheus === undefined ? undefined : await this.#alerts(prometheus, signal);
-    return { at: machine.clock.wallTime(), ...describeServices(this.#services), alerts };
+    return { at: daemon.clock.wallTime(), ...describeServices(this.#services), alerts };
   }
 
   async #alerts(address: string, signal: AbortSignal): Promise<string[] | undefined> {
@@ -120,21 +120,21 @@ export class Monitoring implements Disposable {
         `http://${address}:${MONITORING_PORTS.prometheus}/api/v1/alerts`,
         limited(signal),
       );
-      this.#silentRounds = 0;
+      this.#failedQueries = 0;
       return describeAlerts(response);
     } catch {
       // It may be starting.
-      if (++this.#silentRounds < 3) return this.#overview?.alerts;
+      if (++this.#failedQueries < 3) return this.#overview?.alerts;
       return [`PrometheusDown: see \`journalctl --unit=cluster-os-prometheus\` on ${name}`];
     }
   }
 
-  async #askServer(path: string, signal: AbortSignal): Promise<string | undefined> {
-    const { view, machine } = this.#options;
+  async #queryServer(path: string, signal: AbortSignal): Promise<string | undefined> {
+    const { view, machine: daemon } = this.#options;
     const servers = view
       .members()
       .filter(({ member }) => member.status === "alive" && view.isServer(member.nodeId));
-    const server = servers[Math.floor(machine.rng.fraction() * servers.length)];
+    const server = servers[Math.floor(daemon.rng.fraction() * servers.length)];
     return (
       server && getText(`http://${server.meshAddress}:${MONITORING_PORTS.discovery}${path}`, limited(signal))
     );

@@ -15,7 +15,7 @@ export interface Services {
   readonly hub?: JupyterHubStatus | undefined;
 }
 
-const MOST_ALERTS = 20;
+const MAX_ALERTS = 20;
 const Texts = z.record(z.string(), z.string());
 const Alerts = z.object({
   data: z.object({ alerts: z.array(z.object({ state: z.string(), labels: Texts, annotations: Texts })) }),
@@ -56,6 +56,6 @@ export function describeAlerts(response: string): string[] {
     }))
     .sort((left, right) => left.rank - right.rank || compareText(left.text, right.text))
     .map(({ text }) => text);
-  const more = lines.length - MOST_ALERTS;
-  return more > 0 ? [...lines.slice(0, MOST_ALERTS), `and ${more} more`] : lines;
+  const more = lines.length - MAX_ALERTS;
+  return more > 0 ? [...lines.slice(0, MAX_ALERTS), `and ${more} more`] : lines;
 }

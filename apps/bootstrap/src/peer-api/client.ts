@@ -12,7 +12,7 @@ export interface PeerCall {
   readonly signal: AbortSignal;
 }
 
-/** Asks other members over the mesh. */
+/** Sends requests to other members over the mesh. */
 export class PeerApiClient {
   readonly #identity: Identity;
   readonly #sealing: AgreementKey;
@@ -24,7 +24,7 @@ export class PeerApiClient {
     this.#rng = options.rng;
   }
 
-  /** The opened answer. Throws PeerApiError with the other side's reason when it refuses. */
+  /** Sends a request and returns the decrypted response. Throws a PeerApiError with the peer's reason if it is rejected. */
   async ask(call: PeerCall): Promise<Uint8Array> {
     const nonce = this.#rng.bytes(16);
     const request = { to: call.to, topic: call.topic, nonce, body: call.body };

@@ -4,8 +4,8 @@ import { PeerApiError } from "./protocol.ts";
 type Recipient = Pick<PeerCall, "to" | "address">;
 
 /**
- * The first answer of servers that are asked one after the other: that one is ready is known from gossip, and need not be so this
- * moment. Throws a refusal that is final (4xx) at once, else what the last one failed with; PeerApiError 503 where there is nobody to ask.
+ * Tries the servers in order and returns the first response. Their readiness comes from gossip, and may be outdated. Throws a
+ * final rejection (4xx) immediately, and otherwise the last server's error, or a PeerApiError (503) if there is no server.
  */
 export async function askInTurn(
   peers: Pick<PeerApiClient, "ask">,

@@ -24,7 +24,7 @@ export function peerApiModule(
     server = undefined;
     await closing?.[Symbol.asyncDispose]();
   };
-  // The mesh is removed only after the loops have stopped, so no round can do this.
+  // The mesh is removed only after the loops have stopped, so no loop can do this.
   mesh.changed(() => {
     if (mesh.mtu() !== undefined) return;
     close().catch((error: unknown) =>

@@ -3,9 +3,9 @@ import { describeError } from "@cluster-os/std";
 import { z } from "zod";
 
 /**
- * A request from one member to another over the mesh, signed by the asking node. `to` and `nonce` tie it to one
- * recipient and one occasion; `body` is CBOR whose shape the topic fixes. The answer comes sealed to the asking node's
- * sealing key (design D6), so that nothing on the way, the recipient's own logs included, holds a credential in clear.
+ * A request from one member to another over the mesh, signed by the sender. `to` and `nonce` bind it to one recipient and one
+ * exchange; `body` is CBOR in the topic's schema. The response is a sealed box for the sender's sealing key (design D6), so that
+ * no credential appears in plaintext in transit or in the recipient's logs.
  */
 export interface PeerRequest {
   readonly to: string;
@@ -25,15 +25,15 @@ export const PeerRequestRecord: RecordType<PeerRequest> = {
   }),
 };
 
-/** What the sealed box of an answer is sealed for: it opens only as the answer to the very request. */
+/** Returns the purpose string of a response's sealed box, which binds the response to its request. */
 export function answerPurpose(topic: string, nonce: Uint8Array): string {
   return `peer-api/${topic}/${Buffer.from(nonce).toString("hex")}`;
 }
 
-/** A refusal that the asking side can name: wrong role, not ready yet, not admitted. */
+/** A rejection whose reason is reported to the caller, such as wrong role, not ready or not admitted. */
 export class PeerApiError extends Error {
   override readonly name = "PeerApiError";
-  /** HTTP status code: 4xx is final, 503 means "ask again". */
+  /** HTTP status code: 4xx is final, and 503 can be retried. */
   readonly status: number;
 
   constructor(status: number, message: string, options?: ErrorOptions) {
@@ -42,10 +42,10 @@ export class PeerApiError extends Error {
   }
 }
 
-/** Answers one topic. `from` is proven: by its signature, and by the mesh address it came from. */
+/** Handles one topic. `from` is authenticated by its signature and by the request's source address in the mesh. */
 export type PeerHandler = (from: NodeId, body: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
 
-/** A request's body in the shape that its topic fixes. Throws PeerApiError 400 with what is wrong with it. */
+/** Decodes a request's body with its topic's schema. Throws a PeerApiError (400) that describes a mismatch. */
 export function openBody<Body extends z.ZodType>(
   topic: string,
   shape: Body,

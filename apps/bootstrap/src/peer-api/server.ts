@@ -8,25 +8,25 @@ const BODY_LIMIT_BYTES = 64 * 1024;
 
 export interface PeerApiServerOptions {
   readonly self: NodeId;
-  /** The mesh address to listen on: the peer API answers nowhere else. */
+  /** The mesh address to listen on. The peer API listens on no other address. */
   readonly address: string;
   readonly handlers: Readonly<Record<string, PeerHandler>>;
   /** A member's sealing key and mesh address, or undefined if it is not admitted. */
   readonly memberOf: (
     nodeId: NodeId,
   ) => { readonly sealingKey: Uint8Array; readonly meshAddress: string } | undefined;
-  /** For Prometheus, to whoever is in the mesh: numbers, and nothing secret. */
+  /** Prometheus metrics, served to any mesh client without authentication. They contain no secrets. */
   readonly metrics: () => Promise<string>;
   readonly rng: Rng;
   readonly logger: Logger;
 }
 
-/** Answers other members on the mesh. Dispose it to stop listening. */
+/** Serves other members' requests on the mesh. Dispose of it to stop listening. */
 export async function servePeerApi(options: PeerApiServerOptions): Promise<AsyncDisposable> {
   const stopping = new AbortController();
   const server = createServer({ requestTimeout: 10_000 }, (request, response) => {
-    if (request.method === "GET" && request.url === "/metrics") void tellMetrics(options, response);
-    else void answer(options, request, response, stopping.signal);
+    if (request.method === "GET" && request.url === "/metrics") void serveMetrics(options, response);
+    else void respond(options, request, response, stopping.signal);
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -42,14 +42,14 @@ export async function servePeerApi(options: PeerApiServerOptions): Promise<Async
   };
 }
 
-async function tellMetrics({ metrics }: PeerApiServerOptions, response: ServerResponse): Promise<void> {
+async function serveMetrics({ metrics }: PeerApiServerOptions, response: ServerResponse): Promise<void> {
   const text = await metrics().catch(() => undefined);
   response
     .writeHead(text === undefined ? 503 : 200, { "content-type": "text/plain; version=0.0.4" })
     .end(text);
 }
 
-async function answer(
+async function respond(
   options: PeerApiServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
@@ -77,7 +77,7 @@ async function handle(
   const member = options.memberOf(from);
   if (!member) throw new PeerApiError(403, `${from} is not admitted`);
   if (payload.to !== options.self) throw new PeerApiError(400, "the request is for another node");
-  // The mesh lets a packet in only from the peer that owns its source address: the second proof of who asks.
+  // A second proof of the sender's identity: WireGuard accepts a packet only from the peer that owns its source address.
   if (remoteAddress !== member.meshAddress) {
     throw new PeerApiError(403, `the request came from ${remoteAddress}, not from its signer's mesh address`);
   }

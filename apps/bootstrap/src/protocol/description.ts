@@ -7,10 +7,10 @@ import { announceLinks } from "../mesh/path-choice.ts";
 export const DEFAULT_GOSSIP_PORT = 8686;
 export const DEFAULT_WIREGUARD_PORT = 51820;
 
-/** What a machine does in the cluster, once it is in one. */
+/** A member's role in the cluster. */
 export type Role = "server" | "worker";
 
-/** What stays the same of a machine for as long as its bootstrap runs. */
+/** The facts about a node that do not change while bootstrap runs. */
 export interface MachineFacts {
   readonly capabilities: MachineCapabilities;
   readonly version: string;
@@ -24,20 +24,20 @@ export interface HostState {
   readonly links: readonly UnderlayLink[];
 }
 
-/** How far this machine is. */
+/** The facts about a node that change while bootstrap runs. */
 export interface Progress {
   /** Undefined before admission. */
   readonly role: Role | undefined;
   readonly kubernetes: { readonly state: KubernetesState; readonly epoch: number };
-  /** While it is about to leave: that it is to serve no more. */
+  /** Set while the node retires as a server before it leaves. */
   readonly retiring?: Retiring | undefined;
   readonly keys: DescribedKeys;
   readonly host: HostState;
 }
 
-/** What this machine tells the other members of itself; the protocol adds its keys. */
-export function describeMachine(machine: MachineFacts, progress: Progress) {
-  const { capabilities, version, config } = machine;
+/** Builds the description that this node gossips about itself. The protocol adds its own keys. */
+export function describeMachine(facts: MachineFacts, progress: Progress) {
+  const { capabilities, version, config } = facts;
   return {
     gossipPort: config.gossipPort ?? DEFAULT_GOSSIP_PORT,
     wireguardPort: config.wireguardPort ?? DEFAULT_WIREGUARD_PORT,
@@ -51,7 +51,7 @@ export function describeMachine(machine: MachineFacts, progress: Progress) {
     ...progress.keys,
     ...(config.label !== undefined && { label: config.label }),
     ...(config.zone !== undefined && { zone: config.zone }),
-    ...describeHost(machine, progress.host),
+    ...describeHost(facts, progress.host),
   };
 }
 

@@ -5,24 +5,23 @@ import type { StateFile } from "./state-file.ts";
 /** Effects that are neither disk nor network. */
 export type OuterEffect = Exclude<NodeProtocolEffect, { kind: "persist" | "send" | "multicast" }>;
 
-/** What the protocol can do to the outside. */
+/** The protocol's outputs: disk, network and events. */
 export interface ProtocolOutlets {
   readonly stateFile: Pick<StateFile, "write">;
   readonly send: (effect: Extract<NodeProtocolEffect, { kind: "send" }>) => void;
   readonly multicast: (bytes: Uint8Array) => void;
-  /** Called after the effects before it were carried out. */
+  /** Called after the preceding effects have been executed. */
   readonly notify: (effect: OuterEffect) => void;
 }
 
-/** Messages that wait beyond these are lost, as on any network: while the disk is full, nothing is worked off. */
-const MOST_WAITING = 1_024;
-/** The same of their size: a datagram has a kilobyte, but one that came by a stream has up to four megabytes. */
-const MOST_WAITING_BYTES = 16 * 1024 * 1024;
+/** Datagrams beyond this queue length are dropped, as on any network. The queue does not drain while the disk is full. */
+const MAX_QUEUED = 1_024;
+/** The limit on the queue's size. A datagram has about a kilobyte, but a message from a stream has up to four megabytes. */
+const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
 
 /**
- * Runs a NodeProtocol on a real machine: one input at a time, its effects in their order, `persist` on disk before
- * anything after it leaves the machine. That order is what the protocol's promises rest on: where the disk is full the
- * machine falls silent, and goes on when there is room.
+ * Runs a NodeProtocol on a real host: one input at a time, with its effects in order. A `persist` effect reaches the disk before
+ * any later message is sent, which the protocol's safety depends on. While the disk is full, the node therefore sends nothing.
  */
 export class ProtocolDriver implements AsyncDisposable {
   readonly #protocol: NodeProtocol;
@@ -42,10 +41,10 @@ export class ProtocolDriver implements AsyncDisposable {
     this.#logger = options.logger;
   }
 
-  /** Hands an input to the protocol. Resolves once its effects are carried out. */
+  /** Passes an input to the protocol. Resolves once its effects have been executed. */
   feed(input: NodeProtocolInput): Promise<void> {
     const bytes = input.kind === "datagram" ? input.bytes.length : 0;
-    const isFull = this.#waiting >= MOST_WAITING || this.#waitingBytes + bytes > MOST_WAITING_BYTES;
+    const isFull = this.#waiting >= MAX_QUEUED || this.#waitingBytes + bytes > MAX_QUEUED_BYTES;
     if (input.kind === "datagram" && isFull) return Promise.resolve();
     this.#waiting += 1;
     this.#waitingBytes += bytes;
@@ -67,11 +66,10 @@ export class ProtocolDriver implements AsyncDisposable {
   async #step(input: NodeProtocolInput): Promise<void> {
     if (this.#stopping.signal.aborted) return;
     try {
-      for (const effect of this.#protocol.step(input, this.#clock.now())) await this.#carryOut(effect);
+      for (const effect of this.#protocol.step(input, this.#clock.now())) await this.#execute(effect);
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
-      // A defect. What it left half done must not be followed by what relies on it: systemd starts afresh from the state
-      // that is on disk.
+      // This is a bug, and the step's effects may be incomplete. Exit, so that systemd restarts from the state on disk.
       this.#logger.error("protocol stopped", { input: input.kind, error: describeError(error) });
       this.#stopping.abort(error);
       process.exitCode = 1;
@@ -81,7 +79,7 @@ export class ProtocolDriver implements AsyncDisposable {
     this.#schedule();
   }
 
-  async #carryOut(effect: NodeProtocolEffect): Promise<void> {
+  async #execute(effect: NodeProtocolEffect): Promise<void> {
     switch (effect.kind) {
       case "persist":
         return this.#outlets.stateFile.write(effect.state, this.#stopping.signal);
@@ -98,7 +96,7 @@ export class ProtocolDriver implements AsyncDisposable {
     clearTimeout(this.#timer);
     if (this.#stopping.signal.aborted) return;
     const waitMs = Math.max(0, this.#protocol.wakeAt - this.#clock.now());
-    // A timer of Node cannot run longer than 2^31 ms.
+    // A Node.js timer cannot run longer than 2^31 ms.
     this.#timer = setTimeout(() => void this.feed({ kind: "wake" }), Math.min(waitMs, 2 ** 31 - 1));
   }
 }

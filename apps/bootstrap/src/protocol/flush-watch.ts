@@ -1,7 +1,7 @@
 import { SLOW_FLUSH_MS, type FlushHistory } from "@cluster-os/election";
 import type { Clock, Instant } from "@cluster-os/std";
 
-/** The first measurements follow each other quickly, so that a busy moment at boot is corrected before founding. */
+/** The first measurements follow each other quickly, so that a busy moment at boot is corrected before the cluster forms. */
 const QUICK_ROUNDS = 3;
 const QUICK_MS = 250;
 const USUAL_MS = 60_000;
@@ -9,7 +9,7 @@ const USUAL_MS = 60_000;
 export interface FlushWatchOptions {
   /** Times some flushes, and may stop at one that takes at most `enoughMs`. */
   readonly measure: (enoughMs: number) => Promise<readonly number[]>;
-  /** Emulated and slow machines get this many times longer. */
+  /** The timeout scale, by which measured times are divided. */
   readonly patience: number;
   readonly clock: Pick<Clock, "now">;
 }
@@ -29,7 +29,7 @@ export class FlushWatch {
     return this.#history;
   }
 
-  /** Returns the milliseconds until the next round. */
+  /** Returns the milliseconds until the next measurement. */
   async round(): Promise<number> {
     const { measure, patience, clock } = this.#options;
     const { fastestMs = Infinity, count = 0 } = this.#history ?? {};

@@ -4,7 +4,7 @@ import { fromBase64 } from "@cluster-os/std";
 import type { DaemonOptions } from "../daemon-options.ts";
 import { readSubnets } from "../host/machine.ts";
 
-/** This machine's protocol, as the given file wishes it, from the state that is on its disk. */
+/** Creates this node's protocol from the config file and the saved state. */
 export function openProtocol(
   { config, keys, rng, clock }: DaemonOptions,
   description: OwnDescription,

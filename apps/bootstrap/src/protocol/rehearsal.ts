@@ -2,24 +2,24 @@ import { setImmediate } from "node:timers/promises";
 import { rehearse } from "@cluster-os/membership";
 import { describeError, type Logger, type Rng } from "@cluster-os/std";
 
-let hasBegun = false;
+let hasStarted = false;
 
 /**
- * Membership's rehearsal, once in a process's life, while this machine looks for others: beside whatever else there is to do, which gets
- * its turn after each message. Ends early when it is disposed of.
+ * Runs the membership warm-up once per process, while this host discovers others. It yields to the event loop after each message.
+ * Dispose of it to stop early.
  */
 export function startRehearsal({ rng, logger }: { readonly rng: Rng; readonly logger: Logger }): Disposable {
   const stopping = new AbortController();
-  if (!hasBegun) {
-    rehearseBeside(rng, stopping.signal).catch((error: unknown) => {
+  if (!hasStarted) {
+    warmUpInBackground(rng, stopping.signal).catch((error: unknown) => {
       logger.error("the membership warm-up failed", { error: describeError(error) });
     });
   }
-  hasBegun = true;
+  hasStarted = true;
   return { [Symbol.dispose]: () => stopping.abort() };
 }
 
-async function rehearseBeside(rng: Rng, signal: AbortSignal): Promise<void> {
+async function warmUpInBackground(rng: Rng, signal: AbortSignal): Promise<void> {
   for (const _message of rehearse(rng)) {
     await setImmediate();
     if (signal.aborted) return;

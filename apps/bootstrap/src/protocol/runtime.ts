@@ -20,7 +20,7 @@ import { StateFile } from "./state-file.ts";
 /** Merges a burst of gossip into one event, because each subscriber reads all members. */
 const MERGE_MS = 20;
 
-/** Inputs that modules repeat in every round. Where they change the view, an effect reports it. */
+/** Inputs that modules repeat in every pass. Where they change the view, an effect reports it. */
 const ROUTINE_INPUTS: readonly NodeProtocolInput["kind"][] = [
   "joined",
   "publish-fact",

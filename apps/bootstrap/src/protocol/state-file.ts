@@ -4,14 +4,14 @@ import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
 export interface StateFileOptions {
   readonly path: string;
   readonly logger: Logger;
-  /** Replaced by tests, as is the time between two tries. */
+  /** Tests replace the write function and the retry backoff (`again`). */
   readonly write?: typeof writeFileAtomic;
   readonly again?: BackoffPolicy;
 }
 
-const AGAIN: BackoffPolicy = { initialMs: 1_000, maxMs: 10_000, factor: 2 };
+const RETRY_BACKOFF: BackoffPolicy = { initialMs: 1_000, maxMs: 10_000, factor: 2 };
 
-/** The file that the protocol's promises rest on. Where it cannot be written - a full disk - it is tried until it can. */
+/** The file with the protocol's durable state. A failed write, for example on a full disk, is retried until it succeeds. */
 export class StateFile {
   readonly #options: StateFileOptions;
   #problem: string | undefined;
@@ -25,9 +25,9 @@ export class StateFile {
     return this.#problem;
   }
 
-  /** Resolves once it is on disk; rejects only when `signal` is aborted. */
+  /** Resolves once the state is on disk. Rejects only if `signal` is aborted. */
   async write(state: Uint8Array, signal: AbortSignal): Promise<void> {
-    const { path, logger, write = writeFileAtomic, again = AGAIN } = this.#options;
+    const { path, logger, write = writeFileAtomic, again = RETRY_BACKOFF } = this.#options;
     let waitMs = again.initialMs;
     for (;;) {
       try {

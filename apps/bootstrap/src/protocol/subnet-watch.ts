@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import type { Subnets } from "../host/machine.ts";
 
-/** Before founding, a new lease must be seen quickly. A member's networks only go into its beacons. */
-const FOUNDING_MS = 250;
+/** Before the cluster forms, a new DHCP lease must be seen quickly. A member's networks only go into its beacons. */
+const UNSETTLED_MS = 250;
 
 export interface SubnetWatchOptions {
   readonly read: () => Subnets;
@@ -21,7 +21,7 @@ export class SubnetWatch {
     this.#options = options;
   }
 
-  /** Returns the milliseconds until the next round. */
+  /** Returns the milliseconds until the next check. */
   async round(): Promise<number> {
     const { read, isMember, onChange } = this.#options;
     const subnets = read();
@@ -32,6 +32,6 @@ export class SubnetWatch {
       await onChange(subnets);
       this.#reported = subnets;
     }
-    return isMember() && isSettled ? RESYNC_MS : FOUNDING_MS;
+    return isMember() && isSettled ? RESYNC_MS : UNSETTLED_MS;
   }
 }

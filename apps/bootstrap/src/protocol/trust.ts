@@ -3,13 +3,13 @@ import type { Trust } from "../server/admission/desk.ts";
 import type { OtherClusters } from "../server/merge/merger.ts";
 
 export interface TrustOutlets {
-  /** Hands an input to the protocol; resolves once its effects are carried out. */
+  /** Passes an input to the protocol. Resolves once its effects have been executed. */
   readonly feed: (input: NodeProtocolInput) => Promise<void>;
-  /** Somebody came or went: whoever follows the members is to look. */
+  /** Called after a revocation, so that the loops that depend on the membership run. */
   readonly changed: () => void;
 }
 
-/** The protocol as the servers' desk sees it. */
+/** Adapts the protocol for the admission service. */
 export function trustOf(protocol: NodeProtocol, { feed, changed }: TrustOutlets): Trust {
   return {
     genesis: () => protocol.genesis,
@@ -29,7 +29,7 @@ export function trustOf(protocol: NodeProtocol, { feed, changed }: TrustOutlets)
   };
 }
 
-/** Other clusters, as the server that leads sees them and is seen by them. */
+/** Adapts the protocol for the leader's merge controller. */
 export function otherClustersOf(protocol: NodeProtocol, { feed }: Pick<TrustOutlets, "feed">): OtherClusters {
   return {
     heard: () => protocol.otherClusters,

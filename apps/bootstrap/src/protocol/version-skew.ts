@@ -42,7 +42,9 @@ export interface VersionsObserved {
 
 /** Why autopilot must wait. A running server with an incompatible version can look dead. */
 export function versionHold({ own, servers, members, diagnostics }: VersionsObserved): string | undefined {
-  const silent = diagnostics.filter((diagnostic) => diagnostic.kind === "incompatible-version");
-  const server = [...silent, ...distantMembers(own, members)].find(({ nodeId }) => servers.includes(nodeId));
+  const unreadable = diagnostics.filter((diagnostic) => diagnostic.kind === "incompatible-version");
+  const server = [...unreadable, ...distantMembers(own, members)].find(({ nodeId }) =>
+    servers.includes(nodeId),
+  );
   return server && `the server ${nodeName(server.nodeId)} runs the incompatible version ${server.version}`;
 }

@@ -23,7 +23,7 @@ export function recoveryModule(
       const { restoringFrom } = kubernetes;
       // A restore from a snapshot has archived this node's own data.
       const hasOwnData = restoringFrom === undefined || restoringFrom === "own";
-      const [members, here, elsewhere] = await Promise.all([
+      const [members, local, remote] = await Promise.all([
         namedMembers(distribution, view, signal),
         snapshots.store.list(),
         snapshots.keptElsewhere(signal),
@@ -35,7 +35,7 @@ export function recoveryModule(
         servers: view.servers.map(nodeName),
         members,
         alive: alive.map(({ member }) => member.name),
-        sources: [...(hasOwnData ? [{ name: "own" }] : []), ...snapshotSources(here, elsewhere)],
+        sources: [...(hasOwnData ? [{ name: "own" }] : []), ...snapshotSources(local, remote)],
         wanted,
       };
     },

@@ -3,56 +3,56 @@ import { compareText } from "@cluster-os/std";
 import type { KeptElsewhere } from "../snapshots/keeper.ts";
 import { timeOfName, type KeptSnapshot } from "../snapshots/plan.ts";
 
-/** Something that etcd could be made anew from. */
+/** A source from which etcd can be restored. */
 export interface RecoverySource {
-  /** `own` for this machine's own data, else a snapshot's name. */
+  /** `own` for this node's own etcd data; otherwise a snapshot's name. */
   readonly name: string;
-  /** Unix milliseconds; undefined of this machine's own data, which is as new as can be. */
+  /** Unix milliseconds; undefined for this node's own data, which is the newest source. */
   readonly takenAt?: number;
-  /** Names of the machines that keep it, where this one does not. */
+  /** The names of the nodes that store the snapshot, if this node does not. */
   readonly holders?: readonly string[];
 }
 
-/** So many snapshots are named to who asked for one that is not there. */
-const NAMED = 5;
+/** The number of sources that an error message lists. */
+const MAX_LISTED = 5;
 
-/** Snapshots here and on the other machines, each once, the newest first. One that lies here is taken from here. */
+/** Merges the local and remote snapshots, newest first and without duplicates. A local copy is preferred. */
 export function snapshotSources(
-  here: readonly KeptSnapshot[],
-  elsewhere: readonly KeptElsewhere[],
+  local: readonly KeptSnapshot[],
+  remote: readonly KeptElsewhere[],
 ): readonly RecoverySource[] {
-  const known = new Set(here.map(({ name }) => name));
-  const names = new Set(elsewhere.flatMap((one) => one.names).filter((name) => !known.has(name)));
+  const known = new Set(local.map(({ name }) => name));
+  const names = new Set(remote.flatMap((one) => one.names).filter((name) => !known.has(name)));
   const fetched = [...names].flatMap((name): readonly (RecoverySource & KeptSnapshot)[] => {
     const takenAt = timeOfName(name);
-    const holders = elsewhere.filter((one) => one.names.includes(name)).map(({ holder }) => holder);
+    const holders = remote.filter((one) => one.names.includes(name)).map(({ holder }) => holder);
     return takenAt === undefined ? [] : [{ name, takenAt, holders: holders.toSorted(compareText) }];
   });
-  return [...here, ...fetched].toSorted((left, right) => right.takenAt - left.takenAt);
+  return [...local, ...fetched].toSorted((left, right) => right.takenAt - left.takenAt);
 }
 
-/** How things stand when a person asks for a recovery. */
+/** The observed state when an administrator requests a recovery. */
 export interface RecoveryObserved {
   readonly self: string;
-  /** What this machine's disk says it is in Kubernetes. */
+  /** This node's Kubernetes role, as recorded on disk. */
   readonly role: "server" | "worker" | undefined;
   readonly hasAuthorityKey: boolean;
-  /** Who is to serve, by name. */
+  /** The names of the elected servers. */
   readonly servers: readonly string[];
-  /** etcd's members as this machine knows them; none while its own does not answer. */
+  /** etcd's members as this node knows them; empty while its own etcd is unreachable. */
   readonly members: readonly EtcdMemberStatus[];
-  /** Servers whose machines live, by the members' word. */
+  /** The names of the nodes that gossip reports as alive or suspect. */
   readonly alive: readonly string[];
-  /** Newest first; this machine's own data before all snapshots. */
+  /** Newest first, with this node's own data before all snapshots. */
   readonly sources: readonly RecoverySource[];
-  /** Which of them a person wants; undefined: the first. */
+  /** The source that the administrator chose. Default: the first. */
   readonly wanted: string | undefined;
 }
 
 export type RecoveryPlan = {
-  /** Voters that do not answer. */
+  /** The unreachable voters. */
   readonly lost: readonly string[];
-  /** What is the matter, in a sentence. */
+  /** A sentence that describes etcd's state. */
   readonly state: string;
 } & (
   | { readonly kind: "refuse"; readonly reason: string }
@@ -60,26 +60,26 @@ export type RecoveryPlan = {
 );
 
 /**
- * What a recovery would do: etcd begins anew on this one machine. Refused while there is a better way, for what the lost
- * voters had acknowledged and this machine never heard of is given up.
+ * Plans a recovery, which restores etcd with this node as its only member. It is rejected while there is a safer way, because it
+ * loses the writes that the failed voters acknowledged and this node never received.
  */
 export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   const { self, servers, members, alive, role, hasAuthorityKey, sources, wanted } = observed;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const names = voters.length > 0 ? voters.map(({ name }) => name) : servers;
-  const well = voters.filter(({ healthy }) => healthy).map(({ name }) => name);
-  const lost = names.filter((name) => name !== self && !well.includes(name));
+  const healthyVoters = voters.filter(({ healthy }) => healthy).map(({ name }) => name);
+  const lost = names.filter((name) => name !== self && !healthyVoters.includes(name));
   const majority = Math.floor(names.length / 2) + 1;
-  const state = describe(names.length, well.length, majority, lost);
+  const state = describe(names.length, healthyVoters.length, majority, lost);
   const refuse = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
   if (role !== "server")
     return refuse(`this node is not a server; run the command on one of ${servers.join(", ")}`);
   if (!hasAuthorityKey)
     return refuse("this node does not have the authority key, so other nodes would reject the recovery");
-  if (well.length >= majority) return refuse("etcd has quorum, so there is nothing to recover");
-  const living = names.filter((name) => name === self || alive.includes(name));
-  const others = living.filter((name) => name !== self);
-  if (living.length >= majority && others.length > 0) {
+  if (healthyVoters.length >= majority) return refuse("etcd has quorum, so there is nothing to recover");
+  const reachable = names.filter((name) => name === self || alive.includes(name));
+  const others = reachable.filter((name) => name !== self);
+  if (reachable.length >= majority && others.length > 0) {
     return refuse(
       `${others.join(" and ")} still respond${others.length === 1 ? "s" : ""}: quorum returns without data loss once ` +
         "etcd runs there again",
@@ -96,20 +96,20 @@ export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   return { kind: "restore", source, lost, state };
 }
 
-/** What follows on "there": the newest of them, with who keeps them. */
+/** Lists the newest sources and their holders, to complete a sentence that starts with "there". */
 export function nameSources(sources: readonly RecoverySource[]): string {
   if (sources.length === 0) return "is none";
-  const named = sources.slice(0, NAMED).map(({ name, holders }) => `${name}${keptBy(holders)}`);
-  return `${sources.length === 1 ? "is" : "are"} ${named.join(", ")}${sources.length > NAMED ? " and older ones" : ""}`;
+  const named = sources.slice(0, MAX_LISTED).map(({ name, holders }) => `${name}${describeHolders(holders)}`);
+  return `${sources.length === 1 ? "is" : "are"} ${named.join(", ")}${sources.length > MAX_LISTED ? " and older ones" : ""}`;
 }
 
-function keptBy(holders: readonly string[] | undefined): string {
+function describeHolders(holders: readonly string[] | undefined): string {
   return holders === undefined ? "" : ` (kept by ${holders.join(" and ")})`;
 }
 
-function describe(count: number, well: number, majority: number, lost: readonly string[]): string {
-  const voters = `${well} of ${count} voters ${well === 1 ? "is" : "are"} healthy`;
-  if (well >= majority) return `${voters}: etcd has quorum (${majority} needed)`;
+function describe(count: number, healthyVoters: number, majority: number, lost: readonly string[]): string {
+  const voters = `${healthyVoters} of ${count} voters ${healthyVoters === 1 ? "is" : "are"} healthy`;
+  if (healthyVoters >= majority) return `${voters}: etcd has quorum (${majority} needed)`;
   return (
     `${voters} and ${majority} are needed: the API rejects writes; ${lost.join(" and ")} ` +
     `${lost.length === 1 ? "is" : "are"} unreachable`

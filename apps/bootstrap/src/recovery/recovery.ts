@@ -6,23 +6,23 @@ import { nameSources, planRecovery, type RecoveryObserved, type RecoverySource }
 
 export interface RecoveryOptions {
   readonly observe: (wanted: string | undefined) => Promise<RecoveryObserved>;
-  /** Where a source lies, in clear. */
+  /** Resolves a source for the restore. A snapshot is fetched if needed, and decrypted. */
   readonly sourceOf: (source: RecoverySource) => Promise<RestoreSource>;
-  /** Has etcd begin anew here, and carries it through whatever happens to this process; resolves when it is through. */
+  /** Restores etcd on this node, and resolves when that is complete. The restore resumes if this process restarts. */
   readonly restore: (source: RestoreSource, name: string) => Promise<void>;
   readonly logger: Logger;
 }
 
-/** Brings the control plane back after the loss of its majority, at a person's request. */
+/** Restores the control plane after it has lost quorum, at an administrator's request. */
 export class Recovery {
   readonly #options: RecoveryOptions;
-  #isUnderWay = false;
+  #isInProgress = false;
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
   }
 
-  /** Without `confirmed` nothing is done: the answer says what would be. */
+  /** Without `confirmed`, this is a dry run that returns the plan. */
   async recover({ confirmed = false, source }: RecoverRequest): Promise<RecoverAnswer> {
     const { observe, sourceOf, restore, logger } = this.#options;
     const observed = await observe(source);
@@ -32,11 +32,11 @@ export class Recovery {
     const { name: chosenName, takenAt: takenAtMs, holders } = plan.source;
     const chosen = { source: chosenName, takenAtMs, ...(holders && { holders: [...holders] }) };
     if (!confirmed) return { state, lost: [...lost], ...chosen, isDone: false };
-    if (this.#isUnderWay) throw new PeerApiError(409, "a recovery is already in progress");
-    this.#isUnderWay = true;
+    if (this.#isInProgress) throw new PeerApiError(409, "a recovery is already in progress");
+    this.#isInProgress = true;
     try {
       const ready = await sourceOf(plan.source);
-      // It may have come from another machine, which takes its time: a lost one may be back by now.
+      // Fetching a snapshot from another node takes time, in which a failed server may have returned.
       const now = planRecovery(await observe(source));
       if (now.kind === "refuse")
         return { state: now.state, lost: [...now.lost], refusal: now.reason, isDone: false };
@@ -51,7 +51,7 @@ export class Recovery {
       });
       return { state, lost: [...lost], ...chosen, isDone: true };
     } finally {
-      this.#isUnderWay = false;
+      this.#isInProgress = false;
     }
   }
 }

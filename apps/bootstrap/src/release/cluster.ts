@@ -22,7 +22,7 @@ import type { RolloutCluster } from "./rollout.ts";
 
 /** Marks a cordon as the rollout's own. */
 const CORDON_ANNOTATION = "cluster-os.dev/cordoned-for-upgrade";
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export interface ClusterOptions {
   readonly self: NodeId;
@@ -35,7 +35,7 @@ export interface ClusterOptions {
   readonly logger: Logger;
 }
 
-/** The cluster as a ready server reaches it. */
+/** Returns the rollout's access to the cluster, through a ready server. */
 export function rolloutCluster(
   options: ClusterOptions,
   orderSelf: (order: ReleaseOrder) => Promise<NodeProgress>,
@@ -45,7 +45,11 @@ export function rolloutCluster(
   return {
     nodes: () => readNodes(kube(), view),
     controlPlaneProblem: async () => {
-      const members = await namedMembers(distribution, view, AbortSignal.timeout(ANSWER_MS * patience));
+      const members = await namedMembers(
+        distribution,
+        view,
+        AbortSignal.timeout(RESPONSE_TIMEOUT_MS * patience),
+      );
       return unwellControlPlane(members, unreadyServers(view, self));
     },
     pause: () => controlPlane().autopilot?.pause,
@@ -72,10 +76,10 @@ export function rolloutCluster(
 async function readNodes(kube: KubeClient, view: View): Promise<readonly ReleaseNode[]> {
   const { items } = await kube.list(CLUSTER_NODES);
   const statuses = new Map(items.map(({ metadata, status }) => [metadata.name, status]));
-  const heard = new Map(view.members().map(({ member }) => [member.nodeId, member.status]));
-  // The roster also has the nodes that this process has not heard yet.
+  const gossiped = new Map(view.members().map(({ member }) => [member.nodeId, member.status]));
+  // The roster also has the nodes from which this process has not received gossip yet.
   return view.roster().flatMap(({ nodeId, index }) => {
-    const [name, gossip] = [nodeName(nodeId), heard.get(nodeId)];
+    const [name, gossip] = [nodeName(nodeId), gossiped.get(nodeId)];
     const status = statuses.get(name);
     if (!status) return [];
     return {
@@ -98,10 +102,10 @@ async function orderPeer(
 ): Promise<NodeProgress | undefined> {
   const address = view.find(to)?.meshAddress;
   if (address === undefined) return undefined;
-  const signal = AbortSignal.timeout(ANSWER_MS * patience);
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS * patience);
   try {
-    const answer = await peers.ask({ to, address, topic: RELEASE_TOPIC, body: encodeCbor(order), signal });
-    return NodeProgress.parse(decodeCbor(answer));
+    const response = await peers.ask({ to, address, topic: RELEASE_TOPIC, body: encodeCbor(order), signal });
+    return NodeProgress.parse(decodeCbor(response));
   } catch (error) {
     if (!(error instanceof PeerApiError && error.status === 404)) throw error;
     return {

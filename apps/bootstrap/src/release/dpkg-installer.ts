@@ -54,7 +54,7 @@ export function releaseInstaller(patience: number, root = "/"): ReleaseInstaller
     },
     attempt: async () => {
       const attempt = await readAttempt(root);
-      // The previous bootstrap may have ended between staging an attempt and starting it.
+      // The previous bootstrap may have exited between staging an attempt and starting it.
       if (!isStarted && attempt?.phase === "installing") {
         await runIn(root, ["systemctl", "start", UNIT]);
         isStarted = true;

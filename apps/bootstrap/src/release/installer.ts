@@ -14,7 +14,7 @@ export interface ReleaseInstaller {
   start(bundle: string, options: InstallOptions): Promise<void>;
   /** The latest attempt. It is stored on disk, and cheap to read. */
   attempt(): Promise<InstallAttempt | undefined>;
-  /** Ends a trial: disarms the rollback, and makes a new kernel the default. Throws if a rollback has begun. */
+  /** Ends a trial: disarms the rollback, and makes a new kernel the default. Throws if a rollback has started. */
   confirm(): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export interface InstallOptions {
 
 export interface InstallAttempt {
   readonly id: string;
-  /** `trial` begins after the installation and any reboot. `failed`: the rollback has ended, or could not be done. */
+  /** `trial` starts after the installation and any reboot. `failed`: the rollback has finished, or was not possible. */
   readonly phase: "installing" | "trial" | "confirmed" | "rolling-back" | "failed";
   /** With `failed`: why, and whether the node has its previous packages again. */
   readonly reason?: string | undefined;

@@ -14,7 +14,7 @@ export interface NodeUpgradeOptions {
   readonly clock: Clock;
 }
 
-/** Follows the leader's orders on one node. The installation restarts this process, so the installer keeps the lasting state. */
+/** Follows the leader's orders on one node. The installation restarts this process, so the installer stores the durable state. */
 export class NodeUpgrade {
   readonly #options: NodeUpgradeOptions;
   readonly #startedAt: number;
@@ -35,7 +35,7 @@ export class NodeUpgrade {
     if (attempt && !["confirmed", "failed"].includes(attempt.phase))
       return { state: "working", what: "waiting for an earlier installation to roll back" };
     const task = this.#task;
-    // A task that ended during the read may have made `attempt` stale.
+    // A task that finished during the read may have made `attempt` stale.
     const running = [before, task].find((one) => one?.progress.state === "working");
     if (running) return running.progress;
     if (task?.id !== id || (task.progress.state === "failed" && clock.now() - task.at > RETRY_MS))
@@ -67,7 +67,7 @@ export class NodeUpgrade {
   async #prepare({ release, holders }: ReleaseOrder): Promise<NodeProgress> {
     const { installer, fetch } = this.#options;
     const own = { version: await installer.version(), digest: "" };
-    // A node from a newer stick stays as it is.
+    // A node that was installed from a newer image is not downgraded.
     if (isInstallationDue({ version: release.version, digest: "" }, own)) return { state: "current" };
     requireNextRelease(own.version, release.version);
     this.#bundle = await fetch(release, holders);

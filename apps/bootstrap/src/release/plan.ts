@@ -24,11 +24,11 @@ export function settleSeconds(patience: number): number {
 
 /** Workers first. The leader is last, because an upgraded leader starts operators whose image only upgraded nodes have. */
 export function inUpgradeOrder(nodes: readonly ReleaseNode[], leader: string): readonly ReleaseNode[] {
-  const place = ({ role, name }: ReleaseNode): number => (role === "worker" ? 0 : name === leader ? 2 : 1);
-  return nodes.toSorted((left, right) => place(left) - place(right) || left.index - right.index);
+  const priority = ({ role, name }: ReleaseNode): number => (role === "worker" ? 0 : name === leader ? 2 : 1);
+  return nodes.toSorted((left, right) => priority(left) - priority(right) || left.index - right.index);
 }
 
-/** Why no node may begin now. An offline worker does not hold up the others. */
+/** Returns why no node may start its upgrade now. An offline worker does not block the others. */
 export function unhealthyNode(nodes: readonly ReleaseNode[]): string | undefined {
   const offline = nodes.find(({ role, isAlive }) => role === "server" && !isAlive);
   if (offline) return `the server ${offline.name} is unreachable`;

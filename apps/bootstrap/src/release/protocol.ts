@@ -39,7 +39,7 @@ export type NodeProgress = z.infer<typeof NodeProgress>;
 const Turn = z.looseObject({
   node: z.string(),
   needsReboot: z.boolean(),
-  /** The conditions that must be true again after the installation. Absent until the installation may begin. */
+  /** The conditions that must be true again after the installation. Absent until the installation may start. */
   conditions: z.array(z.string()).optional(),
   /** The last reason why the node was not healthy. */
   problem: z.string().optional(),
@@ -50,7 +50,7 @@ export type Turn = z.infer<typeof Turn>;
 export const RolloutState = z.looseObject({
   format: z.literal(ROLLOUT_FORMAT),
   release: Release,
-  /** The server that was given the bundle. */
+  /** The server on which the administrator supplied the bundle. */
   from: z.string(),
   acceptStall: z.boolean(),
   upgraded: z.array(z.string()),

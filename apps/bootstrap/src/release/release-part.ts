@@ -19,7 +19,7 @@ import { readRollout, rolloutIn } from "./stored-rollout.ts";
 
 const BUSY_MS = 3_000;
 const IDLE_MS = 14_000;
-const TRIES = 3;
+const MAX_ATTEMPTS = 3;
 /** Left free for etcd and the logs when a bundle is stored. */
 const SPARE_BYTES = 1e9;
 const BUNDLES = { topic: "bundle-read", extension: "bundle", pieceBytes: 512 * 1024 };
@@ -58,11 +58,11 @@ export class ReleasePart {
     };
   }
 
-  /** One round of the leader. While a rollout progresses, it returns the time until the next one. */
+  /** Runs one pass on the leader. While a rollout progresses, it returns the time until the next one. */
   async lead(): Promise<number | undefined> {
     const { clock, controlPlane, logger } = this.#options;
     if (clock.now() < this.#idleUntil) return undefined;
-    // The cache only tells whether there is work. A step acts on what the API has.
+    // The cache only shows whether there is work. A step acts on what the API returns.
     if (!this.#hasWork(rolloutIn(await controlPlane().watches.releaseRollout.find(this.#kube))))
       return undefined;
     const { rollout, write } = await readRollout(this.#kube);
@@ -94,7 +94,7 @@ export class ReleasePart {
     return { version: release.version, state, what, nodes: await this.#listNodes(rollout) };
   }
 
-  /** Starts an upgrade, or only describes it. Throws a PeerApiError that says why it is refused. */
+  /** Starts an upgrade, or only describes it. Throws a PeerApiError with the reason for a rejection. */
   async ask(request: ReleaseRequest): Promise<ReleaseReport> {
     if (this.#isStarting) throw new PeerApiError(409, "another upgrade request is being checked; try again");
     this.#isStarting = true;
@@ -168,7 +168,7 @@ export class ReleasePart {
   }
 
   async #update(change: (rollout: RolloutState | undefined) => RolloutState | undefined): Promise<void> {
-    for (let tries = 0; tries < TRIES; tries += 1) {
+    for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
       const { rollout, write } = await readRollout(this.#kube);
       const next = change(rollout);
       if (!next || (await write(next))) return;
@@ -182,20 +182,20 @@ export class ReleasePart {
       try {
         return await this.#bundles.get(sha256, this.#options.holders(names));
       } catch (error) {
-        if (tries === TRIES) throw error;
+        if (tries === MAX_ATTEMPTS) throw error;
         await delay(IDLE_MS);
       }
     }
   }
 
   async #requireSpace(bytes: number): Promise<void> {
-    const { folder } = this.#options;
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    const { bavail, bsize } = await statfs(folder);
+    const { folder: directory } = this.#options;
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const { bavail, bsize } = await statfs(directory);
     const missing = bytes + SPARE_BYTES - bavail * bsize;
     if (missing > 0)
       throw new Error(
-        `too little disk space for the bundle; free ${Math.ceil(missing / 1e6)} MB in ${folder}`,
+        `too little disk space for the bundle; free ${Math.ceil(missing / 1e6)} MB in ${directory}`,
       );
   }
 

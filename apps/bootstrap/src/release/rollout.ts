@@ -12,7 +12,7 @@ import {
 import type { NodeProgress, ReleaseOrder, RolloutState, Turn } from "./protocol.ts";
 
 /** How many nodes fetch the bundle at the same time. */
-const FETCHING = 4;
+const MAX_CONCURRENT_FETCHES = 4;
 const MAX_HOLDERS = 64;
 
 /** What the rollout reads and changes in the cluster. Every call can be repeated. */
@@ -46,7 +46,7 @@ const waiting = (what: string): Change => ({ state: "waiting", what });
 const upgrading = (what: string): Change => ({ state: "upgrading", what });
 const stopped = (what: string): Change => ({ state: "stopped", what });
 
-/** Brings the nodes to a release, on the leader. A step acts only on what an earlier step has stored. */
+/** Rolls out a release to the nodes, on the leader. A step acts only on what an earlier step has stored. */
 export class ReleaseRollout {
   readonly #options: RolloutOptions;
   #id = "";
@@ -70,7 +70,7 @@ export class ReleaseRollout {
     const node = nodes.find(({ name }) => name === turn?.node);
     let change: Change;
     if (!turn) change = await this.#chooseNext(rollout, nodes);
-    else if (hasEnded) change = await this.#windUp(rollout, turn, node);
+    else if (hasEnded) change = await this.#cleanUp(rollout, turn, node);
     else if (!node) change = stopped(`${turn.node} left the cluster during its upgrade`);
     else if (turn.conditions) change = await this.#install(rollout, turn, node);
     else change = await this.#clearForInstall(rollout, turn, node, nodes);
@@ -95,7 +95,7 @@ export class ReleaseRollout {
     return obstacle ?? { ...upgrading(`${next.name} is next`), turn };
   }
 
-  /** Undefined once every node has checked the bundle. Late nodes that refuse it are added to `skipped`. */
+  /** Undefined once every node has checked the bundle. Late nodes that reject it are added to `skipped`. */
   async #prepare(
     rollout: RolloutState,
     nodes: readonly ReleaseNode[],
@@ -104,13 +104,13 @@ export class ReleaseRollout {
     const busy: string[] = [];
     const current: string[] = [];
     for (const node of nodes.filter(({ name }) => !this.#prepared.has(name))) {
-      if (busy.length === FETCHING) break;
-      const answer = await this.#order(rollout, node, "prepare");
-      if (answer?.state === "prepared") this.#prepared.set(node.name, answer.needsReboot);
-      else if (answer?.state === "current") current.push(node.name);
-      else if (answer?.state !== "failed") busy.push(`${node.name}: ${activityOf(answer)}`);
-      else if (rollout.wasDone) skipped.push(`${node.name}: ${answer.what}`);
-      else return stopped(`${node.name}: ${answer.what}`);
+      if (busy.length === MAX_CONCURRENT_FETCHES) break;
+      const response = await this.#order(rollout, node, "prepare");
+      if (response?.state === "prepared") this.#prepared.set(node.name, response.needsReboot);
+      else if (response?.state === "current") current.push(node.name);
+      else if (response?.state !== "failed") busy.push(`${node.name}: ${activityOf(response)}`);
+      else if (rollout.wasDone) skipped.push(`${node.name}: ${response.what}`);
+      else return stopped(`${node.name}: ${response.what}`);
     }
     if (current.length > 0)
       return { ...upgrading("checking the nodes"), upgraded: [...rollout.upgraded, ...current] };
@@ -143,7 +143,7 @@ export class ReleaseRollout {
     node: ReleaseNode,
     nodes: readonly ReleaseNode[],
   ): Promise<Change> {
-    if (!node.isAlive) return this.#endTurn(turn, node);
+    if (!node.isAlive) return this.#releaseNode(turn, node);
     const obstacle =
       (await this.#gate(nodes)) ?? (turn.needsReboot ? await this.#drain(rollout, node, nodes) : undefined);
     if (obstacle) return obstacle;
@@ -175,23 +175,23 @@ export class ReleaseRollout {
   async #install(rollout: RolloutState, turn: Turn, node: ReleaseNode): Promise<Change> {
     const { name } = node;
     if (node.role === "server") await this.#options.cluster.lock(node);
-    const answer = await this.#order(rollout, node, "install");
-    if (answer?.state === "trial") return this.#judgeTrial(rollout, turn, node, answer.startedAt);
+    const response = await this.#order(rollout, node, "install");
+    if (response?.state === "trial") return this.#evaluateTrial(rollout, turn, node, response.startedAt);
     this.#healthy = undefined;
-    if (answer?.state === "current") {
+    if (response?.state === "current") {
       const upgraded = [...rollout.upgraded, name];
-      return { ...upgrading(`${name} is upgraded`), ...(await this.#endTurn(turn, node)), upgraded };
+      return { ...upgrading(`${name} is upgraded`), ...(await this.#releaseNode(turn, node)), upgraded };
     }
-    if (answer?.state === "failed") {
+    if (response?.state === "failed") {
       const seen = turn.problem === undefined ? "" : ` (last seen: ${turn.problem})`;
-      return { ...stopped(`${name}: ${answer.what}${seen}`), ...(await this.#endTurn(turn, node)) };
+      return { ...stopped(`${name}: ${response.what}${seen}`), ...(await this.#releaseNode(turn, node)) };
     }
     // The rollback also restarts bootstrap, which must not hide an earlier problem.
-    const problem = turn.problem ?? (answer ? undefined : activityOf(answer));
-    return { ...upgrading(`${name}: ${activityOf(answer)}`), turn: { ...turn, problem } };
+    const problem = turn.problem ?? (response ? undefined : activityOf(response));
+    return { ...upgrading(`${name}: ${activityOf(response)}`), turn: { ...turn, problem } };
   }
 
-  async #judgeTrial(
+  async #evaluateTrial(
     rollout: RolloutState,
     turn: Turn,
     node: ReleaseNode,
@@ -213,15 +213,15 @@ export class ReleaseRollout {
   }
 
   /** After a stop or a cancellation. A node whose rollback may still reboot it stays cordoned. */
-  async #windUp(rollout: RolloutState, turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
+  async #cleanUp(rollout: RolloutState, turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
     if (node && turn.needsReboot && turn.conditions) {
-      const answer = await this.#order(rollout, node, "prepare");
-      if (!answer || answer.state === "trial" || answer.state === "working") return {};
+      const response = await this.#order(rollout, node, "prepare");
+      if (!response || response.state === "trial" || response.state === "working") return {};
     }
-    return this.#endTurn(turn, node);
+    return this.#releaseNode(turn, node);
   }
 
-  async #endTurn(turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
+  async #releaseNode(turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
     const { cluster } = this.#options;
     if (turn.needsReboot) await cluster.uncordon(turn.node);
     if (node?.role === "server") await cluster.unlock(node);
@@ -243,7 +243,7 @@ export class ReleaseRollout {
   }
 }
 
-function activityOf(answer: NodeProgress | undefined): string {
-  if (!answer) return "its bootstrap does not respond";
-  return "what" in answer ? answer.what : "installing";
+function activityOf(response: NodeProgress | undefined): string {
+  if (!response) return "its bootstrap does not respond";
+  return "what" in response ? response.what : "installing";
 }

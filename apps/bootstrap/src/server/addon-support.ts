@@ -33,7 +33,7 @@ export async function approveServingRequests(
   }
 }
 
-/** For NetworkPolicies that refer to the cluster's networks. */
+/** Publishes the address plan in a ConfigMap, for NetworkPolicies that refer to the cluster's networks. */
 export async function publishAddressPlan(
   kube: KubeClient,
   { addressPlan }: Pick<ServerWatches, "addressPlan">,

@@ -20,9 +20,9 @@ export interface ConfigurationObjectOptions {
   readonly logger: Logger;
 }
 
-type Verdict = Pick<ObservedCondition, "status" | "reason" | "message">;
+type ConditionState = Pick<ObservedCondition, "status" | "reason" | "message">;
 
-/** The ClusterConfiguration on a server: every one follows it, and the leading one makes it and says how things stand. */
+/** A server's access to the ClusterConfiguration. Every server applies its spec; the leader creates it and writes its status. */
 export class ConfigurationObject {
   readonly #options: ConfigurationObjectOptions;
   #live: ClusterConfigurationObject | undefined;
@@ -31,10 +31,10 @@ export class ConfigurationObject {
     this.#options = options;
   }
 
-  /** Throws while the API does not answer: whoever decides by the settings has to wait for them. */
+  /** Reads and applies the spec. Throws while the API is unreachable, so that decisions that depend on the settings wait. */
   async read(): Promise<void> {
     const { kube, settings } = this.#options;
-    // Before an upgrade of the package has installed what it brings, there is neither the resource nor a right to it.
+    // Until a package upgrade has installed its manifests, the resource and the permission to read it may not exist.
     this.#live = await kube
       .find(CLUSTER_CONFIGURATIONS, { name: CLUSTER_CONFIGURATION_NAME })
       .catch(when<ClusterConfigurationObject | undefined>((error) => error.isForbidden, undefined));
@@ -48,7 +48,7 @@ export class ConfigurationObject {
     if (this.#live) await this.#options.settings.follow(this.#live.spec);
   }
 
-  /** By the leading server, after a look at it. Where there is none, it is made of what this server goes by. */
+  /** Updates the status, or creates a missing object from this server's initial settings. The leader calls it after a read. */
   async keep(
     autopilot: AutopilotView | undefined,
     wallTime: number,
@@ -61,34 +61,37 @@ export class ConfigurationObject {
       if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.initial });
       return;
     }
-    const verdicts = {
-      Ready: judgeSpec(settings.problem),
+    const conditions = {
+      Ready: specCondition(settings.problem),
       ...(autopilot && { ServersSettled: judgeServers(autopilot) }),
-      ...(clusters && { OnlyCluster: judgeClusters(clusters) }),
+      ...(clusters && { OnlyCluster: onlyClusterCondition(clusters) }),
     };
-    await this.#write(live, verdicts, wallTime);
-    if (autopilot) await this.#count(live, autopilot);
+    await this.#write(live, conditions, wallTime);
+    if (autopilot) await this.#writeServerCounts(live, autopilot);
   }
 
   async #write(
     live: ClusterConfigurationObject,
-    verdicts: Readonly<Partial<Record<ClusterConfigurationCondition, Verdict>>>,
+    conditions: Readonly<Partial<Record<ClusterConfigurationCondition, ConditionState>>>,
     wallTime: number,
   ): Promise<void> {
     const { generation: observedGeneration = 0 } = live.metadata;
     const options = { writer: FIELD_MANAGER, nowIso: new Date(wallTime).toISOString() };
-    for (const [type, verdict] of Object.entries(verdicts))
+    for (const [type, state] of Object.entries(conditions))
       await writeCondition(
         this.#options.kube,
         CLUSTER_CONFIGURATIONS,
         live,
-        { type, ...verdict, observedGeneration },
+        { type, ...state, observedGeneration },
         options,
       );
   }
 
-  async #count(live: ClusterConfigurationObject, { plan, answering }: AutopilotView): Promise<void> {
-    const wish: ClusterConfigurationObject = {
+  async #writeServerCounts(
+    live: ClusterConfigurationObject,
+    { plan, answering }: AutopilotView,
+  ): Promise<void> {
+    const desired: ClusterConfigurationObject = {
       apiVersion: CLUSTER_CONFIGURATION_API_VERSION,
       kind: "ClusterConfiguration",
       metadata: { name: CLUSTER_CONFIGURATION_NAME },
@@ -98,23 +101,23 @@ export class ConfigurationObject {
       },
     };
     const options = { fieldManager: FIELD_MANAGER, force: true, subresource: "status" };
-    await applyIfNeeded(this.#options.kube, CLUSTER_CONFIGURATIONS, live, wish, options);
+    await applyIfNeeded(this.#options.kube, CLUSTER_CONFIGURATIONS, live, desired, options);
   }
 }
 
-function judgeSpec(problem: string | undefined): Verdict {
+function specCondition(problem: string | undefined): ConditionState {
   return problem === undefined
     ? { status: "True", reason: "Followed", message: "" }
     : { status: "False", reason: "Unreadable", message: `${problem}; the last known settings stay in use` };
 }
 
-function judgeClusters(verdict: MergerVerdict): Verdict {
-  const { reason, message } = describeMerger(verdict);
-  return { status: verdict.kind === "alone" ? "True" : "False", reason, message };
+function onlyClusterCondition(state: MergerVerdict): ConditionState {
+  const { reason, message } = describeMerger(state);
+  return { status: state.kind === "alone" ? "True" : "False", reason, message };
 }
 
-/** What autopilot wants, and why it waits. */
-export function judgeServers({ plan, pause }: Pick<AutopilotView, "plan" | "pause">): Verdict {
+/** Computes the ServersSettled condition from autopilot's plan. */
+export function judgeServers({ plan, pause }: Pick<AutopilotView, "plan" | "pause">): ConditionState {
   const message = plan.reason;
   if (plan.isSettled === true) return { status: "True", reason: "Settled", message };
   if (pause !== undefined) return { status: "False", reason: "Paused", message };

@@ -20,7 +20,7 @@ export interface ClusterDnsOptions {
   readonly addressPlan: NetworkPlan;
   /** This server's name servers. */
   readonly nameservers: () => Promise<readonly string[]>;
-  /** Names of the servers whose name servers count, in a stable order. CoreDNS runs on these. */
+  /** Names of the servers whose name servers are used, in a stable order. CoreDNS runs on these. */
   readonly servers: () => readonly string[];
   readonly nodes: () => NodeDns["nodes"];
   /** Changes whenever `servers` or `nodes` may have. */
@@ -37,7 +37,7 @@ export class ClusterDns {
   readonly #options: ClusterDnsOptions;
   readonly #configuring = new Duty();
   #checkedAt = -Infinity;
-  /** Digest of a Corefile that was written and that the pods have not been told of. */
+  /** Digest of a Corefile that was written, until the pods have been annotated with it. */
   #unannounced: string | undefined;
 
   constructor(options: ClusterDnsOptions) {
@@ -45,7 +45,7 @@ export class ClusterDns {
   }
 
   async round(now: number, isLeader: boolean): Promise<void> {
-    // One round after the write, so that the kubelets' caches have the new ConfigMap.
+    // One pass after the write, so that the kubelets' caches have the new ConfigMap.
     if (this.#unannounced !== undefined) await this.#announce(this.#unannounced);
     if (now - this.#checkedAt < CHECK_MS * this.#options.patience) return;
     this.#checkedAt = now;

@@ -41,7 +41,7 @@ import { RolesObject } from "./autopilot/roles-object.ts";
 import { UserSeeder } from "./user-seeder.ts";
 import { CONTROL_LEASE, ServerWatches } from "./watches.ts";
 
-/** A server's certificate is issued again at each start of bootstrap, and well before its end while it runs. */
+/** A server's client certificate is reissued at each start of bootstrap, and then long before it expires. */
 const KUBECONFIG_VALIDITY_HOURS = 24;
 const KUBECONFIG_RENEWAL_MS = 12 * 3600 * 1000;
 const AUDIT_RETRY_MS = 10_000;
@@ -50,11 +50,11 @@ export interface ControlPlaneOptions {
   readonly distribution: Distribution;
   readonly view: View;
   readonly self: NodeId;
-  /** Where this server's own kubeconfig is kept (0600). */
+  /** Path of this server's own kubeconfig (mode 0600). */
   readonly kubeconfigPath: string;
-  /** What the package brings to run in the cluster. */
+  /** Path of the manifests that the package installs into the cluster. */
   readonly manifestsPath: string;
-  /** Whether this machine's API server answers. */
+  /** Whether this node's API server is ready. */
   readonly isReady: () => boolean;
   /** Asks a member to register its Kubernetes Node again. */
   readonly askToRegister: (nodeId: NodeId) => Promise<void>;
@@ -63,9 +63,9 @@ export interface ControlPlaneOptions {
   /** The `users` of the config file. */
   readonly users?: readonly ConfigUser[] | undefined;
   readonly otherClusters: OtherClusters;
-  /** How many times slower than usual the machines are. */
+  /** The timeout scale. */
   readonly patience: number;
-  /** What autopilot sees of the cluster, and how its decisions get about. */
+  /** Autopilot's inputs, and the function that publishes its decisions. */
   readonly autopilot: Omit<AutopilotOptions, "bury" | "tell" | "record" | "clock" | "logger">;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -73,18 +73,19 @@ export interface ControlPlaneOptions {
 }
 
 /**
- * What the bootstrap of a server does with the Kubernetes API, under an identity of its own (group cluster-os:servers)
- * that may do just this: admit nodes, keep their objects, and give out join slots. An idle round makes one
- * request on the leader, which renews the Lease, and none on the other servers.
+ * Runs a server's work against the Kubernetes API: it admits nodes, reconciles their objects and grants the etcd change lock. It
+ * uses a dedicated identity (group cluster-os:servers) that is limited to this work.
+ *
+ * An idle pass makes one request on the leader, which renews the Lease, and none on the other servers.
  */
 export class ControlPlane {
   readonly #options: ControlPlaneOptions;
-  /** The caches of this server. Those of the leader run only while it leads. */
+  /** This server's watch caches. The leader's watches run only while it is the leader. */
   readonly watches: ServerWatches;
-  readonly #applications = new Applications();
+  readonly #joinRequests = new Applications();
   #kube: KubeClient | undefined;
   #kubeOpenedAt = 0;
-  /** The restore generation in which the API was opened: nothing that was read of it holds in another one. */
+  /** The restore generation in which the client was opened. Data read in one generation is invalid in another. */
   #generation = 0;
   #slot: JoinSlot | undefined;
   #lease: HeldLease | undefined;
@@ -92,7 +93,7 @@ export class ControlPlane {
   #restoration: NodeRestoration | undefined;
   #dns: ClusterDns | undefined;
   #dnsError: string | undefined;
-  #desk: Desk | undefined;
+  #admission: Desk | undefined;
   #events: NodeEvents | undefined;
   #configuration: ConfigurationObject | undefined;
   #userSeeder: UserSeeder | undefined;
@@ -101,7 +102,7 @@ export class ControlPlane {
   readonly #autopilot: Autopilot;
   readonly #pace = new AutopilotPace();
   readonly #autopilotNodes: AutopilotOptions["nodes"];
-  readonly #duties = {
+  readonly #tasks = {
     configuration: new Duty(),
     requests: new Duty(),
     admission: new Duty(RARE_RESYNC_MS),
@@ -110,8 +111,8 @@ export class ControlPlane {
   /** The ClusterNodes that wait for approval or are to be revoked, and a value that changes with them. */
   #requests: { readonly nodes: readonly ClusterNodeObject[]; readonly revision: string } | undefined;
   #isLeader = false;
-  #isGoing = false;
-  /** Whether this process has seen that what it brings is installed, or something newer. */
+  #isRevoked = false;
+  /** Whether this process has verified that its manifests, or newer ones, are installed. */
   #isInstalled = false;
   readonly #changes = new Notifier();
   #published: { readonly kube: KubeClient | undefined; readonly state: unknown } | undefined;
@@ -131,15 +132,15 @@ export class ControlPlane {
     this.#autopilot = new Autopilot({
       ...options.autopilot,
       nodes: this.#autopilotNodes,
-      bury: (lost, signal) => distribution.bury(lost, signal),
-      tell: (act) => this.#tell(act),
+      bury: (member, signal) => distribution.bury(member, signal),
+      tell: (change) => this.#onAutopilotChange(change),
       record: (event, at) => this.record(event, { at, by: "autopilot" }),
       clock,
       logger,
     });
   }
 
-  /** What autopilot wants, as this server sees it; undefined while it is no ready one. */
+  /** Autopilot's state on this server; undefined unless this node is a ready server. */
   get autopilot(): AutopilotView | undefined {
     return this.#options.isReady() ? this.#autopilot.view : undefined;
   }
@@ -149,14 +150,14 @@ export class ControlPlane {
     return this.#options.isReady() && this.#isLeader;
   }
 
-  /** What autopilot would do if this machine were to serve no more; undefined while it cannot tell. */
+  /** Returns autopilot's plan for the case that this node retires as a server; undefined while that is unknown. */
   considerRetirement(mayReduce: boolean): AutopilotPlan | undefined {
     const { isReady, self } = this.#options;
     this.#pace.wake(this.#options.clock.now());
     return isReady() ? this.#autopilot.considerRetirement(self, mayReduce) : undefined;
   }
 
-  /** The API, while this machine is a ready server. */
+  /** The API client; undefined unless this node is a ready server. */
   get kube(): KubeClient | undefined {
     const { isReady, view } = this.#options;
     return isReady() && this.#generation === generationOf(view.rolesEpoch) ? this.#kube : undefined;
@@ -166,19 +167,19 @@ export class ControlPlane {
     return this.kube && this.#slot;
   }
 
-  /** A node asks to be admitted; it is in the next round. */
+  /** Queues a node's join request for the next reconcile pass. */
   apply(nodeId: NodeId, hasJoinKey: boolean): void {
-    this.#applications.add(nodeId, hasJoinKey);
+    this.#joinRequests.add(nodeId, hasJoinKey);
   }
 
-  /** For what only a server does, at a person's request. Throws a PeerApiError that says where, or when. */
+  /** The admission service, for administrators' requests. Throws like {@link requireKube}. */
   get desk(): Desk {
     this.requireKube();
-    // Opened together with the API.
-    return this.#desk as Desk;
+    // Created together with the API client.
+    return this.#admission as Desk;
   }
 
-  /** The API, or a PeerApiError that says where it is to be asked, or when. */
+  /** Returns the API client. Throws a PeerApiError if this node is not a server (409) or its API is not ready (503). */
   requireKube(): KubeClient {
     const { view, self } = this.#options;
     if (!view.isServer(self)) {
@@ -193,13 +194,13 @@ export class ControlPlane {
     );
   }
 
-  /** Puts into the audit log what this server does, or lets another machine do. Nothing where it is no ready one. */
+  /** Appends to the audit log an action that this server performs or authorizes. Does nothing unless it is a ready server. */
   async record(event: AuditEvent, { by, at = this.#options.clock.wallTime() }: { by: string; at?: number }) {
     const server = nodeName(this.#options.self);
-    if (this.kube) await this.#desk?.note([{ event, at, by: `${by}, on ${server}` }]);
+    if (this.kube) await this.#admission?.note([{ event, at, by: `${by}, on ${server}` }]);
   }
 
-  /** The watches run until `signal` is aborted, or a round finds that this node is not a ready server. */
+  /** Runs one reconcile pass. The watches run until `signal` is aborted, or a pass finds that this node is not a ready server. */
   async round(signal: AbortSignal): Promise<void> {
     // Adding the same listener again has no effect.
     signal.addEventListener("abort", this.#stopWatches);
@@ -227,14 +228,14 @@ export class ControlPlane {
     const { view, settings, trust } = this.#options;
     this.watches.run(kube, this.#isLeader ? "leader" : "follower");
     await this.#followConfiguration();
-    await this.#applications.decide({
+    await this.#joinRequests.decide({
       isOpen: settings.isOpen,
       admit: async (nodeId) => trust.admit(nodeId, await takeIndex(kube, nodeId, MAX_INDEX, view.roster())),
-      ask: (nodeId) => this.#desk?.applicants.wait(nodeId),
+      ask: (nodeId) => this.#admission?.applicants.wait(nodeId),
     });
-    await this.#desk?.applicants.ask(this.#options.clock.wallTime());
+    await this.#admission?.applicants.ask(this.#options.clock.wallTime());
     await this.#lead(kube, signal);
-    await this.#keepDns();
+    await this.#reconcileDns();
   }
 
   /**
@@ -243,16 +244,16 @@ export class ControlPlane {
    */
   async #followConfiguration(): Promise<void> {
     const now = this.#options.clock.now();
-    const duty = this.#duties.configuration;
+    const task = this.#tasks.configuration;
     const { cached } = this.watches.configuration;
-    if (cached && this.#lease?.isSeenRenewed(now) && !this.#applications.hasKeyHolders)
+    if (cached && this.#lease?.isSeenRenewed(now) && !this.#joinRequests.hasKeyHolders)
       await this.#configuration?.follow(cached[0]);
-    else duty.reset();
-    await duty.run([], now, async () => this.#configuration?.read());
+    else task.reset();
+    await task.run([], now, async () => this.#configuration?.read());
   }
 
-  /** A failure must not delay the next round, in which the leader renews its Lease. */
-  async #keepDns(): Promise<void> {
+  /** A failure must not delay the next pass, in which the leader renews its Lease. */
+  async #reconcileDns(): Promise<void> {
     const { clock, logger } = this.#options;
     try {
       await this.#dns?.round(clock.now(), this.#isLeader);
@@ -264,10 +265,10 @@ export class ControlPlane {
     }
   }
 
-  /** Only the holder of the control Lease writes what concerns all nodes. */
+  /** Acquires or renews the control Lease. Only its holder writes cluster-wide state. */
   async #lead(kube: KubeClient, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    if (this.#isGoing) return;
+    if (this.#isRevoked) return;
     const isLeader = (await this.#lease?.tryHold(clock.now(), clock.wallTime())) ?? false;
     if (isLeader !== this.#isLeader)
       logger.info(
@@ -280,35 +281,35 @@ export class ControlPlane {
       this.#isInstalled = false;
       this.#objects?.restart();
       this.#restoration?.restart();
-      this.#desk?.restart();
+      this.#admission?.restart();
       this.#merger?.restart();
-      for (const duty of Object.values(this.#duties)) duty.reset();
+      for (const task of Object.values(this.#tasks)) task.reset();
     }
     this.#isLeader = isLeader;
     this.watches.run(kube, isLeader ? "leader" : "follower");
-    // Before what takes longer: a lost server is not to wait for it.
-    await this.#keepRoles(isLeader, signal);
+    // Before the slower work, which must not delay the replacement of a failed server.
+    await this.#reconcileRoles(isLeader, signal);
     if (!isLeader) return;
-    if (!(await this.#keepAdmissions(kube))) return this.#abdicate();
-    // First: a server can grant agents only the rights that the installation gives to the servers.
+    if (!(await this.#reconcileAdmissions(kube))) return this.#resign();
+    // First, because a server can grant agents only the permissions that the installation grants to servers.
     if (!this.#isInstalled)
       await this.#install().catch((error: unknown) => {
         logger.warn("cannot install the cluster's objects; trying again", { error: describeError(error) });
       });
-    await this.#keepNodes(signal);
+    await this.#reconcileNodes(signal);
     await this.#merger?.round();
     await this.#configuration?.keep(this.#autopilot.view, clock.wallTime(), this.#merger?.verdict);
     await this.#userSeeder?.round();
   }
 
   /**
-   * Admissions and revocations are security decisions, so they read from the API. The caches only tell when to do that.
-   * Returns false if this server is revoked.
+   * Admissions and revocations are security decisions, so they read from the API. The caches only signal when to do that. Returns
+   * false if this server is revoked.
    */
-  async #keepAdmissions(kube: KubeClient): Promise<boolean> {
+  async #reconcileAdmissions(kube: KubeClient): Promise<boolean> {
     const { view, trust, clock } = this.#options;
     const { clusterNodes, revocations, joinKeys } = this.watches;
-    await this.#duties.requests.run([clusterNodes.revision], clock.now(), async () => {
+    await this.#tasks.requests.run([clusterNodes.revision], clock.now(), async () => {
       const nodes = (await clusterNodes.list(kube)).filter(
         (node) => node.spec?.admission === "Revoked" || readPending(node) !== undefined,
       );
@@ -325,31 +326,31 @@ export class ControlPlane {
       JSON.stringify(trust.ringKey()),
     ];
     let isMember = true;
-    await this.#duties.admission.run(inputs, clock.now(), async () => {
-      isMember = (await this.#desk?.round(clock.wallTime())) !== false;
+    await this.#tasks.admission.run(inputs, clock.now(), async () => {
+      isMember = (await this.#admission?.round(clock.wallTime())) !== false;
       // A revocation can wait for etcd's health, which has no event.
       const isUnfinished = this.#requests?.nodes.some(
         ({ spec }) => spec?.admission === "Revoked" || spec?.admission === "Approved",
       );
       if (isUnfinished || !isMember) return 0;
-      return this.#desk?.isAuditBehind ? AUDIT_RETRY_MS : undefined;
+      return this.#admission?.isAuditBehind ? AUDIT_RETRY_MS : undefined;
     });
     return isMember;
   }
 
-  async #keepNodes(signal: AbortSignal): Promise<void> {
+  async #reconcileNodes(signal: AbortSignal): Promise<void> {
     const { view, clock } = this.#options;
     const { nodes, clusterNodes } = this.watches;
-    const exposedBy = this.#desk?.revocations.exposedBy.join();
+    const exposedBy = this.#admission?.revocations.exposedBy.join();
     const inputs = [nodes.revision, clusterNodes.revision, exposedBy, this.#isInstalled, ...view.revision];
-    await this.#duties.nodes.run(inputs, clock.now(), async () => {
+    await this.#tasks.nodes.run(inputs, clock.now(), async () => {
       const found = (await this.#objects?.round(clock.wallTime())) ?? [];
       const nextDeadlineMs = await this.#restoration?.round(found, clock.now());
-      return (await this.#deleteLostServers(found, signal)) ? 0 : nextDeadlineMs;
+      return (await this.#deleteFailedServers(found, signal)) ? 0 : nextDeadlineMs;
     });
   }
 
-  #deleteLostServers(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
+  #deleteFailedServers(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
     const { view, autopilot, distribution, patience, logger } = this.#options;
     return deleteLostServers(nodes, {
       openAsAdmin: () => openKube(distribution.adminKubeconfig(), patience),
@@ -362,14 +363,14 @@ export class ControlPlane {
     });
   }
 
-  /** This server is revoked: the next one to lead takes it out. */
-  async #abdicate(): Promise<void> {
-    this.#isGoing = true;
+  /** Gives up leadership because this server is revoked. The next leader removes it. */
+  async #resign(): Promise<void> {
+    this.#isRevoked = true;
     this.#isLeader = false;
     await this.#lease?.release();
   }
 
-  async #keepRoles(isLeader: boolean, signal: AbortSignal): Promise<void> {
+  async #reconcileRoles(isLeader: boolean, signal: AbortSignal): Promise<void> {
     const { view } = this.#options;
     const roles = this.#roles;
     if (!roles || !view.epoch.isEstablished) return;
@@ -397,7 +398,7 @@ export class ControlPlane {
     try {
       await this.#autopilot.round(store, isLeader, signal);
     } catch (error) {
-      // What else a leader does for the nodes does not rest on it.
+      // The leader's other work does not depend on autopilot.
       this.#options.logger.warn("autopilot reconciliation failed", { error: describeError(error) });
     }
   }
@@ -407,17 +408,17 @@ export class ControlPlane {
     const { nodes, clusterNodes } = this.watches;
     if (isLeader) return nodes.cached && clusterNodes.cached ? 0 : undefined;
     const last = this.#autopilot.view;
-    // Judged by the last round, so that at least one list follows every change.
+    // Evaluated as of the previous pass, so that at least one list follows every change.
     return last && this.#pace.isIdle(last, last.at) ? RARE_RESYNC_MS : undefined;
   }
 
-  async #tell(act: AutopilotAct): Promise<void> {
-    // Whoever was to join and does not keeps nobody else from it.
-    if (act.action.kind === "withdraw") await this.#slot?.release(act.action.nodeId);
-    for (const event of eventsOf(act)) await this.#events?.tell(event.node, event.act);
+  async #onAutopilotChange(change: AutopilotAct): Promise<void> {
+    // Release the lock of a withdrawn candidate, so that it does not block other promotions.
+    if (change.action.kind === "withdraw") await this.#slot?.release(change.action.nodeId);
+    for (const event of eventsOf(change)) await this.#events?.tell(event.node, event.act);
   }
 
-  /** After an upgrade of the package the first leader with the new one installs what it brings. */
+  /** Installs the package's manifests if they are due. After a package upgrade, the first upgraded leader does this. */
   async #install(): Promise<void> {
     const { distribution, manifestsPath, logger } = this.#options;
     const manifests = await readManifests(manifestsPath);
@@ -450,8 +451,8 @@ export class ControlPlane {
     const { addressPlan } = view;
     if (!addressPlan) throw new Error("a server without an address plan");
     const roster = () => view.roster();
-    const inTime = () => AbortSignal.timeout(30_000 * this.#options.patience);
-    const removeMember = (name: string) => distribution.removeMember(name, inTime());
+    const deadline = () => AbortSignal.timeout(30_000 * this.#options.patience);
+    const removeMember = (name: string) => distribution.removeMember(name, deadline());
     const holder = nodeName(self);
     const events = new NodeEvents({ kube, instance: holder, clock, rng, logger });
     this.#events = events;
@@ -466,7 +467,7 @@ export class ControlPlane {
       isServer: (nodeId) => view.isServer(nodeId),
       configuredZones: () =>
         new Map(view.members().map(({ member }) => [member.nodeId, member.description?.zone])),
-      exposedBy: () => this.#desk?.revocations.exposedBy ?? [],
+      exposedBy: () => this.#admission?.revocations.exposedBy ?? [],
       removeMember,
       logger,
     });
@@ -489,7 +490,7 @@ export class ControlPlane {
       servers: () => view.servers.filter((id) => view.find(id)?.member.status !== "failed").map(nodeName),
       nodes: () => view.nodeAddresses(),
     });
-    this.#desk = new Desk({
+    this.#admission = new Desk({
       kube,
       trust: this.#options.trust,
       view,
@@ -498,7 +499,7 @@ export class ControlPlane {
       etcdMembers: async () =>
         (await distribution.status(AbortSignal.timeout(4_000 * this.#options.patience))).etcdMembers,
       removeMember,
-      removeVoter: (name) => distribution.removeVoter(name, inTime()),
+      removeVoter: (name) => distribution.removeVoter(name, deadline()),
       rng,
       logger,
     });
@@ -507,7 +508,7 @@ export class ControlPlane {
       kube,
       events,
       self: holder,
-      clusterId: this.#desk.clusterId,
+      clusterId: this.#admission.clusterId,
       others: this.#options.otherClusters,
       nodeCount: () => roster().length,
       needsApproval: () => !this.#options.settings.isOpen,
@@ -521,7 +522,7 @@ export class ControlPlane {
     this.#slot = new JoinSlot(kube, clock);
     this.#configuration = new ConfigurationObject({ kube, settings: this.#options.settings, logger });
     this.#userSeeder = new UserSeeder({ kube, users: this.#options.users ?? [], logger });
-    // Before anything is done by the settings.
+    // Read the settings before anything depends on them.
     await this.#configuration.read();
     this.#isLeader = false;
     this.#isInstalled = false;
@@ -533,9 +534,9 @@ export class ControlPlane {
 }
 
 /**
- * By the initialiser, and after an upgrade by the leader, with the administrator's access: namespace, custom resource
- * definitions, the rights of the servers' bootstrap, and what the package brings to run in the cluster. Only the administrator's access
- * can give rights that nobody had before. Besides, it looks whether anybody uses the cluster.
+ * Installs the namespace, the CRDs, the RBAC objects of the servers' bootstrap and the package's manifests. The initialiser calls
+ * it, and so does the leader after an upgrade. It uses the administrator's kubeconfig, because only that can grant new
+ * permissions.
  */
 export async function createBaseObjects(
   distribution: Distribution,

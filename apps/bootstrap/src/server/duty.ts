@@ -1,7 +1,7 @@
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import type { Instant } from "@cluster-os/std";
 
-/** The resync period of a duty that reads from the API instead of a cache. */
+/** The resync period of a task that reads from the API instead of a cache. */
 export const RARE_RESYNC_MS = 300_000;
 
 /** Work inside a frequent loop that runs only when its inputs have changed, at a deadline, or to resynchronize. */
@@ -26,7 +26,7 @@ export class Duty {
     this.#dueAt = now + Math.min(afterMs, this.#resyncMs);
   }
 
-  /** Makes the duty due. */
+  /** Makes the task due. */
   reset(): void {
     this.#dueAt = -Infinity;
   }

@@ -1,16 +1,16 @@
 const END = { text: "1", number: 0 };
 
-/** One build of what runs in the cluster. */
+/** Identifies one build of the cluster's manifests. */
 export interface Installation {
   /** The version of the cluster-os package. */
   readonly version: string;
-  /** Of the objects: tells two builds of one version apart. */
+  /** Digest of the objects, which distinguishes builds of the same version. */
   readonly digest: string;
 }
 
 /**
- * Whether `own` is to be installed over what is. Never an older version over a newer: while a package is being upgraded
- * machine by machine, both lead for a while, and only one direction ends.
+ * Returns whether `own` should replace the installed manifests. It never downgrades: during a rolling upgrade, old and new
+ * servers alternate as leader, and would otherwise overwrite each other's manifests.
  */
 export function isInstallationDue(installed: Installation | undefined, own: Installation): boolean {
   if (installed === undefined) return true;

@@ -7,12 +7,12 @@ import { readPackageVersion } from "@cluster-os/std/drivers";
 import type { Installation } from "./installation-plan.ts";
 import { applyObject } from "./kube.ts";
 
-/** What the package brings: the rendered Helm chart, in the order in which to apply its objects. */
+/** The package's manifests: the rendered Helm chart, with its objects in the order in which to apply them. */
 export interface Manifests extends Installation {
   readonly objects: readonly KubeObject[];
 }
 
-/** Says what is installed. Written last, so that an installation that was cut off is made again. */
+/** Records the installed version. It is written last, so that an interrupted installation is repeated. */
 const RECORD = { name: "cluster-os-installed", namespace: NAMESPACE };
 
 export async function readManifests(path: string): Promise<Manifests> {
@@ -31,7 +31,7 @@ export async function readInstalled(kube: KubeClient): Promise<Installation | un
   return version === undefined || digest === undefined ? undefined : { version, digest };
 }
 
-/** Applies everything, and then says so. May be cut off and repeated at any point. Slow machines' pods get time. */
+/** Applies all manifests, then records their version. Safe to interrupt and repeat. The pods get the timeout scale. */
 export async function install(kube: KubeClient, manifests: Manifests, patience = 1): Promise<void> {
   const { version, digest } = manifests;
   // The chart allows five replicas at most.

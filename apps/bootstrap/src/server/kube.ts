@@ -21,7 +21,7 @@ export const CLUSTER_CONFIGURATIONS = resourceOfDefinition<ClusterConfigurationO
 
 const OWN_RESOURCES = [CLUSTER_NODES, CLUSTER_CONFIGURATIONS];
 
-/** Opens the API with the identity in `kubeconfigPath`. A call has ten seconds for its answer, times `patience`. */
+/** Opens an API client with the identity in `kubeconfigPath`. Requests time out after 10 s, times the timeout scale. */
 export async function openKube(kubeconfigPath: string, patience: number): Promise<KubeClient> {
   return new KubeClient(await connectionFromKubeconfig(kubeconfigPath), {
     userAgent: FIELD_MANAGER,
@@ -29,7 +29,7 @@ export async function openKube(kubeconfigPath: string, patience: number): Promis
   });
 }
 
-/** Creates an object; false when one of that name is there already. Atomic: of several callers one creates. */
+/** Creates an object, or returns false if it already exists. Of several concurrent callers, exactly one creates it. */
 export function createOnce(kube: KubeClient, object: KubeObject): Promise<boolean> {
   return kube.create(resourceOf(object, OWN_RESOURCES), { ...object }).then(
     () => true,
@@ -37,7 +37,7 @@ export function createOnce(kube: KubeClient, object: KubeObject): Promise<boolea
   );
 }
 
-/** Server-side apply: whatever else is in the object stays as it is. */
+/** Applies an object with server-side apply, which leaves other managers' fields unchanged. */
 export async function applyObject(kube: KubeClient, object: KubeObject): Promise<void> {
   await kube.apply(
     resourceOf(object, OWN_RESOURCES),

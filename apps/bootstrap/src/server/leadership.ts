@@ -45,7 +45,7 @@ export class HeldLease {
     return this.#watched !== undefined && now - this.#watched.at < trustedMs;
   }
 
-  /** `wallTime` (Unix ms) is written only for people to read; `now` decides. */
+  /** Returns whether this node holds the Lease. `wallTime` (Unix ms) is informational; expiry is measured with `now`. */
   async tryHold(now: Instant, wallTime: number): Promise<boolean> {
     const { holder, durationSeconds } = this.#options;
     const renewTime = microTime(wallTime);
@@ -98,10 +98,10 @@ export class HeldLease {
     return this.#write(request, (error) => error.isConflict || error.isNotFound);
   }
 
-  /** False if another node was faster. */
-  async #write(request: Promise<Lease>, isOutrun: Parameters<typeof when>[0]): Promise<boolean> {
+  /** Returns false if another node wrote first. */
+  async #write(request: Promise<Lease>, isLostRace: Parameters<typeof when>[0]): Promise<boolean> {
     this.#written = undefined;
-    this.#written = await request.catch(when(isOutrun, undefined));
+    this.#written = await request.catch(when(isLostRace, undefined));
     return this.#written !== undefined;
   }
 }

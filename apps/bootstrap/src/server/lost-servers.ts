@@ -7,14 +7,14 @@ export interface LostServersOptions {
   readonly openAsAdmin: () => Promise<KubeClient>;
   /** The names of the members that gossip reports as failed and that do not have the server role. */
   readonly failedWorkers: () => readonly string[];
-  /** The node names of etcd's members; empty while etcd does not answer. */
+  /** The node names of etcd's members; empty while etcd is unreachable. */
   readonly etcdMembers: () => Promise<readonly string[]>;
   readonly logger: Logger;
 }
 
 /**
- * On the leader: finishes the removal of lost servers. A removal starts with the etcd member, so if a later API call fails, etcd no
- * longer shows that a Node is left. Kubernetes deletes the pods of a deleted Node. Returns whether it found such a Node.
+ * Finishes the removal of failed servers, on the leader. A removal starts with the etcd member, so if a later API call fails,
+ * etcd no longer shows that a Node remains. Kubernetes deletes the pods of a deleted Node. Returns whether it found such a Node.
  */
 export async function deleteLostServers(
   nodes: readonly Node[],
@@ -22,12 +22,12 @@ export async function deleteLostServers(
 ): Promise<boolean> {
   const { openAsAdmin, failedWorkers, etcdMembers, logger } = options;
   const failed = new Set(failedWorkers());
-  const lost = nodes.filter((node) => failed.has(node.metadata.name) && isUnreadyServer(node));
-  if (lost.length === 0) return false;
+  const leftovers = nodes.filter((node) => failed.has(node.metadata.name) && isUnreadyServer(node));
+  if (leftovers.length === 0) return false;
   const members = await etcdMembers();
   if (members.length === 0) return true;
   using kube = await openAsAdmin();
-  for (const { metadata } of lost) {
+  for (const { metadata } of leftovers) {
     const { name, resourceVersion } = metadata;
     // k3s removes the etcd member of a deleted Node, and only autopilot may decide that.
     if (members.includes(name) || resourceVersion === undefined) continue;

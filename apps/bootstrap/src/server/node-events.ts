@@ -5,24 +5,24 @@ import type { MergerWords } from "./merge/events.ts";
 
 export interface NodeEventsOptions {
   readonly kube: KubeClient;
-  /** The server that acts. */
+  /** The name of the reporting server. */
   readonly instance: string;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
 }
 
-/** What the servers' bootstrap does to nodes. */
+/** An action of the servers' bootstrap that concerns a node. */
 export type NodeAct =
   | { readonly kind: "admitted"; readonly index: number }
-  /** Its Kubernetes Node was taken away, after it had said goodbye. */
+  /** The node announced its departure, and its Kubernetes Node was deleted. */
   | { readonly kind: "left" }
   | { readonly kind: "revoked" }
-  /** Its spec asks for it, and it must not be now. */
+  /** The node's spec requests a revocation, which was rejected. */
   | { readonly kind: "not-revoked"; readonly reason: string }
-  /** How the cluster stands to others, told of the server that leads. */
+  /** The merge status with other clusters, recorded on the leader's node. */
   | { readonly kind: "merger"; readonly words: MergerWords }
-  /** Autopilot changed what it does for the control plane. */
+  /** Autopilot changed the node's control-plane role. */
   | {
       readonly kind: "role";
       readonly type: "Normal" | "Warning";
@@ -30,7 +30,7 @@ export type NodeAct =
       readonly note: string;
     };
 
-/** Tells people what the servers did to a node, as events on its ClusterNode (`kubectl describe clusternode`). */
+/** Records the servers' actions on a node as Events on its ClusterNode (`kubectl describe clusternode`). */
 export class NodeEvents {
   readonly #kube: KubeClient;
   readonly #recorder: EventRecorder;
@@ -41,21 +41,21 @@ export class NodeEvents {
     this.#recorder = new EventRecorder({ client: kube, controller, instance, clock, rng, logger });
   }
 
-  /** Never fails for want of an event: a node without an object has none. */
-  async tell(name: string, act: NodeAct): Promise<void> {
+  /** Records an event. Does nothing if the node has no ClusterNode. */
+  async tell(name: string, event: NodeAct): Promise<void> {
     const node = await this.#kube.find(CLUSTER_NODES, { name });
-    if (node) this.#recorder.record(node, describeAct(name, act));
+    if (node) this.#recorder.record(node, describeAct(name, event));
   }
 }
 
-export function describeAct(name: string, act: NodeAct) {
-  switch (act.kind) {
+export function describeAct(name: string, event: NodeAct) {
+  switch (event.kind) {
     case "admitted":
       return {
         type: "Normal",
         reason: "NodeAdmitted",
         action: "Admit",
-        note: `${name} was admitted with index ${act.index}, which determines its addresses`,
+        note: `${name} was admitted with index ${event.index}, which determines its addresses`,
       } as const;
     case "left":
       return {
@@ -76,23 +76,23 @@ export function describeAct(name: string, act: NodeAct) {
         type: "Warning",
         reason: "NotRevoked",
         action: "Revoke",
-        note: `${name} was not revoked: ${act.reason}`,
+        note: `${name} was not revoked: ${event.reason}`,
       } as const;
     case "merger":
       return {
-        type: act.words.isWarning === true ? "Warning" : "Normal",
-        reason: act.words.reason,
+        type: event.words.isWarning === true ? "Warning" : "Normal",
+        reason: event.words.reason,
         action: "Merge",
-        note: act.words.message,
+        note: event.words.message,
       } as const;
     case "role":
       return {
-        type: act.type,
-        reason: act.reason,
+        type: event.type,
+        reason: event.reason,
         action: "ChangeRole",
-        note: `${name} ${act.note}`,
+        note: `${name} ${event.note}`,
       } as const;
     default:
-      return act satisfies never;
+      return event satisfies never;
   }
 }

@@ -23,7 +23,7 @@ export interface NodeRestorationOptions {
   readonly logger: Logger;
 }
 
-/** On the leader: brings back the Kubernetes Node of a running member after somebody deleted it. */
+/** Restores the deleted Kubernetes Node of a running member. Runs on the leader. */
 export class NodeRestoration {
   readonly #options: NodeRestorationOptions;
   /** For each ready member: when to ask it to register, or "present" while it has a Node. */
@@ -33,7 +33,7 @@ export class NodeRestoration {
     this.#options = options;
   }
 
-  /** Forgets what was seen: another server may have been the leader since. */
+  /** Clears the cached state, because another server may have been the leader in the meantime. */
   restart(): void {
     this.#members.clear();
   }
@@ -51,7 +51,7 @@ export class NodeRestoration {
       }),
     );
     for (const [nodeId, due] of this.#members) {
-      if (due !== "present" && now >= due) await this.#ask(nodeId, now);
+      if (due !== "present" && now >= due) await this.#requestRegistration(nodeId, now);
     }
     for (const nodeId of readyServers()) {
       const node = byName.get(nodeName(nodeId));
@@ -60,7 +60,7 @@ export class NodeRestoration {
     return Math.min(...[...this.#members.values()].map((due) => (due === "present" ? Infinity : due - now)));
   }
 
-  async #ask(nodeId: NodeId, now: number): Promise<void> {
+  async #requestRegistration(nodeId: NodeId, now: number): Promise<void> {
     const { kube, askToRegister, patience, logger } = this.#options;
     const name = nodeName(nodeId);
     const clusterNode = await kube.find(CLUSTER_NODES, { name });
@@ -70,7 +70,7 @@ export class NodeRestoration {
     // Registering restarts the kubelet, so the cache alone does not decide.
     if (await kube.find(RESOURCES.node, { name })) return;
     logger.info("a running node has no Kubernetes Node; asking it to register again", { node: name });
-    // Not awaited: the leader must renew its Lease, however long the member takes to answer.
+    // Not awaited: the leader must renew its Lease, however long the member takes to respond.
     askToRegister(nodeId).catch((error: unknown) =>
       logger.warn("could not ask the node to register again", { node: name, error: describeError(error) }),
     );

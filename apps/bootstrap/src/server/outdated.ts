@@ -1,8 +1,8 @@
 import { parseVersion, type KubernetesVersion } from "@cluster-os/kubernetes";
 
 /**
- * Which nodes have a Kubernetes of an older minor version than the newest of the servers: kubeadm of such a machine refuses to join
- * their control plane (kubernetes.io, "Version Skew Policy"). `kubelets` are versions by the name of the node; of what is no version nothing is said.
+ * Returns the nodes whose Kubernetes minor version is older than that of the newest server. kubeadm on such a node cannot join
+ * the control plane (kubernetes.io, "Version Skew Policy"). `kubelets` maps node names to versions; unparsable ones are ignored.
  */
 export function outdatedNodes(
   kubelets: ReadonlyMap<string, string>,

@@ -32,7 +32,7 @@ export class UserSeeder {
     this.#isDone = options.users.length === 0;
   }
 
-  /** Never throws: a failure must not delay the round in which the leader renews its Lease. */
+  /** Never throws: a failure must not delay the pass in which the leader renews its Lease. */
   async round(): Promise<void> {
     if (this.#isDone) return;
     try {
@@ -49,7 +49,7 @@ export class UserSeeder {
     const { kube, users, logger } = this.#options;
     const metadata = { name: USER_SEED_SECRET, namespace: NAMESPACE, labels: MANAGED_BY };
     if (await kube.find(RESOURCES.secret, metadata)) return true;
-    // Hashing can take longer than the Lease lasts, so it runs in the background and a later round creates the Secret.
+    // Hashing can take longer than the Lease lasts, so it runs in the background and a later pass creates the Secret.
     this.#hashing ??= this.#hash().catch((cause: unknown) =>
       logger.error("could not hash the passwords of the config file", { error: describeError(cause) }),
     );

@@ -8,7 +8,7 @@ export interface Verdict {
   readonly message: string;
 }
 
-/** Condition Member: whether the machine takes part. `entry` is undefined for one that was never admitted. */
+/** Computes the Member condition. `entry` is undefined for a node that was never admitted. */
 export function planMember(entry: { readonly hasLeft: boolean } | undefined, isPending = false): Verdict {
   if (!entry && isPending) {
     return {
@@ -30,8 +30,8 @@ export function planMember(entry: { readonly hasLeft: boolean } | undefined, isP
 }
 
 /**
- * Condition IdentityVerified: whether the machine that reports under this name is the one whose key was admitted. The
- * name follows from the key, so a difference means that somebody else writes this status.
+ * Computes the IdentityVerified condition: whether the node that reports under this name has the admitted key. The name is
+ * derived from the key, so a mismatch means that another host writes this status.
  */
 export function planIdentity(admitted: string | undefined, reported: string | undefined): Verdict {
   if (admitted === undefined) {
@@ -54,8 +54,8 @@ export function planIdentity(admitted: string | undefined, reported: string | un
 }
 
 /**
- * Condition RootKeysExposed of a server: there only while a revoked server's owner may still have the keys that every
- * server has. Revoking takes away a machine, not what was copied from it.
+ * Computes a server's RootKeysExposed condition. It exists only while the owner of a revoked server may still have the keys that
+ * all servers share: a revocation removes the node, but not the data that was copied from it.
  */
 export function planExposure(exposedBy: readonly string[]): Verdict | undefined {
   if (exposedBy.length === 0) return undefined;

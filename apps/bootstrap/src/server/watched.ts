@@ -46,7 +46,7 @@ export class Watched<T extends KubeObject> {
     informer.start();
   }
 
-  /** Ends the watch and frees the cache. */
+  /** Stops the watch and frees the cache. */
   stop(): void {
     void this.#running?.informer.stop();
     this.#running = undefined;

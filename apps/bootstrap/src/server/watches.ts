@@ -33,7 +33,7 @@ export const NAME_SERVERS = { namespace: NAMESPACE, name: "name-servers" };
 export const COREDNS = { namespace: "kube-system", name: "coredns" };
 export const RELEASE_ROLLOUT = { namespace: NAMESPACE, name: "release-upgrade" };
 
-/** Everything that a server watches. Whatever grows with the cluster is watched only by the leader. */
+/** Everything that a server watches. Only the leader watches collections that grow with the cluster. */
 export class ServerWatches {
   readonly lease: WatchedObject<Lease>;
   readonly configuration: WatchedObject<ClusterConfigurationObject>;

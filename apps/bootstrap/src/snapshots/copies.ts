@@ -10,15 +10,16 @@ export const SNAPSHOT_TOPIC = "snapshot-part";
 
 export interface SnapshotReceiverOptions {
   readonly pieces: SnapshotPieces;
-  /** Only servers have snapshots to give. */
+  /** Only servers may send snapshots. */
   readonly isServer: (nodeId: NodeId) => boolean;
-  /** Called when one is there, whole. */
+  /** Called when a snapshot has been received completely. */
   readonly onReceived: (name: string) => Promise<void>;
 }
 
 /**
- * Keeps copies of snapshots that servers hand over, piece by piece. The answer says how much is there, so that what was
- * cut off goes on where it was; a copy has its name once its hash is right. It stays sealed: only servers can open it.
+ * Returns the handler that receives snapshot replicas from servers, in chunks. Each response has the number of bytes received, so
+ * that an interrupted transfer can resume. A replica gets its final name once its hash matches. It stays encrypted, and only
+ * servers can decrypt it.
  */
 export function snapshotReceiver({ pieces, isServer, onReceived }: SnapshotReceiverOptions): PeerHandler {
   return async (from, body) => {
@@ -39,14 +40,14 @@ export interface SnapshotSend {
   readonly signal: AbortSignal;
 }
 
-/** Hands a snapshot over. Resolves once the other side has all of it, by its hash. */
+/** Sends a snapshot to another node. Resolves once the receiver has all of it and has verified its hash. */
 export async function sendSnapshot({ peers, to, address, name, path, signal }: SnapshotSend): Promise<void> {
   const { size } = await stat(path);
   const sha256 = await hashOfFile(path);
   const send = async (offset: number, bytes: Uint8Array): Promise<number> => {
     const body = encodeCbor({ name, size, sha256, offset, bytes } satisfies SnapshotPart);
-    const answer = await peers.ask({ to, address, topic: SNAPSHOT_TOPIC, body, signal });
-    return SnapshotPartAnswer.parse(decodeCbor(answer)).next;
+    const response = await peers.ask({ to, address, topic: SNAPSHOT_TOPIC, body, signal });
+    return SnapshotPartAnswer.parse(decodeCbor(response)).next;
   };
   let offset = await send(0, new Uint8Array());
   while (offset < size) {

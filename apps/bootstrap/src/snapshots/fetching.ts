@@ -11,16 +11,16 @@ import type { SnapshotStore } from "./store.ts";
 
 const LIST_TOPIC = "snapshot-list";
 const READ_TOPIC = "snapshot-read";
-/** So many are told of at most. More than are kept. */
-const LISTED = 64;
+/** The maximum number of names in a response. It is more than the retention policy keeps. */
+const MAX_LISTED = 64;
 
 export interface SnapshotSourceOptions {
   readonly store: Pick<SnapshotStore, "list" | "path">;
-  /** Only servers restore. */
+  /** Only servers restore snapshots. */
   readonly isServer: (nodeId: NodeId) => boolean;
 }
 
-/** Tells servers which snapshots this machine keeps, and gives them piece by piece, as sealed as they lie here. */
+/** Returns the handlers that let servers list this node's snapshots and read them in chunks, still encrypted. */
 export function snapshotSource({
   store,
   isServer,
@@ -34,7 +34,7 @@ export function snapshotSource({
   };
   return {
     [LIST_TOPIC]: forServers(async () => {
-      const names = (await store.list()).slice(0, LISTED).map(({ name }) => name);
+      const names = (await store.list()).slice(0, MAX_LISTED).map(({ name }) => name);
       return encodeCbor({ names } satisfies SnapshotList);
     }),
     [READ_TOPIC]: forServers(async (_from, body) => {
@@ -55,20 +55,20 @@ export function snapshotSource({
 
 type Peers = Pick<PeerApiClient, "ask">;
 
-/** Names of the snapshots that a machine keeps; names that are none are left out. */
+/** Lists the snapshots that another node stores. Invalid names are dropped. */
 export async function listSnapshots(
   peers: Peers,
   { nodeId: to, address }: Holder,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const answer = await peers.ask({ to, address, topic: LIST_TOPIC, body: encodeCbor({}), signal });
-  return SnapshotList.parse(decodeCbor(answer)).names.filter((name) => timeOfName(name) !== undefined);
+  const response = await peers.ask({ to, address, topic: LIST_TOPIC, body: encodeCbor({}), signal });
+  return SnapshotList.parse(decodeCbor(response)).names.filter((name) => timeOfName(name) !== undefined);
 }
 
 export interface SnapshotFetch extends Pick<FileFetch, "path" | "holders" | "verify"> {
   readonly peers: Peers;
   readonly name: string;
-  /** For each piece. */
+  /** Returns the abort signal for one chunk. */
   readonly signal: () => AbortSignal;
 }
 
@@ -79,8 +79,8 @@ export function fetchSnapshot({ peers, name, signal, ...file }: SnapshotFetch): 
     what: `snapshot ${name}`,
     ask: async ({ nodeId: to, address }, offset) => {
       const body = encodeCbor({ name, offset } satisfies SnapshotRead);
-      const answer = await peers.ask({ to, address, topic: READ_TOPIC, body, signal: signal() });
-      return FilePiece.parse(decodeCbor(answer));
+      const response = await peers.ask({ to, address, topic: READ_TOPIC, body, signal: signal() });
+      return FilePiece.parse(decodeCbor(response));
     },
   });
 }

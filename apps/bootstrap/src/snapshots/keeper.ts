@@ -32,28 +32,38 @@ export interface SnapshotKeeperOptions {
   readonly logger: Logger;
 }
 
-/** A machine that keeps snapshots, by name, and which. */
+/** The snapshots that another node stores. `holder` is that node's name. */
 export interface KeptElsewhere {
   readonly holder: string;
   readonly names: readonly string[];
 }
 
-/** Another machine has so long to give a piece of a snapshot, in milliseconds. */
-const PIECE_MS = 10_000;
+/** The timeout for fetching one chunk of a snapshot from another node. */
+const CHUNK_TIMEOUT_MS = 10_000;
 
-/** Snapshots on this machine: those it takes, those it keeps for others, and how one is opened. */
+/** Manages the snapshots on this node: it takes them, stores replicas for other nodes, and decrypts them for a restore. */
 export class SnapshotKeeper {
   readonly store: SnapshotStore;
-  /** By topic: takes what other servers hand over, and gives servers what they ask for. */
+  /** The peer API handlers, by topic. They receive replicas from servers, and serve the servers' list and read requests. */
   readonly handlers: Readonly<Record<string, PeerHandler>>;
   readonly #options: SnapshotKeeperOptions;
   readonly #snapshots: Snapshots;
 
   constructor(options: SnapshotKeeperOptions) {
-    const { self, folder, clusterSettings, view, distribution, controlPlane, peers, clock, rng, logger } =
-      options;
+    const {
+      self,
+      folder: directory,
+      clusterSettings,
+      view,
+      distribution,
+      controlPlane,
+      peers,
+      clock,
+      rng,
+      logger,
+    } = options;
     this.#options = options;
-    const store = new SnapshotStore(folder, rng, logger);
+    const store = new SnapshotStore(directory, rng, logger);
     this.store = store;
     const isServer = (nodeId: NodeId): boolean => view.isServer(nodeId);
     const receive = snapshotReceiver({
@@ -71,15 +81,15 @@ export class SnapshotKeeper {
       key: () => this.key,
       intervalMs: () => (durationSeconds(clusterSettings.current.snapshotInterval) ?? 0) * 1000,
       save: (path, signal) => distribution.snapshot(path, signal),
-      others: () => livingOthers(view, self),
-      send: ({ nodeId, address }, copy, signal) =>
-        sendSnapshot({ peers, to: nodeId, address, ...copy, signal }),
+      others: () => livePeers(view, self),
+      send: ({ nodeId, address }, replica, signal) =>
+        sendSnapshot({ peers, to: nodeId, address, ...replica, signal }),
       clock,
       logger,
     });
   }
 
-  /** What seals and opens them; undefined on who is no server. */
+  /** The snapshots' encryption key; undefined on a node that is not a server. */
   get key(): Uint8Array | undefined {
     const { trust } = this.#options;
     const [seed, genesis] = [trust.authoritySeed(), trust.genesis()];
@@ -90,25 +100,25 @@ export class SnapshotKeeper {
     return this.#snapshots.round(signal);
   }
 
-  /** What the other machines keep that live and answer in time. */
+  /** Lists the snapshots of the other live nodes. A node that does not respond in time is listed with none. */
   async keptElsewhere(signal: AbortSignal): Promise<readonly KeptElsewhere[]> {
     const { peers } = this.#options;
-    const answers = this.#others().map(async (holder) => ({
+    const listings = this.#others().map(async (holder) => ({
       holder: holder.name,
       names: await listSnapshots(peers, holder, signal).catch((): readonly string[] => []),
     }));
-    return Promise.all(answers);
+    return Promise.all(listings);
   }
 
   /**
-   * In clear, at the path that it gives, until the next one is opened. One that does not lie here is fetched from the first of
-   * the named machines that has it whole.
+   * Decrypts a snapshot and returns its path, which is valid until the next call. A snapshot that is not stored locally is
+   * fetched from the first of `holders` that has an intact replica.
    */
   async open(name: string, holders: readonly string[] = []): Promise<string> {
     const { key, store } = this;
     if (!key) throw new Error("only a server can decrypt a snapshot");
-    const isHere = (await store.list()).some((one) => one.name === name);
-    if (!isHere) await this.#fetch(name, holders, key);
+    const isLocal = (await store.list()).some((one) => one.name === name);
+    if (!isLocal) await this.#fetch(name, holders, key);
     return store.open(name, key);
   }
 
@@ -120,20 +130,20 @@ export class SnapshotKeeper {
       name,
       path,
       holders: this.#others().filter((other) => holders.includes(other.name)),
-      verify: (draft) => verifyFile(draft, key),
-      signal: () => AbortSignal.timeout(PIECE_MS * (config.patience ?? 1)),
+      verify: (tempPath) => verifyFile(tempPath, key),
+      signal: () => AbortSignal.timeout(CHUNK_TIMEOUT_MS * (config.patience ?? 1)),
     });
     logger.info("fetched a snapshot", { name });
   }
 
   #others(): readonly Holder[] {
     const { view, self } = this.#options;
-    // Who is doubted may live.
-    return livingOthers(view, self, ["alive", "suspect"]);
+    // A suspect member may still be alive.
+    return livePeers(view, self, ["alive", "suspect"]);
   }
 }
 
-function livingOthers(
+function livePeers(
   view: SnapshotKeeperOptions["view"],
   self: NodeId,
   statuses: readonly MemberStatus[] = ["alive"],

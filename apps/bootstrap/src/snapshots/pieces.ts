@@ -5,7 +5,7 @@ import { hashOfFile, prepareDraft, sizeOf } from "../files/pieces.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import { timeOfName } from "./plan.ts";
 
-/** Throws PeerApiError 400 unless it is a snapshot's name: a path is made of nothing else. */
+/** Throws a PeerApiError (400) unless `name` is a valid snapshot name. Call it before building a path from a name. */
 export function requireName(name: string): void {
   if (timeOfName(name) !== undefined) return;
   throw new PeerApiError(
@@ -15,8 +15,8 @@ export function requireName(name: string): void {
 }
 
 /**
- * Puts together the snapshots that other machines hand over. What was cut off goes on where it
- * was, after a restart too; a copy has its name once it is on disk and its hash is right. It stays sealed.
+ * Assembles the snapshots that other nodes send in chunks. An interrupted transfer resumes, even after a restart. A replica gets
+ * its final name once it is on disk and its hash matches. It stays encrypted.
  */
 export class SnapshotPieces {
   readonly #path: (name: string) => string;
@@ -27,36 +27,36 @@ export class SnapshotPieces {
   }
 
   /**
-   * Adds a piece, if it is the next one. Returns how many bytes are there: the offset of the next one, or 0 where all
-   * came and the hash was wrong. An empty one at 0 only asks. `onWhole` is called when the copy gets its name.
+   * Appends a chunk if it is the next one. Returns the offset of the next chunk, or 0 if the complete file had the wrong hash. An
+   * empty chunk at offset 0 only queries the offset. `onComplete` is called when the replica gets its final name.
    */
-  add(part: SnapshotPart, onWhole: () => Promise<void>): Promise<number> {
-    // One piece at a time: two machines may give the same.
-    const next = this.#queue.catch(() => undefined).then(() => this.#add(part, onWhole));
+  add(part: SnapshotPart, onComplete: () => Promise<void>): Promise<number> {
+    // One chunk at a time, because two nodes may send the same snapshot.
+    const next = this.#queue.catch(() => undefined).then(() => this.#add(part, onComplete));
     this.#queue = next;
     return next;
   }
 
-  async #add(part: SnapshotPart, onWhole: () => Promise<void>): Promise<number> {
+  async #add(part: SnapshotPart, onComplete: () => Promise<void>): Promise<number> {
     const { name, size, offset, bytes, sha256 } = part;
     requireName(name);
     const target = this.#path(name);
     if ((await sizeOf(target)) === size) return size;
-    const draft = `${target}.part`;
-    if (offset === 0 && bytes.length === 0) await prepareDraft(draft);
-    let there = await sizeOf(draft);
-    if (offset === there && bytes.length > 0) {
-      there += bytes.length;
-      // A power cut after the last one must not leave a name for what never reached the disk.
-      await appendFile(draft, bytes, { mode: 0o600, flush: there >= size });
+    const tempPath = `${target}.part`;
+    if (offset === 0 && bytes.length === 0) await prepareDraft(tempPath);
+    let received = await sizeOf(tempPath);
+    if (offset === received && bytes.length > 0) {
+      received += bytes.length;
+      // Flush the last chunk, so that a power loss cannot leave an incomplete file under the final name.
+      await appendFile(tempPath, bytes, { mode: 0o600, flush: received >= size });
     }
-    if (there < size) return there;
-    if (there > size || !equalBytes(await hashOfFile(draft), sha256)) {
-      await rm(draft, { force: true });
+    if (received < size) return received;
+    if (received > size || !equalBytes(await hashOfFile(tempPath), sha256)) {
+      await rm(tempPath, { force: true });
       return 0;
     }
-    await rename(draft, target);
-    await onWhole();
+    await rename(tempPath, target);
+    await onComplete();
     return size;
   }
 }

@@ -1,48 +1,48 @@
-/** A snapshot of etcd as it is kept: by its name, which tells when it was taken. */
+/** A stored etcd snapshot. Its name encodes when it was taken. */
 export interface KeptSnapshot {
   readonly name: string;
   /** Unix milliseconds. */
   readonly takenAt: number;
 }
 
-/** So many of the newest are kept, */
-const NEWEST = 8;
-/** and the last one of each of so many days. */
-const DAYS = 7;
+/** The number of most recent snapshots to retain. */
+const RETAINED_NEWEST = 8;
+/** The number of days for which the last snapshot of each day is also retained. */
+const RETAINED_DAYS = 7;
 const DAY_MS = 86_400_000;
 
-/** Whether it is time for the next one. What lies in the future was taken by a clock that was wrong, and tells nothing. */
+/** Returns whether the next snapshot is due. Snapshots dated in the future come from a wrong clock, and are ignored. */
 export function isSnapshotDue(
-  kept: readonly KeptSnapshot[],
+  stored: readonly KeptSnapshot[],
   { now, intervalMs }: { readonly now: number; readonly intervalMs: number },
 ): boolean {
-  return !kept.some(({ takenAt }) => takenAt <= now && now - takenAt < intervalMs);
+  return !stored.some(({ takenAt }) => takenAt <= now && now - takenAt < intervalMs);
 }
 
-/** Which of them go. Never the newest, whatever the clock says. */
-export function superfluous(kept: readonly KeptSnapshot[], now: number): readonly KeptSnapshot[] {
-  const sorted = kept.toSorted((left, right) => right.takenAt - left.takenAt);
+/** Returns the snapshots to delete. The newest one is always retained, whatever the clock says. */
+export function superfluous(stored: readonly KeptSnapshot[], now: number): readonly KeptSnapshot[] {
+  const sorted = stored.toSorted((left, right) => right.takenAt - left.takenAt);
   const days = new Set<number>();
   return sorted.filter(({ takenAt }, at) => {
     const day = Math.floor(takenAt / DAY_MS);
     const isLastOfDay = !days.has(day);
     days.add(day);
-    const isRecent = now - takenAt < DAYS * DAY_MS;
-    return at >= NEWEST && !(isLastOfDay && isRecent);
+    const isRecent = now - takenAt < RETAINED_DAYS * DAY_MS;
+    return at >= RETAINED_NEWEST && !(isLastOfDay && isRecent);
   });
 }
 
-/** A living member that could keep a copy. */
+/** A live member that could store a replica. */
 export interface Holder {
   readonly nodeId: string;
   readonly index: number;
   readonly isServer: boolean;
 }
 
-/** To how many other machines each snapshot goes. */
+/** The number of other nodes that get a replica of each snapshot. */
 export const COPIES = 2;
 
-/** Servers first, since only they can open one; then the lowest indexes, so that copies are found where they were before. */
+/** Chooses the nodes for the replicas: servers first, because only they can decrypt them, then by index for stable placement. */
 export function chooseHolders<H extends Holder>(others: readonly H[]): readonly H[] {
   return others
     .toSorted((left, right) => Number(right.isServer) - Number(left.isServer) || left.index - right.index)
@@ -55,7 +55,7 @@ export function snapshotName(takenAt: number): string {
   return new Date(takenAt).toISOString().replace(/[-:]|\.\d+/g, "");
 }
 
-/** Unix milliseconds; undefined of what is no snapshot's name. */
+/** Parses a snapshot's name into Unix milliseconds; undefined if the name is invalid. */
 export function timeOfName(name: string): number | undefined {
   const [, ...parts] = NAME.exec(name) ?? [];
   if (parts.length === 0) return undefined;

@@ -5,30 +5,30 @@ import type { SnapshotStore } from "./store.ts";
 
 export interface SnapshotsOptions {
   readonly store: Pick<SnapshotStore, "list" | "take" | "prune" | "path">;
-  /** Whether this machine is the ready server that holds the control Lease. */
+  /** Whether this node is the ready server that holds the control Lease. */
   readonly leads: () => boolean;
-  /** Undefined without the authority's key. */
+  /** Undefined without the authority key. */
   readonly key: () => Uint8Array | undefined;
-  /** As it is at this time. */
+  /** Returns the current snapshot interval. */
   readonly intervalMs: () => number;
-  /** Writes all that is in etcd to a path. */
+  /** Writes an etcd snapshot to a path. */
   readonly save: (path: string, signal: AbortSignal) => Promise<void>;
-  /** The other machines that live. */
+  /** The other live nodes. */
   readonly others: () => readonly (Holder & { readonly nodeId: NodeId; readonly address: string })[];
   readonly send: (
     to: { readonly nodeId: NodeId; readonly address: string },
-    copy: { readonly name: string; readonly path: string },
+    replica: { readonly name: string; readonly path: string },
     signal: AbortSignal,
   ) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Takes a snapshot of etcd now and then, and sees to it that two other machines have a copy of the newest. */
+/** Takes periodic etcd snapshots, and replicates the newest one to two other nodes. */
 export class Snapshots {
   readonly #options: SnapshotsOptions;
-  /** Copies that this process saw arrive. */
-  readonly #copied = new Set<string>();
+  /** The replicas that this process has delivered. */
+  readonly #replicated = new Set<string>();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -44,17 +44,17 @@ export class Snapshots {
       await store.prune(now);
     }
     const [newest] = await store.list();
-    if (newest) await this.#copy(newest.name, signal);
+    if (newest) await this.#replicate(newest.name, signal);
   }
 
-  async #copy(name: string, signal: AbortSignal): Promise<void> {
+  async #replicate(name: string, signal: AbortSignal): Promise<void> {
     const { store, others, send, logger } = this.#options;
     for (const holder of chooseHolders(others())) {
-      const copy = `${name} ${holder.nodeId}`;
-      if (this.#copied.has(copy)) continue;
+      const replica = `${name} ${holder.nodeId}`;
+      if (this.#replicated.has(replica)) continue;
       try {
         await send(holder, { name, path: store.path(name) }, signal);
-        this.#copied.add(copy);
+        this.#replicated.add(replica);
       } catch (error) {
         signal.throwIfAborted();
         logger.warn("could not copy a snapshot to another node; trying again", {

@@ -4,25 +4,25 @@ import type { Logger, Rng } from "@cluster-os/std";
 import { superfluous, timeOfName, snapshotName, type KeptSnapshot } from "./plan.ts";
 import { openFile, sealFile } from "./sealed-file.ts";
 
-/** The snapshots on this machine, each sealed, in a folder of root's. */
+/** The encrypted snapshots on this node, in a directory that only root can read. */
 export class SnapshotStore {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #rng: Rng;
   readonly #logger: Logger;
 
-  constructor(folder: string, rng: Rng, logger: Logger) {
-    this.#folder = folder;
+  constructor(directory: string, rng: Rng, logger: Logger) {
+    this.#directory = directory;
     this.#rng = rng;
     this.#logger = logger;
   }
 
   path(name: string): string {
-    return join(this.#folder, `${name}.snapshot`);
+    return join(this.#directory, `${name}.snapshot`);
   }
 
   /** Newest first. */
   async list(): Promise<readonly KeptSnapshot[]> {
-    const names = await readdir(this.#folder).catch(() => []);
+    const names = await readdir(this.#directory).catch(() => []);
     return names
       .flatMap((file) => {
         const name = file.endsWith(".snapshot") ? file.slice(0, -".snapshot".length) : "";
@@ -32,30 +32,33 @@ export class SnapshotStore {
       .sort((left, right) => right.takenAt - left.takenAt);
   }
 
-  /** Takes one by `save`, which writes it in clear to a path; it is sealed before it has a name here. */
+  /** Takes a snapshot and returns its name. `save` writes the plaintext to a temporary path, from which it is encrypted. */
   async take(takenAt: number, key: Uint8Array, save: (path: string) => Promise<void>): Promise<string> {
     const name = snapshotName(takenAt);
-    await this.#makeFolder();
-    const clear = join(this.#folder, "clear");
+    await this.#createDirectory();
+    const plaintext = join(this.#directory, "clear");
     try {
-      await save(clear);
-      await sealFile(clear, this.path(name), key, this.#rng);
+      await save(plaintext);
+      await sealFile(plaintext, this.path(name), key, this.#rng);
       const { size } = await stat(this.path(name));
       this.#logger.info("snapshot taken", { name, bytes: size });
     } finally {
-      await rm(clear, { force: true });
+      await rm(plaintext, { force: true });
     }
     return name;
   }
 
-  /** In clear, for a restoration; undefined if there is none of this name. The caller removes it. */
+  /**
+   * Decrypts a snapshot for a restore, and returns the plaintext's path. The caller deletes it. Throws if there is no such
+   * snapshot.
+   */
   async open(name: string, key: Uint8Array): Promise<string> {
-    const path = join(this.#folder, "opened");
+    const path = join(this.#directory, "opened");
     await openFile(this.path(name), path, key);
     return path;
   }
 
-  /** Lets those go that newer ones stand for. */
+  /** Deletes the snapshots that the retention policy does not keep. */
   async prune(now: number): Promise<void> {
     for (const { name } of superfluous(await this.list(), now)) {
       await rm(this.path(name), { force: true });
@@ -63,8 +66,8 @@ export class SnapshotStore {
     }
   }
 
-  async #makeFolder(): Promise<void> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    await chmod(this.#folder, 0o700);
+  async #createDirectory(): Promise<void> {
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    await chmod(this.#directory, 0o700);
   }
 }

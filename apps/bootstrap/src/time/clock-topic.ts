@@ -5,10 +5,10 @@ import { z } from "zod";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import type { PeerHandler } from "../peer-api/protocol.ts";
 
-/** Topic of the peer API: what a member's wall clock shows. */
+/** The peer API topic that returns a member's wall clock time. */
 export const CLOCK_TOPIC = "clock";
 
-const ClockAnswer = z.object({
+const ClockResponse = z.object({
   /** Unix milliseconds. */
   wallTime: z.number(),
 });
@@ -17,7 +17,7 @@ export function clockHandler(clock: Clock): PeerHandler {
   return () => Promise.resolve(encodeCbor({ wallTime: Math.round(clock.wallTime()) }));
 }
 
-/** How far this clock is ahead of the other machine's, in milliseconds. */
+/** Measures how far this clock is ahead of another node's, in milliseconds. */
 export async function askClock(
   peers: Pick<PeerApiClient, "ask">,
   clock: Clock,
@@ -26,6 +26,6 @@ export async function askClock(
 ): Promise<number> {
   const askedAt = clock.wallTime();
   const call = { to: to.nodeId, address: to.meshAddress, topic: CLOCK_TOPIC, body: new Uint8Array(), signal };
-  const { wallTime } = ClockAnswer.parse(decodeCbor(await peers.ask(call)));
+  const { wallTime } = ClockResponse.parse(decodeCbor(await peers.ask(call)));
   return clockOffset({ askedAt, answeredAt: clock.wallTime(), theirs: wallTime });
 }

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import { agreement } from "@cluster-os/time";
 
-/** A living server other than this machine. */
+/** A live server other than this node. */
 export interface OtherServer {
   readonly nodeId: NodeId;
   readonly name: string;
@@ -11,25 +11,25 @@ export interface OtherServer {
 
 export interface ClockWatchOptions {
   readonly servers: () => readonly OtherServer[];
-  /** How far this clock is ahead of that machine's, in milliseconds. Throws if it does not answer. */
+  /** Measures how far this clock is ahead of that server's, in milliseconds. Throws if it does not respond. */
   readonly ask: (server: OtherServer, signal: AbortSignal) => Promise<number>;
   readonly now: () => Instant;
 }
 
-/** How far this clock was ahead of another machine's, when that was last asked. */
+/** How far this clock was ahead of another node's at the last measurement. */
 export interface ClockOffset {
   readonly name: string;
   readonly offsetMs: number;
 }
 
-/** Soon asked again; half of it is how wrong an offset may be. */
-const ASK_TIMEOUT_MS = 1_200;
-/** Servers that are said to be alive and do not answer are waited for this long, before they are left out. */
+/** Short, because the query is soon repeated, and an offset can be wrong by half of this. */
+const QUERY_TIMEOUT_MS = 1_200;
+/** How long to wait for servers that gossip reports as alive but that do not respond, before ignoring them. */
 const PATIENCE_MS = 15_000;
 
 /**
- * How far this machine's clock is from the servers'. Certificates are made only between machines whose clocks agree: one
- * that is made an hour in the future is valid nowhere else.
+ * Tracks this node's clock offset from the servers. Certificates are issued only between nodes whose clocks agree, because one
+ * that is dated an hour in the future is invalid everywhere else.
  */
 export class ClockWatch {
   readonly #options: ClockWatchOptions;
@@ -37,7 +37,7 @@ export class ClockWatch {
   #waitingSince: Instant | undefined;
   #isAwaited = false;
   #isIncomplete = false;
-  #beforeFounding: ((signal: AbortSignal) => Promise<void>) | undefined;
+  #beforeBootstrap: ((signal: AbortSignal) => Promise<void>) | undefined;
 
   constructor(options: ClockWatchOptions) {
     this.#options = options;
@@ -47,24 +47,24 @@ export class ClockWatch {
     return this.#offsets;
   }
 
-  /** Whether something is put off until the clocks agree. */
+  /** Whether an operation is postponed until the clocks agree. */
   get isAwaited(): boolean {
     return this.#isAwaited;
   }
 
-  /** Whether an answer is still waited for: to be asked again soon, for a machine's mesh comes up at any moment. */
+  /** Whether a server's response is outstanding. It should be queried again soon, because its mesh can come up at any moment. */
   get isIncomplete(): boolean {
-    // The operation that waited may have been called off, and then nothing asks again.
+    // The waiting operation may have been cancelled, in which case nothing queries again.
     return this.#isIncomplete && this.#options.now() - (this.#waitingSince ?? 0) <= PATIENCE_MS;
   }
 
-  /** Asks all living servers; says how many of them did not answer. */
+  /** Measures the offsets from all live servers. Returns how many of them did not respond. */
   async look(signal: AbortSignal): Promise<number> {
     const servers = this.#options.servers();
-    const asked = await Promise.all(
+    const results = await Promise.all(
       servers.map(async (server) => {
         try {
-          const limit = AbortSignal.any([signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
+          const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)]);
           return [{ name: server.name, offsetMs: await this.#options.ask(server, limit) }];
         } catch {
           signal.throwIfAborted();
@@ -72,28 +72,28 @@ export class ClockWatch {
         }
       }),
     );
-    this.#offsets = asked.flat();
+    this.#offsets = results.flat();
     return servers.length - this.#offsets.length;
   }
 
-  /** Whether the servers that answer have the same time. Nothing is put off by asking. */
+  /** Whether this clock agrees with the servers that respond. Unlike {@link mayStart}, it does not mark anything as postponed. */
   async agrees(signal: AbortSignal): Promise<boolean> {
     await this.look(signal);
     return this.#isClose;
   }
 
-  /** Sets what `mayBegin` runs first when this node is about to found a cluster. */
+  /** Sets what {@link mayStart} runs first when this node is about to bootstrap a cluster. */
   onFounding(run: (signal: AbortSignal) => Promise<void>): void {
-    this.#beforeFounding = run;
+    this.#beforeBootstrap = run;
   }
 
-  /** Whether this machine may begin what makes certificates. While it says no, chrony is at work. */
-  async mayBegin(signal: AbortSignal, isFounding: boolean = false): Promise<boolean> {
-    if (isFounding) await this.#beforeFounding?.(signal);
-    const silent = await this.look(signal);
+  /** Whether this node may start an operation that issues certificates. While it may not, chrony is correcting the clock. */
+  async mayBegin(signal: AbortSignal, isBootstrapping: boolean = false): Promise<boolean> {
+    if (isBootstrapping) await this.#beforeBootstrap?.(signal);
+    const unreachable = await this.look(signal);
     const now = this.#options.now();
     this.#waitingSince ??= now;
-    this.#isIncomplete = silent > 0 && now - this.#waitingSince <= PATIENCE_MS;
+    this.#isIncomplete = unreachable > 0 && now - this.#waitingSince <= PATIENCE_MS;
     this.#isAwaited = !this.#isClose;
     return !this.#isIncomplete && !this.#isAwaited;
   }

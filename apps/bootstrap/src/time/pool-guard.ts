@@ -3,7 +3,7 @@ import { stepBackProblem } from "@cluster-os/time";
 
 /** What the guard needs of the node. Without these, a server never follows the pool. */
 export interface PoolAccess {
-  /** How far this clock is ahead of these sources, in milliseconds; undefined if none answers or it cannot be set. */
+  /** How far this clock is ahead of these sources, in milliseconds; undefined if none responds or the clock cannot be set. */
   measure?(sources: readonly string[], signal: AbortSignal): Promise<number | undefined>;
   /** Whether this server has found that the pool does not set its cluster back. Persists across reboots. */
   isPoolTrusted?(): Promise<boolean>;

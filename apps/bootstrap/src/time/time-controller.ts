@@ -16,7 +16,7 @@ import {
 import type { View } from "../view.ts";
 import { PoolGuard, type PoolAccess } from "./pool-guard.ts";
 
-/** chrony, as far as bootstrap drives it. */
+/** The chrony operations that bootstrap uses. */
 export interface Chrony extends PoolAccess {
   observe(): Promise<TimeObserved>;
   /** Time servers that DHCP offers. */
@@ -35,11 +35,11 @@ export interface TimeControllerOptions {
     Partial<Pick<View, "isLoaded">>;
   /** With this, a server takes the other servers' time before it serves its own. */
   readonly clocks?: {
-    /** How far this clock is ahead of each server that answers, in milliseconds. */
+    /** How far this clock is ahead of each server that responds, in milliseconds. */
     readonly offsetsMs: () => readonly number[];
     readonly now: () => Instant;
   };
-  /** From the given file; instead of what DHCP offers. */
+  /** The time sources from the config file, which replace those that DHCP offers. */
   readonly given: readonly string[] | undefined;
   readonly logger: Logger;
   /** Replaces the real timer. */
@@ -47,15 +47,15 @@ export interface TimeControllerOptions {
 }
 
 /** chrony needs about five seconds to step a clock. The pauses keep within the rate limits of public servers. */
-const FOUNDING_PAUSE_MS = 5_000;
-const FOUNDING_PAUSES = 6;
+const BOOTSTRAP_PAUSE_MS = 5_000;
+const BOOTSTRAP_PAUSES = 6;
 
-/** Keeps chrony following what this machine is to follow: outside sources, and the cluster's servers over the mesh. */
+/** Configures chrony to follow this node's time sources: outside sources, and the cluster's servers over the mesh. */
 export class TimeController {
   readonly #options: TimeControllerOptions;
   readonly #guard: PoolGuard;
   #catchingUpSince: Instant | undefined;
-  #founding: "no" | "setting-clock" | "done" = "no";
+  #bootstrapPhase: "no" | "setting-clock" | "done" = "no";
   #applying: Promise<unknown> = Promise.resolve();
 
   constructor(options: TimeControllerOptions) {
@@ -63,7 +63,7 @@ export class TimeController {
     this.#guard = new PoolGuard(options.chrony, options.logger);
   }
 
-  /** Whether this server only follows the others so far. The next round should come soon. */
+  /** Whether this server only follows the others so far. The next pass should run soon. */
   get isCatchingUp(): boolean {
     return this.#catchingUpSince !== undefined;
   }
@@ -80,38 +80,38 @@ export class TimeController {
   }
 
   /**
-   * Lets chrony correct a wrong clock before the cluster's first certificates are issued. Waits only if an outside
-   * source answers and disagrees, and then for less than a minute.
+   * Lets chrony correct a wrong clock before the cluster's first certificates are issued. Waits only if an outside source
+   * responds and disagrees, and then for less than a minute.
    */
   async beforeFounding(signal: AbortSignal): Promise<void> {
-    if (this.#founding !== "no") return;
-    const { chrony, given, logger } = this.#options;
+    if (this.#bootstrapPhase !== "no") return;
+    const { chrony, given: configuredSources, logger } = this.#options;
     const pause = this.#options.pause ?? ((ms: number) => sleep(ms, undefined, { signal }));
     const pool = await this.#pool();
-    const sources = pool === undefined ? (given ?? (await chrony.offered())) : [pool];
+    const sources = pool === undefined ? (configuredSources ?? (await chrony.offered())) : [pool];
     const firstMs = sources.length > 0 ? await chrony.measure?.(sources, signal) : undefined;
     if (firstMs !== undefined && Math.abs(firstMs) > LARGEST_SKEW_MS) {
       logger.info(`the clock is ${describeOffset(firstMs)}; waiting for chrony before founding the cluster`);
-      this.#founding = "setting-clock";
+      this.#bootstrapPhase = "setting-clock";
       try {
         await this.#apply(signal);
-        for (let count = 0; count < FOUNDING_PAUSES; count += 1) {
-          await pause(FOUNDING_PAUSE_MS, signal);
+        for (let count = 0; count < BOOTSTRAP_PAUSES; count += 1) {
+          await pause(BOOTSTRAP_PAUSE_MS, signal);
           const aheadMs = await chrony.measure?.(sources, signal);
           if (aheadMs === undefined || Math.abs(aheadMs) > LARGEST_SKEW_MS) continue;
           if (pool !== undefined) await chrony.setPoolTrusted?.(true);
           break;
         }
       } finally {
-        this.#founding = "no";
+        this.#bootstrapPhase = "no";
       }
     }
     // Removes a pool that is not trusted, so that it cannot step the clock after the certificates are issued.
     await this.#apply(signal);
-    this.#founding = "done";
+    this.#bootstrapPhase = "done";
   }
 
-  /** One at a time, because founding calls this from another loop. */
+  /** Serialized, because {@link beforeBootstrap} calls this from another loop. */
   #apply(signal: AbortSignal): Promise<void> {
     const { chrony, logger } = this.#options;
     const applied = this.#applying.then(async () => {
@@ -127,8 +127,8 @@ export class TimeController {
 
   /** The public pool, if no other outside source is configured or offered. */
   async #pool(): Promise<string | undefined> {
-    const { chrony, given } = this.#options;
-    if (given !== undefined || (await chrony.offered()).length > 0) return undefined;
+    const { chrony, given: configuredSources } = this.#options;
+    if (configuredSources !== undefined || (await chrony.offered()).length > 0) return undefined;
     return chrony.fallbackPool?.();
   }
 
@@ -138,27 +138,27 @@ export class TimeController {
     if (view.selfAddress === undefined || !view.isServer(self)) {
       // The next cluster that this node serves may have another time.
       await chrony.setPoolTrusted?.(false);
-      this.#founding = "no";
+      this.#bootstrapPhase = "no";
       return false;
     }
-    if (!clocks || this.isCatchingUp || this.#founding === "setting-clock") return false;
+    if (!clocks || this.isCatchingUp || this.#bootstrapPhase === "setting-clock") return false;
     const pool = await this.#pool();
     if (pool === undefined || (await chrony.isPoolTrusted?.())) return false;
     const offsetsMs = clocks.offsetsMs();
-    // A server that does not answer may be the one whose clock is ahead.
+    // A server that does not respond may be the one whose clock is ahead.
     if (offsetsMs.length < view.otherServers(self).length) return false;
     return this.#guard.check(pool, offsetsMs, clocks.now(), signal);
   }
 
   async #desired(observed: TimeObserved): Promise<TimeWish | undefined> {
-    const { chrony, given, view, self } = this.#options;
-    const outside = given ?? (await chrony.offered());
+    const { chrony, given: configuredSources, view, self } = this.#options;
+    const outside = configuredSources ?? (await chrony.offered());
     const { selfAddress: address, addressPlan } = view;
     const isMember = address !== undefined && addressPlan !== undefined;
     const isServer = isMember && view.isServer(self);
     // Workers leave the pool to the servers, so that they always have the cluster's time.
     const usesPool = isServer
-      ? this.#founding === "setting-clock" || (await chrony.isPoolTrusted?.()) === true
+      ? this.#bootstrapPhase === "setting-clock" || (await chrony.isPoolTrusted?.()) === true
       : !isMember;
     const pool = usesPool ? await this.#pool() : undefined;
     // Alone and without outside sources there is nothing to follow.

@@ -13,19 +13,19 @@ import type { PackageStore } from "./package-store.ts";
 
 export const UPGRADE_TOPIC = "kubernetes-upgrade";
 
-/** So often it is tried before it is given up: kubeadm fails for want of an API server that is just starting, too. */
-const TRIES = 3;
+/** The number of attempts before giving up. kubeadm also fails if an API server is merely still starting. */
+const MAX_ATTEMPTS = 3;
 
 export interface MachineUpgradeOptions {
   readonly distribution: Pick<Distribution, "upgrade" | "versions" | "loadImages">;
   readonly packages: Pick<PackageStore, "get">;
   readonly manager: PackageManager;
-  /** The place for whoever restarts what the control plane rests on; see {@link RenewalSlot}. */
+  /** The lock for restarting control-plane components; see {@link RenewalSlot}. */
   readonly slot: RenewalSlot;
-  /** The machines of these names, as they are reached. */
+  /** Resolves node names to the peers from which the package can be fetched. */
   readonly holders: (names: readonly string[]) => readonly Holder[];
   readonly isServer: (nodeId: NodeId) => boolean;
-  /** After a try to have the package installed that failed, in milliseconds: dpkg may be at work for somebody else. */
+  /** The delay after a failed installation, in milliseconds. Another process may be running dpkg. */
   readonly retryMs: number;
   readonly clock: Clock;
   readonly step: (name: string) => void;
@@ -34,23 +34,23 @@ export interface MachineUpgradeOptions {
 
 type Part = UpgradeOrder["part"];
 
-/** What is under way, or how it ended. That all is well is not kept: the machine itself tells. */
+/** The step in progress, or its failure. Success is not stored, because the installed versions show it. */
 type Stage =
   | { readonly kind: "preparing"; readonly what: string }
   | { readonly kind: "prepared"; readonly part: UpgradePart; readonly tries: number; readonly what: string }
   | { readonly kind: "failed"; readonly why: string; readonly ask: string };
 
-/** Brings this machine's Kubernetes to a version, part by part, at the order of the server that leads. */
+/** Upgrades this node's Kubernetes one component at a time, as the leader orders. */
 export class MachineUpgrade {
   readonly #options: MachineUpgradeOptions;
   #version = "";
-  #ask = "";
-  /** The Kubernetes whose images are known to be here. */
+  #requestId = "";
+  /** The Kubernetes version whose images are known to be loaded. */
   #loaded = "";
   #stage: Stage | undefined;
-  /** Until when the slot is to be given back. */
-  #owedUntil: Instant | undefined;
-  /** Since when this server's API, where turns are taken, does not answer. */
+  /** Set while the lock still has to be released: the time at which it expires anyway. */
+  #releaseBy: Instant | undefined;
+  /** Since when this server's API, which stores the lock, has been unreachable. */
   #unreachableSince: Instant | undefined;
   readonly #progress = new Notifier();
 
@@ -74,14 +74,14 @@ export class MachineUpgrade {
     };
   }
 
-  /** Whether something is under way that a round goes on with: then the next one is not to wait long. */
+  /** Whether the Kubernetes loop has upgrade work to do, in which case its next pass should run soon. */
   get isPending(): boolean {
-    return this.#stage?.kind === "prepared" || this.#owedUntil !== undefined;
+    return this.#stage?.kind === "prepared" || this.#releaseBy !== undefined;
   }
 
   /**
-   * Begins, or tells how far it is. Why it failed is told as often as it is asked for, until an order of another asking is a new try.
-   * What is under way is not changed by another order.
+   * Starts the ordered step, or reports its progress. A failure is reported until an order with another request ID (`ask`) starts
+   * a new attempt. A new order does not affect a step in progress.
    */
   async order(order: UpgradeOrder): Promise<UpgradeProgress> {
     const isDone = await this.#isDone(order);
@@ -94,7 +94,7 @@ export class MachineUpgrade {
     }
     if (stage?.kind === "failed" && stage.ask === order.ask) return { state: "failed", what: stage.why };
     const what = "fetching and installing the package";
-    [this.#version, this.#ask] = [order.version, order.ask];
+    [this.#version, this.#requestId] = [order.version, order.ask];
     this.#stage = { kind: "preparing", what };
     void this.#prepare(order).finally(this.#progress.notify);
     return { state: "working", what };
@@ -104,22 +104,22 @@ export class MachineUpgrade {
     const { distribution, manager } = this.#options;
     const { installed, controlPlane, kubelet } = await distribution.versions();
     const isReady = this.#loaded === installed && (await manager.isInstalled());
-    const is: Readonly<Record<Part, string | undefined>> = {
+    const versions: Readonly<Record<Part, string | undefined>> = {
       package: isReady ? installed : undefined,
-      // A worker has none, and nothing to do.
+      // A worker has no control plane to upgrade.
       "control-plane": controlPlane ?? version,
       kubelet,
     };
-    return is[part] === version;
+    return versions[part] === version;
   }
 
-  /** In the controller's round, on a machine that is what it is to be: so no other act is under way. */
+  /** Advances the upgrade. The controller calls it on a node that has joined, so no other operation is in progress. */
   async round(isServer: boolean, signal: AbortSignal): Promise<void> {
     await this.#advance(isServer, signal).finally(this.#progress.notify);
   }
 
   async #advance(isServer: boolean, signal: AbortSignal): Promise<void> {
-    await this.#giveBack();
+    await this.#releaseSlot();
     const stage = this.#stage;
     if (stage?.kind !== "prepared") return;
     const reason = isServer ? await this.#reasonToWait() : undefined;
@@ -132,14 +132,14 @@ export class MachineUpgrade {
     await this.#upgrade(part, tries, isServer, signal);
   }
 
-  /** Undefined once it is this server's turn. */
+  /** Acquires the lock and returns undefined, or returns why this server has to wait. */
   async #reasonToWait(): Promise<string | undefined> {
     const { slot, clock } = this.#options;
     const taken = await slot.take().catch(() => "unreachable" as const);
     if (taken !== "unreachable") this.#unreachableSince = undefined;
     if (taken === "taken") return undefined;
     if (taken !== "unreachable") return "waiting for another node to finish changing the control plane";
-    // Perhaps because an earlier try was cut off half-way. Whoever had a turn when it went away has had it by then.
+    // An interrupted attempt may have taken the API down. After SLOT_SECONDS, any lock that was held at that time has expired.
     this.#unreachableSince ??= clock.now();
     const isOver = clock.now() - this.#unreachableSince >= SLOT_SECONDS * 1000;
     return isOver ? undefined : "waiting for its own API server";
@@ -155,7 +155,7 @@ export class MachineUpgrade {
         this.#stage = part === "package" ? undefined : { kind: "prepared", part, tries: 0, what };
         return;
       } catch (error) {
-        if (tries === TRIES) return this.#fail(error);
+        if (tries === MAX_ATTEMPTS) return this.#fail(error);
         const what = `retrying: ${describeError(error)}`;
         logger.warn("could not install the package yet", { reason: describeError(error) });
         this.#stage = { kind: "preparing", what };
@@ -164,15 +164,17 @@ export class MachineUpgrade {
     }
   }
 
-  /** A package that was cut off half-way is installed once more: its files tell its version before it is whole. */
+  /**
+   * Installs the package and loads its images. An interrupted installation is repeated: its files already show the new version.
+   */
   async #install({ version, sha256, holders: names }: UpgradeOrder): Promise<void> {
     const { distribution, packages, manager, holders, logger } = this.#options;
     const { signal } = new AbortController();
     const { installed } = await distribution.versions();
     if (installed !== version || !(await manager.isInstalled())) {
       const file = await packages.get(sha256, holders(names));
-      const brings = await manager.versionIn(file);
-      if (brings !== version) throw new Error(`the package contains ${brings}, not ${version}`);
+      const packaged = await manager.versionIn(file);
+      if (packaged !== version) throw new Error(`the package contains ${packaged}, not ${version}`);
       logger.info("installing the Kubernetes package", { version });
       await manager.install(file, signal);
     }
@@ -183,8 +185,8 @@ export class MachineUpgrade {
   async #upgrade(part: UpgradePart, tries: number, isServer: boolean, signal: AbortSignal): Promise<void> {
     const { distribution, clock, step, slot, logger } = this.#options;
     logger.info("upgrading Kubernetes on this node", { part, version: this.#version });
-    const prolong = (): void => void slot.take().catch(() => undefined);
-    const timer = isServer ? setInterval(prolong, (SLOT_SECONDS * 1000) / 3) : undefined;
+    const renewLock = (): void => void slot.take().catch(() => undefined);
+    const timer = isServer ? setInterval(renewLock, (SLOT_SECONDS * 1000) / 3) : undefined;
     try {
       await distribution.upgrade(part, signal);
       this.#stage = undefined;
@@ -193,29 +195,29 @@ export class MachineUpgrade {
       signal.throwIfAborted();
       logger.warn("the upgrade attempt failed", { part, reason: describeError(error) });
       const what = `retrying: ${describeError(error)}`;
-      if (tries + 1 < TRIES) this.#stage = { kind: "prepared", part, tries: tries + 1, what };
+      if (tries + 1 < MAX_ATTEMPTS) this.#stage = { kind: "prepared", part, tries: tries + 1, what };
       else this.#fail(error);
     } finally {
       clearInterval(timer);
       this.#unreachableSince = undefined;
-      if (isServer) this.#owedUntil = clock.now() + SLOT_SECONDS * 1000;
+      if (isServer) this.#releaseBy = clock.now() + SLOT_SECONDS * 1000;
     }
-    await this.#giveBack();
+    await this.#releaseSlot();
   }
 
   #fail(error: unknown): void {
     const why = describeError(error);
     this.#options.logger.warn("could not upgrade Kubernetes on this node", { reason: why });
-    this.#stage = { kind: "failed", why, ask: this.#ask };
+    this.#stage = { kind: "failed", why, ask: this.#requestId };
   }
 
-  /** Until somebody has heard it, or the slot is free by itself. Not between two tries. */
-  async #giveBack(): Promise<void> {
+  /** Tries to release the lock, until that succeeds or the lock has expired. The lock is kept between attempts. */
+  async #releaseSlot(): Promise<void> {
     const { slot, clock, logger } = this.#options;
-    if (this.#owedUntil === undefined || this.#stage?.kind === "prepared") return;
+    if (this.#releaseBy === undefined || this.#stage?.kind === "prepared") return;
     try {
-      if (clock.now() < this.#owedUntil) await slot.giveBack();
-      this.#owedUntil = undefined;
+      if (clock.now() < this.#releaseBy) await slot.giveBack();
+      this.#releaseBy = undefined;
     } catch (error) {
       logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
     }

@@ -28,7 +28,7 @@ import { refuseVersion } from "./version.ts";
 import { WishObject } from "./wish-object.ts";
 
 /** How long another node has to respond. */
-const ANSWER_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 /** The pause after a failed attempt to install the package. */
 const RETRY_MS = 15_000;
@@ -55,7 +55,7 @@ export class UpgradeModule implements Module {
   readonly loops: readonly LoopSpec[];
   readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
   readonly routes: Partial<LocalApiAnswers>;
-  /** This node's own Kubernetes upgrade. The Kubernetes loop runs its rounds. */
+  /** This node's own Kubernetes upgrade. The Kubernetes loop advances it. */
   readonly node: MachineUpgrade;
   readonly #options: UpgradeOptions;
   readonly #release: ReleasePart;
@@ -73,9 +73,9 @@ export class UpgradeModule implements Module {
       step: (name) => context.steps.reach(name),
       logger: context.logger.child({ part: "upgrade" }),
     };
-    const { self, folder, view, controlPlane, peers, clock, logger } = options;
+    const { self, folder: directory, view, controlPlane, peers, clock, logger } = options;
     this.#options = options;
-    this.#packages = new PackageStore({ folder, peers, signal: () => this.#soon() });
+    this.#packages = new PackageStore({ folder: directory, peers, signal: () => this.#deadline() });
     this.node = new MachineUpgrade({
       ...options,
       retryMs: RETRY_MS * options.patience,
@@ -86,7 +86,7 @@ export class UpgradeModule implements Module {
     });
     this.#release = new ReleasePart({
       ...options,
-      folder: join(folder, "../releases"),
+      folder: join(directory, "../releases"),
       installer: releaseInstaller(options.patience),
       holders: (names) => this.#holders(names),
     });
@@ -122,14 +122,14 @@ export class UpgradeModule implements Module {
     };
   }
 
-  /** Advances both rollouts if this node is the leader. Returns the milliseconds until the next round. */
+  /** Advances both rollouts if this node is the leader. Returns the milliseconds until the next pass. */
   async #lead(signal: AbortSignal): Promise<number> {
     const { controlPlane, view, clock } = this.#options;
     const { leads, kube, watches } = controlPlane();
     if (!leads || !kube) return RESYNC_MS;
     const inputs = [watches.kubernetesUpgrade.revision, watches.nodes.revision, ...view.revision];
     await this.#leading.run(inputs, clock.now(), async () => {
-      // The cache only tells whether there is work. The rollout acts on what the API has.
+      // The cache only shows whether there is work. The rollout acts on what the API returns.
       const desired = await watches.kubernetesUpgrade.find(kube);
       if (!desired) return undefined;
       await this.#rollout.round(new WishObject(kube), signal);
@@ -141,7 +141,7 @@ export class UpgradeModule implements Module {
 
   /** Reports the progress of a Kubernetes upgrade. Throws a PeerApiError unless this node is a ready server. */
   async #report(): Promise<UpgradeReport> {
-    return this.#rollout.report(await new WishObject(this.#kube).read(), this.#soon());
+    return this.#rollout.report(await new WishObject(this.#kube).read(), this.#deadline());
   }
 
   /** Starts a Kubernetes upgrade, or only describes it. Throws a PeerApiError with the reason for a rejection. */
@@ -150,25 +150,25 @@ export class UpgradeModule implements Module {
     const version = await this.#options.manager.versionIn(file).catch((cause: unknown) => {
       throw new PeerApiError(400, cause instanceof Error ? cause.message : String(cause), { cause });
     });
-    const refusal = await this.#refusal(version, kube);
-    if (refusal !== undefined) throw new PeerApiError(409, `cannot upgrade: ${refusal}`);
+    const rejection = await this.#reasonToReject(version, kube);
+    if (rejection !== undefined) throw new PeerApiError(409, `cannot upgrade: ${rejection}`);
     const from = nodeName(this.#options.self);
     const ask = new Date(this.#options.clock.wallTime()).toISOString();
     if (confirmed === true) {
       const sha256 = await this.#packages.take(file);
-      await new WishObject(kube).ask({ version, sha256, from, ask }, this.#soon());
+      await new WishObject(kube).ask({ version, sha256, from, ask }, this.#deadline());
       await this.#packages.keepOnly(sha256);
       return this.#report();
     }
-    const report = await this.#rollout.report({ version, sha256: "", from, ask }, this.#soon());
+    const report = await this.#rollout.report({ version, sha256: "", from, ask }, this.#deadline());
     return { ...report, state: report.state === "done" ? "done" : "planned" };
   }
 
   /** An offline worker is upgraded when it returns, whatever its version: kubelets may be three minor versions behind. */
-  async #refusal(version: string, kube: KubeClient): Promise<string | undefined> {
-    const begun = await new WishObject(kube).read();
-    if (begun?.part !== undefined && compareVersions(begun.version, version) > 0)
-      return `an upgrade to ${begun.version} has started, and Kubernetes cannot be downgraded to ${version}`;
+  async #reasonToReject(version: string, kube: KubeClient): Promise<string | undefined> {
+    const current = await new WishObject(kube).read();
+    if (current?.part !== undefined && compareVersions(current.version, version) > 0)
+      return `an upgrade to ${current.version} has started, and Kubernetes cannot be downgraded to ${version}`;
     const nodes = await this.#nodes(kube);
     return refuseVersion(
       version,
@@ -199,8 +199,14 @@ export class UpgradeModule implements Module {
     if (node.nodeId === self) return this.node.order(order);
     const address = view.find(node.nodeId)?.meshAddress;
     if (address === undefined) throw new Error(`${node.name} is no longer a member`);
-    const soon = AbortSignal.any([signal, this.#soon()]);
-    const call = { to: node.nodeId, address, topic: UPGRADE_TOPIC, body: encodeCbor(order), signal: soon };
+    const deadline = AbortSignal.any([signal, this.#deadline()]);
+    const call = {
+      to: node.nodeId,
+      address,
+      topic: UPGRADE_TOPIC,
+      body: encodeCbor(order),
+      signal: deadline,
+    };
     return UpgradeProgress.parse(decodeCbor(await peers.ask(call)));
   }
 
@@ -212,8 +218,8 @@ export class UpgradeModule implements Module {
       .map(({ member: { nodeId, name }, meshAddress }) => ({ nodeId, name, address: meshAddress }));
   }
 
-  #soon(): AbortSignal {
-    return AbortSignal.timeout(ANSWER_MS * this.#options.patience);
+  #deadline(): AbortSignal {
+    return AbortSignal.timeout(RESPONSE_TIMEOUT_MS * this.#options.patience);
   }
 }
 

@@ -3,24 +3,24 @@ import { runProgram, systemUnits, tryProgram } from "@cluster-os/host";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 
-/** The field of its control file that says which Kubernetes a package brings; see infra/deb. */
+/** The control file's field with the Kubernetes version that a package contains; see infra/deb. */
 const VERSION_FIELD = "Kubernetes-Version";
-/** dpkg unpacks some hundred megabytes; on a USB stick that takes its time. */
+/** dpkg unpacks several hundred megabytes, which is slow on a USB flash drive. */
 const INSTALL_MS = 300_000;
-/** A unit of its own: a package that was cut off half-way because bootstrap stopped would leave dpkg something to mend. */
+/** dpkg runs in its own unit, so that stopping bootstrap cannot leave a half-installed package. */
 const INSTALL_UNIT = "cluster-os-package-install";
 
-/** Looks into packages, and installs one. */
+/** Inspects and installs packages. */
 export interface PackageManager {
-  /** The Kubernetes that a package brings, for example "v1.35.4". Throws an error that says why it is no such package. */
+  /** Returns the Kubernetes version in a package, for example "v1.35.4". Throws with the reason if the package is unsuitable. */
   readonly versionIn: (file: string) => Promise<string>;
-  /** Whether the package that is there is whole: one that was cut off half-way is not. */
+  /** Whether the package is completely installed. False after an interrupted installation. */
   readonly isInstalled: () => Promise<boolean>;
-  /** Installs it over what is there, once nobody else does. Throws with dpkg's own words. */
+  /** Waits for any running installation, then installs the package. Throws with dpkg's error message. */
   readonly install: (file: string, signal: AbortSignal) => Promise<void>;
 }
 
-/** dpkg(1) for the package of that name, with `patience` for slow machines. */
+/** Returns a dpkg(1) package manager for the named package. The timeout scale applies to the installation. */
 export function dpkg(wanted: string, patience: number): PackageManager {
   return {
     versionIn: (file) => versionIn(file, wanted),
@@ -52,9 +52,7 @@ async function versionIn(file: string, wanted: string): Promise<string> {
   return version;
 }
 
-/**
- * By systemd, which keeps dpkg's output: were it to go through a pipe to this process, dpkg would break off where this process ends.
- */
+/** Runs dpkg through systemd with its output in a file. With a pipe to this process, dpkg would abort when this process exits. */
 async function install(file: string, timeout: number, signal: AbortSignal): Promise<void> {
   const log = `${file}.log`;
   const options = [
@@ -65,7 +63,7 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
     "--setenv=DEBIAN_FRONTEND=noninteractive",
   ];
   const output = ["StandardOutput", "StandardError"].map((name) => `--property=${name}=append:${log}`);
-  // From here on nothing ends it but itself.
+  // An installation that an earlier process started keeps running in its unit.
   await waitFor(async () => !(await isInstalling(signal)), {
     what: "another package installation to finish",
     timeoutMs: timeout,

@@ -11,14 +11,14 @@ const PACKAGES = { topic: "package-read", extension: "deb", pieceBytes: PIECE_BY
 
 export interface PackageStoreOptions {
   readonly folder: string;
-  /** What the files are. Default: Debian packages. */
+  /** The type of the stored files. Default: Debian packages. */
   readonly kind?: typeof PACKAGES;
   readonly peers: Pick<PeerApiClient, "ask">;
-  /** For one piece. */
+  /** Returns the abort signal for one chunk. */
   readonly signal: () => AbortSignal;
 }
 
-/** The package of an upgrade on this machine: under the name of its SHA-256. */
+/** Stores upgrade packages on this node, named by their SHA-256. */
 export class PackageStore {
   readonly #options: PackageStoreOptions;
   readonly #kind: typeof PACKAGES;
@@ -28,7 +28,7 @@ export class PackageStore {
     this.#kind = options.kind ?? PACKAGES;
   }
 
-  /** Gives members what lies here, piece by piece. It is no secret: it is what a person downloaded. */
+  /** Serves the stored packages to any member, in chunks. They are public downloads, not secrets. */
   get handlers(): Readonly<Record<string, PeerHandler>> {
     return {
       [this.#kind.topic]: async (_from, body) => {
@@ -47,51 +47,51 @@ export class PackageStore {
     return join(this.#options.folder, `${sha256}.${this.#kind.extension}`);
   }
 
-  /** Takes a file in beside others; it may be gone afterwards. Gives its SHA-256, under which it lies here. */
+  /** Copies a file into the store and returns its SHA-256. The original is no longer needed afterwards. */
   async take(file: string): Promise<string> {
-    const { folder } = this.#options;
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    const draft = join(folder, "given.draft");
-    await copyFile(file, draft);
-    await flush(draft);
-    const sha256 = hex(await hashOfFile(draft));
-    await rename(draft, this.path(sha256));
+    const { folder: directory } = this.#options;
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const tempPath = join(directory, "given.draft");
+    await copyFile(file, tempPath);
+    await flush(tempPath);
+    const sha256 = hex(await hashOfFile(tempPath));
+    await rename(tempPath, this.path(sha256));
     return sha256;
   }
 
-  /** Has it here: fetched from one of the holders, unless it lies here whole. Rejects with what each of them said. */
+  /** Returns the package's path, after fetching it from a holder unless it is stored intact. Rejects with each holder's error. */
   async get(sha256: string, holders: readonly Holder[]): Promise<string> {
     const path = this.path(sha256);
-    if (await isWhole(path, sha256)) return path;
+    if (await isIntact(path, sha256)) return path;
     await rm(path, { force: true });
     await fetchFile({
       what: `package ${sha256}`,
       path,
       holders,
-      ask: (holder, offset) => this.#ask(holder, { sha256, offset }),
-      verify: async (draft) => {
-        if (!(await isWhole(draft, sha256))) throw new Error("the received file has the wrong checksum");
+      ask: (holder, offset) => this.#readChunk(holder, { sha256, offset }),
+      verify: async (tempPath) => {
+        if (!(await isIntact(tempPath, sha256))) throw new Error("the received file has the wrong checksum");
       },
     });
     await this.keepOnly(sha256);
     return path;
   }
 
-  async #ask({ nodeId: to, address }: Holder, read: PackageRead): Promise<FilePiece> {
+  async #readChunk({ nodeId: to, address }: Holder, read: PackageRead): Promise<FilePiece> {
     const { peers, signal } = this.#options;
     const call = { to, address, topic: this.#kind.topic, body: encodeCbor(read), signal: signal() };
     return FilePiece.parse(decodeCbor(await peers.ask(call)));
   }
 
-  /** Removes the packages of earlier upgrades, once nobody is to fetch them any more. */
+  /** Deletes all other packages. Call it once no node needs to fetch them. */
   async keepOnly(sha256: string): Promise<void> {
-    const { folder } = this.#options;
-    for (const name of await readdir(folder))
-      if (name !== `${sha256}.${this.#kind.extension}`) await rm(join(folder, name), { force: true });
+    const { folder: directory } = this.#options;
+    for (const name of await readdir(directory))
+      if (name !== `${sha256}.${this.#kind.extension}`) await rm(join(directory, name), { force: true });
   }
 }
 
-async function isWhole(path: string, sha256: string): Promise<boolean> {
+async function isIntact(path: string, sha256: string): Promise<boolean> {
   return hashOfFile(path).then(
     (hash) => hex(hash) === sha256,
     () => false,

@@ -1,123 +1,133 @@
 import type { NodeId } from "@cluster-os/identity";
 import { compareVersions, type UpgradePart } from "@cluster-os/kubernetes";
 
-/** A machine of the cluster, as the leader's plan looks at it. */
+/** A node, as input to the leader's upgrade planner. */
 export interface UpgradeNode {
   readonly nodeId: NodeId;
   readonly name: string;
   readonly role: "server" | "worker";
-  /** Its index. Lower ones have their turn first. */
+  /** Its index. Lower indexes are upgraded first. */
   readonly rank: number;
-  /** What its kubelet says that it runs; empty if it never said anything. */
+  /** The version that its kubelet reports; empty if it has never reported. */
   readonly version: string;
-  /** Whether it said that it has the package that brings the wanted version. */
+  /** Whether it has reported that the package with the desired version is installed. */
   readonly hasPackage: boolean;
-  /** Whether it said that its control plane is of the wanted version, or that it has none. */
+  /** Whether its control plane is reported to have the desired version, or it has none. */
   readonly hasControlPlane: boolean;
-  /** Whether Kubernetes says that it is well. */
+  /** Whether its Kubernetes Node is Ready. */
   readonly isReady: boolean;
-  /** Not held dead: whom others only suspect goes on with what it does. */
+  /** Whether it is alive or only suspect. A suspect node continues its upgrade. */
   readonly isAlive: boolean;
 }
 
-/** What the cluster is to run, and how far that is: as it stands in etcd. */
+/** The desired Kubernetes version and the rollout's progress, as stored in etcd. */
 export interface UpgradeWish {
   /** For example "v1.35.4". */
   readonly version: string;
-  /** Name of the machine whose turn it is. */
+  /** The name of the node that is being upgraded. */
   readonly machine?: string | undefined;
-  /** What of it has begun. */
+  /** The component of that node whose upgrade has started. */
   readonly part?: UpgradePart | undefined;
-  /** Why it stopped: until a person asks again. */
+  /** Why the rollout stopped. It stays stopped until an administrator requests it again. */
   readonly problem?: string | undefined;
 }
 
 export interface UpgradeObserved {
   readonly wish: UpgradeWish | undefined;
   readonly nodes: readonly UpgradeNode[];
-  /** The server that plans. */
+  /** The planning server. */
   readonly self: NodeId;
-  /** What is amiss with etcd or an API server; undefined while all are well. */
+  /** A problem with etcd or an API server; undefined while all are healthy. */
   readonly unwell: string | undefined;
-  /** Why people want nothing of the control plane changed. */
+  /** The reason, if an administrator has paused autopilot. */
   readonly pause: string | undefined;
 }
 
 export type UpgradeStep =
   | { readonly kind: "none" }
-  /** Changes nothing that runs, so several machines may at once. */
+  /** Installing the package changes nothing that runs, so several nodes can do it at once. */
   | { readonly kind: "install"; readonly nodes: readonly UpgradeNode[] }
   | { readonly kind: "order"; readonly node: UpgradeNode; readonly part: UpgradePart }
   | { readonly kind: "wait"; readonly reason: string }
   | { readonly kind: "stopped"; readonly reason: string }
-  /** Whoever is away has its turn when it is back. */
+  /** `away` names the unreachable nodes, which are upgraded when they return. */
   | { readonly kind: "done"; readonly away: readonly string[] };
 
 type IsDue = (node: UpgradeNode) => boolean;
 
-/** So many fetch the package at the same time. */
-const INSTALLING = 4;
+/** The number of nodes that fetch the package concurrently. */
+const MAX_CONCURRENT_INSTALLS = 4;
 
 /**
- * Pure: the one next step of bringing all machines to a version. First all have the package, since pods of the new version come
- * to machines whose turn is yet to come. Then one machine at a time: the control planes of all servers, because no kubelet may be
- * newer than any API server, then the kubelets; and none while anything else is amiss: what went wrong with one is not done to the
- * next.
+ * Plans the next step of a rolling upgrade. First all nodes install the package, because pods of the new version are scheduled to
+ * nodes that are not upgraded yet. Then one node at a time is upgraded: first all control planes, because no kubelet may be newer
+ * than any API server, then the kubelets. Nothing starts while anything is unhealthy, so that a failure does not spread.
  */
-export function planUpgrade({ wish, nodes, self, unwell, pause }: UpgradeObserved): UpgradeStep {
-  if (!wish) return { kind: "none" };
-  if (wish.problem !== undefined) return { kind: "stopped", reason: wish.problem };
-  const isDue: IsDue = ({ version }) => compareVersions(version, wish.version) < 0;
-  const halfWay = nodes.find((node) => isDue(node) && isHalfWay(node, wish));
-  // It has begun, so it goes on before anything else: what is amiss may be just that.
-  if (halfWay && wish.part !== undefined)
-    return halfWay.isAlive
-      ? { kind: "order", node: halfWay, part: wish.part }
-      : { kind: "wait", reason: `${halfWay.name}, which is being upgraded, is unreachable` };
-  const without = nodes.filter((node) => isDue(node) && node.isAlive && !node.hasPackage);
-  if (without.length > 0) return { kind: "install", nodes: without.slice(0, INSTALLING) };
+export function planUpgrade({
+  wish: desired,
+  nodes,
+  self,
+  unwell: healthProblem,
+  pause,
+}: UpgradeObserved): UpgradeStep {
+  if (!desired) return { kind: "none" };
+  if (desired.problem !== undefined) return { kind: "stopped", reason: desired.problem };
+  const isDue: IsDue = ({ version }) => compareVersions(version, desired.version) < 0;
+  const inProgress = nodes.find((node) => isDue(node) && isInProgress(node, desired));
+  // Finish a started step first, because it may be the cause of any health problem.
+  if (inProgress && desired.part !== undefined)
+    return inProgress.isAlive
+      ? { kind: "order", node: inProgress, part: desired.part }
+      : { kind: "wait", reason: `${inProgress.name}, which is being upgraded, is unreachable` };
+  const needPackage = nodes.filter((node) => isDue(node) && node.isAlive && !node.hasPackage);
+  if (needPackage.length > 0)
+    return { kind: "install", nodes: needPackage.slice(0, MAX_CONCURRENT_INSTALLS) };
   const partOf = (node: UpgradeNode): UpgradePart => (node.hasControlPlane ? "kubelet" : "control-plane");
   const due = nodes.filter(isDue);
   const [next] = due.filter(({ isAlive }) => isAlive).sort((left, right) => compareTurns(left, right, self));
-  const amiss = unwell ?? unready(nodes, next, isDue);
+  const problem = healthProblem ?? unready(nodes, next, isDue);
   if (!next) {
-    if (amiss !== undefined) return { kind: "wait", reason: amiss };
+    if (problem !== undefined) return { kind: "wait", reason: problem };
     return { kind: "done", away: due.map(({ name }) => name) };
   }
   if (pause !== undefined) return { kind: "wait", reason: `autopilot is paused: ${pause}` };
-  if (amiss !== undefined) return { kind: "wait", reason: amiss };
+  if (problem !== undefined) return { kind: "wait", reason: problem };
   const away = due.find(({ isAlive, role }) => role === "server" && !isAlive);
   if (away) return { kind: "wait", reason: `the server ${away.name} is unreachable` };
   return { kind: "order", node: next, part: partOf(next) };
 }
 
-/** Whose part has begun and is not known to be through. A server is waited for; a worker that is away keeps nobody from anything. */
-function isHalfWay(
+/**
+ * Whether the node's step has started and is not known to be complete. An unreachable server blocks the rollout; a worker does
+ * not.
+ */
+function isInProgress(
   { name, role, isAlive, hasControlPlane }: UpgradeNode,
   { machine, part }: UpgradeWish,
 ): boolean {
-  const isThrough = part === undefined || (part === "control-plane" && hasControlPlane);
-  return name === machine && !isThrough && (isAlive || role === "server");
+  const isComplete = part === undefined || (part === "control-plane" && hasControlPlane);
+  return name === machine && !isComplete && (isAlive || role === "server");
 }
 
 /**
- * Control planes first; of the servers the one that leads is the last, since it has to hand that over. Then workers: those first
- * that are not Ready, because who went away half-way lost its turn, and is not well until it has another one. Then by index.
+ * Orders the nodes for the upgrade. Control planes come first, and the leader is the last server, because it loses leadership.
+ * Among workers, those that are not Ready come first: one that went offline during its step stays unhealthy until it is repeated.
+ * Ties are ordered by index.
  */
 export function compareTurns(left: UpgradeNode, right: UpgradeNode, self: NodeId): number {
-  const place = ({ role, nodeId, isReady, hasControlPlane }: UpgradeNode): number =>
+  const priority = ({ role, nodeId, isReady, hasControlPlane }: UpgradeNode): number =>
     role === "worker" ? (isReady ? 5 : 4) : (hasControlPlane ? 2 : 0) + (nodeId === self ? 1 : 0);
-  return place(left) - place(right) || left.rank - right.rank;
+  return priority(left) - priority(right) || left.rank - right.rank;
 }
 
-/** Who is not Ready for want of its own turn, as a worker may be that went away half-way, keeps no other worker from its turn. */
+/** Describes a live node that is not Ready. A worker that still awaits its own upgrade does not block other workers. */
 function unready(
   nodes: readonly UpgradeNode[],
   next: UpgradeNode | undefined,
   isDue: IsDue,
 ): string | undefined {
-  const waitsItself = (node: UpgradeNode): boolean =>
+  const awaitsUpgrade = (node: UpgradeNode): boolean =>
     next?.role === "worker" && node.role === "worker" && isDue(node);
-  const node = nodes.find((one) => one.isAlive && !one.isReady && !waitsItself(one));
+  const node = nodes.find((one) => one.isAlive && !one.isReady && !awaitsUpgrade(one));
   return node && `${node.name} is not Ready in Kubernetes`;
 }

@@ -7,28 +7,28 @@ import { describeError, type Clock, type Instant, type Logger } from "@cluster-o
 import { compareTurns, planUpgrade, type UpgradeNode, type UpgradeStep } from "./plan.ts";
 import type { StoredWish, Told, WishObject } from "./wish-object.ts";
 
-/** A kubelet that was started says within this time that it runs, in milliseconds. */
+/** The time within which a restarted kubelet has to report its new version. */
 const KUBELET_MS = 180_000;
-/** So many machines are named to one that is to fetch the package. */
-const MOST_HOLDERS = 64;
+/** The maximum number of package sources in an order. */
+const MAX_HOLDERS = 64;
 
 export interface RolloutOptions {
   readonly self: NodeId;
   readonly nodes: () => Promise<readonly ClusterNode[]>;
-  /** What is amiss with etcd or an API server; undefined while all are well. */
+  /** Describes a problem with etcd or an API server; undefined while all are healthy. */
   readonly unwell: (signal: AbortSignal) => Promise<string | undefined>;
   readonly pause: () => string | undefined;
-  /** Has a machine go on with an upgrade, and gives how far it is. */
+  /** Orders a node to start or continue an upgrade step, and returns its progress. */
   readonly order: (to: UpgradeNode, order: UpgradeOrder, signal: AbortSignal) => Promise<UpgradeProgress>;
-  /** Puts something into the audit log, if that can be written; again is the same. */
+  /** Appends an event to the audit log, if the log is writable. Idempotent. */
   readonly record: (event: AuditEvent) => Promise<void>;
-  /** How many times slower than usual machines are. */
+  /** The timeout scale. */
   readonly patience: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** A machine as the cluster knows it. */
+/** A node as the cluster's state describes it, without its reported upgrade progress. */
 export type ClusterNode = Omit<UpgradeNode, "hasPackage" | "hasControlPlane">;
 
 type Store = Pick<WishObject, "read" | "note">;
@@ -39,44 +39,47 @@ interface Order {
   readonly nodes: readonly UpgradeNode[];
 }
 
-/** Brings the machines of a cluster to a version of Kubernetes, one after the other: on the server that leads. */
+/** Rolls out a Kubernetes version to the nodes, one at a time. Runs on the leader. */
 export class Rollout {
   readonly #options: RolloutOptions;
-  /** What machines said of themselves, for the package of this SHA-256. Asked again they say it again, so it need not last. */
-  #said = nothingSaid("");
-  #told: string | undefined;
+  /** The nodes' reported progress for the package with this SHA-256. It is not persisted, because nodes repeat it on request. */
+  #reported = emptyReports("");
+  #loggedStatus: string | undefined;
 
   constructor(options: RolloutOptions) {
     this.#options = options;
   }
 
-  /** One look, and one order. What has to be known by whoever leads next is in the object. */
+  /** Runs one reconcile pass: plans a step and orders it. The state that the next leader needs is stored in the object. */
   async round(store: Store, signal: AbortSignal): Promise<void> {
-    const wish = await store.read();
-    if (!wish) return;
-    if (this.#said.sha256 !== wish.sha256) this.#said = nothingSaid(wish.sha256);
-    const { step, nodes } = await this.#plan(wish, signal);
-    this.#tell(wish, step);
-    await this.#recordWhoIsThrough(wish, nodes);
-    const turn = step.kind === "order" ? { machine: step.node.name, part: step.part } : {};
-    const noted = { ...wish, ...turn, told: wordsOf(step) };
-    // Before anything begins, so that another leader goes on with this machine and with no other.
-    if (!isDeepStrictEqual(noted, wish) && !(await store.note(noted))) return;
-    if (step.kind === "install") return this.#install(store, noted, step.nodes, nodes, signal);
+    const desired = await store.read();
+    if (!desired) return;
+    if (this.#reported.sha256 !== desired.sha256) this.#reported = emptyReports(desired.sha256);
+    const { step, nodes } = await this.#plan(desired, signal);
+    this.#logStatus(desired, step);
+    await this.#auditUpgradedNodes(desired, nodes);
+    const current = step.kind === "order" ? { machine: step.node.name, part: step.part } : {};
+    const updated = { ...desired, ...current, told: wordsOf(step) };
+    // Store the step before it starts, so that another leader continues with the same node.
+    if (!isDeepStrictEqual(updated, desired) && !(await store.note(updated))) return;
+    if (step.kind === "install") return this.#install(store, updated, step.nodes, nodes, signal);
     if (step.kind !== "order") return;
     const { node, part } = step;
-    await this.#order(store, noted, { node, part, nodes }, signal);
+    await this.#order(store, updated, { node, part, nodes }, signal);
   }
 
-  /** For people: how far it is. */
-  async report(wish: StoredWish | undefined, signal: AbortSignal): Promise<UpgradeReport> {
-    const { step, nodes } = await this.#plan(wish, signal);
+  /** Reports the rollout's progress, for administrators. */
+  async report(desired: StoredWish | undefined, signal: AbortSignal): Promise<UpgradeReport> {
+    const { step, nodes } = await this.#plan(desired, signal);
     const { self } = this.#options;
-    const inTurn = [...nodes].sort((left, right) => compareTurns(left, right, self));
+    const ordered = [...nodes].sort((left, right) => compareTurns(left, right, self));
     return {
-      ...(wish && { wanted: wish.version, ...(wish.machine !== undefined && { machine: wish.machine }) }),
-      ...toldOf(wish, step),
-      nodes: inTurn.map(({ name, role, version, isReady, isAlive }) => ({
+      ...(desired && {
+        wanted: desired.version,
+        ...(desired.machine !== undefined && { machine: desired.machine }),
+      }),
+      ...statusOf(desired, step),
+      nodes: ordered.map(({ name, role, version, isReady, isAlive }) => ({
         name,
         role,
         version,
@@ -86,106 +89,113 @@ export class Rollout {
     };
   }
 
-  async #plan(wish: StoredWish | undefined, signal: AbortSignal) {
-    const { self, unwell, pause } = this.#options;
+  async #plan(desired: StoredWish | undefined, signal: AbortSignal) {
+    const { self, unwell: healthProblem, pause } = this.#options;
     const nodes = (await this.#options.nodes()).map((node) => ({
       ...node,
-      hasPackage: this.#said.packages.has(node.name),
-      hasControlPlane: node.role === "worker" || this.#said.controlPlanes.has(node.name),
+      hasPackage: this.#reported.packages.has(node.name),
+      hasControlPlane: node.role === "worker" || this.#reported.controlPlanes.has(node.name),
     }));
-    return { nodes, step: planUpgrade({ wish, nodes, self, unwell: await unwell(signal), pause: pause() }) };
+    return {
+      nodes,
+      step: planUpgrade({ wish: desired, nodes, self, unwell: await healthProblem(signal), pause: pause() }),
+    };
   }
 
   async #install(
     store: Store,
-    wish: StoredWish,
-    without: readonly UpgradeNode[],
+    desired: StoredWish,
+    needPackage: readonly UpgradeNode[],
     nodes: readonly UpgradeNode[],
     signal: AbortSignal,
   ): Promise<void> {
-    for (const node of without) {
-      const isThrough = await this.#order(store, wish, { node, part: "package", nodes }, signal);
-      if (isThrough === undefined) return;
+    for (const node of needPackage) {
+      const isComplete = await this.#order(store, desired, { node, part: "package", nodes }, signal);
+      if (isComplete === undefined) return;
     }
   }
 
-  /** Whether it is through, as far as is known; undefined if it failed, so that everything stops. */
+  /** Sends an order. Returns whether the step is known to be complete, or undefined if it failed, which stops the rollout. */
   async #order(
     store: Store,
-    wish: StoredWish,
+    desired: StoredWish,
     { node, part, nodes }: Order,
     signal: AbortSignal,
   ): Promise<boolean | undefined> {
-    const { version, sha256, ask, from } = wish;
-    // Who is through is not asked again, so a later leader has not heard that it has the package.
-    const having = nodes
+    const { version, sha256, ask, from } = desired;
+    // Upgraded nodes are not queried again, so a later leader infers from their version that they have the package.
+    const withPackage = nodes
       .filter((one) => one.isAlive && (one.hasPackage || one.version === version))
-      .slice(0, MOST_HOLDERS)
+      .slice(0, MAX_HOLDERS)
       .map(({ name }) => name);
-    const order = { version, sha256, ask, part, holders: [...new Set([from, ...having])] };
-    const answer = await this.#options.order(node, order, signal).catch((error: unknown) => {
-      // It restarts, or its power is gone: the plan waits for it.
+    const order = { version, sha256, ask, part, holders: [...new Set([from, ...withPackage])] };
+    const response = await this.#options.order(node, order, signal).catch((error: unknown) => {
+      // The node is restarting or powered off. The planner waits for it.
       this.#options.logger.debug("could not get the upgrade status", {
         node: node.name,
         reason: describeError(error),
       });
       return undefined;
     });
-    if (!answer) return false;
+    if (!response) return false;
     const problem =
-      answer.state === "failed" ? answer.what : answer.state === "done" ? this.#note(node, part) : undefined;
-    if (problem === undefined) return answer.state === "done";
-    // If that cannot be written, the machine says it again.
-    await store.note({ ...wish, problem: `${node.name}: ${problem}` });
+      response.state === "failed"
+        ? response.what
+        : response.state === "done"
+          ? this.#recordDone(node, part)
+          : undefined;
+    if (problem === undefined) return response.state === "done";
+    // If this write fails, the node reports the problem again.
+    await store.note({ ...desired, problem: `${node.name}: ${problem}` });
     return undefined;
   }
 
-  /** Says what is wrong with a machine that takes itself for done. */
-  #note({ name }: UpgradeNode, part: UpgradeOrder["part"]): string | undefined {
+  /** Records that a node reports a step as done. Returns a problem if Kubernetes does not confirm that in time. */
+  #recordDone({ name }: UpgradeNode, part: UpgradeOrder["part"]): string | undefined {
     const { patience, clock } = this.#options;
-    if (part === "package") this.#said.packages.add(name);
-    if (part === "control-plane") this.#said.controlPlanes.add(name);
+    if (part === "package") this.#reported.packages.add(name);
+    if (part === "control-plane") this.#reported.controlPlanes.add(name);
     if (part !== "kubelet") return undefined;
-    // That it was started does not say that it runs: it says so in Kubernetes, and then nobody orders it again.
-    const since = this.#said.kubelets.get(name) ?? clock.now();
-    this.#said.kubelets.set(name, since);
+    // A started kubelet is not necessarily running. Once it reports its version to Kubernetes, the node gets no further orders.
+    const since = this.#reported.kubelets.get(name) ?? clock.now();
+    this.#reported.kubelets.set(name, since);
     return clock.now() - since < KUBELET_MS * patience
       ? undefined
       : "its kubelet was started but has not reported to Kubernetes; run journalctl --unit kubelet on that node";
   }
 
-  /** All of them each time: the log may not have grown when one was through, and nothing waits for it. */
-  async #recordWhoIsThrough({ version }: StoredWish, nodes: readonly UpgradeNode[]): Promise<void> {
+  /** Audits all upgraded nodes in every pass, because an earlier append may have failed and the rollout does not wait for it. */
+  async #auditUpgradedNodes({ version }: StoredWish, nodes: readonly UpgradeNode[]): Promise<void> {
     for (const node of nodes)
       if (compareVersions(node.version, version) >= 0)
         await this.#options.record({ kind: "upgrade", nodeId: node.nodeId, version: node.version });
   }
 
-  #tell({ version }: StoredWish, step: UpgradeStep): void {
-    const words = wordsOf(step).what;
-    if (words === this.#told) return;
-    this.#told = words;
-    this.#options.logger.info("Kubernetes upgrade status changed", { version, state: words });
+  #logStatus({ version }: StoredWish, step: UpgradeStep): void {
+    const description = wordsOf(step).what;
+    if (description === this.#loggedStatus) return;
+    this.#loggedStatus = description;
+    this.#options.logger.info("Kubernetes upgrade status changed", { version, state: description });
   }
 }
 
-function nothingSaid(sha256: string) {
+function emptyReports(sha256: string) {
   return {
     sha256,
     packages: new Set<string>(),
     controlPlanes: new Set<string>(),
-    /** Since when a machine says that its kubelet is through. */
+    /** When each node first reported its kubelet as upgraded. */
     kubelets: new Map<string, Instant>(),
   };
 }
 
-/** While it goes on, the word of the server that leads. How it ended each server sees itself. */
-function toldOf(wish: StoredWish | undefined, step: UpgradeStep): Told {
-  const goesOn = step.kind === "install" || step.kind === "order" || step.kind === "wait";
-  return (goesOn ? wish?.told : undefined) ?? wordsOf(step);
+/** Returns the leader's stored status while the rollout is running. Each server computes a final status itself. */
+function statusOf(desired: StoredWish | undefined, step: UpgradeStep): Told {
+  const isRunning = step.kind === "install" || step.kind === "order" || step.kind === "wait";
+  return (isRunning ? desired?.told : undefined) ?? wordsOf(step);
 }
 
-/** A step for people. */
+/** Describes a step for administrators. */
 export function wordsOf(step: UpgradeStep): Told {
   switch (step.kind) {
     case "none":

@@ -1,14 +1,14 @@
 import { compareVersions, parseVersion } from "@cluster-os/kubernetes";
 
-/** A node, and the Kubernetes that it says it runs. */
+/** A node and the Kubernetes version that it reports. */
 export interface Running {
   readonly name: string;
   readonly version: string;
 }
 
 /**
- * Why nodes must not be brought to `wanted`; undefined where they may. Kubernetes takes one minor version at a time, and never goes back
- * (https://kubernetes.io/releases/version-skew-policy/).
+ * Returns why the nodes cannot be upgraded to `wanted`, or undefined if they can. Kubernetes upgrades one minor version at a
+ * time, and cannot be downgraded (https://kubernetes.io/releases/version-skew-policy/).
  */
 export function refuseVersion(wanted: string, present: readonly Running[]): string | undefined {
   const to = parseVersion(wanted);

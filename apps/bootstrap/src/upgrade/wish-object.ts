@@ -3,15 +3,15 @@ import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/ku
 import { z } from "zod";
 import type { UpgradeWish } from "./plan.ts";
 
-/** The wish with what carries it out. */
+/** The desired upgrade, with the data that is needed to execute it. */
 export interface StoredWish extends UpgradeWish {
-  /** Of the package that brings the version. */
+  /** The digest of the package that contains the version. */
   readonly sha256: string;
-  /** Name of the server that was given it. */
+  /** The name of the server on which the administrator supplied the package. */
   readonly from: string;
-  /** When a person asked, as RFC 3339 has it: machines that gave up try again for another asking. */
+  /** The request's time in RFC 3339, which serves as its ID. Nodes that gave up try again when it changes. */
   readonly ask: string;
-  /** What is being done or waited for, as the server that leads sees it: others do not know what machines said to it. */
+  /** The rollout's status according to the leader. Other servers do not see the nodes' progress reports. */
   readonly told?: Told | undefined;
 }
 
@@ -31,7 +31,7 @@ const Data = z.object({
 
 const NAME = { name: UPGRADE_OBJECT, namespace: NAMESPACE };
 
-/** The object in the API that says which Kubernetes the cluster is to run. */
+/** The ConfigMap that stores the desired Kubernetes version and the rollout's progress. */
 export class WishObject {
   readonly #kube: KubeClient;
   #read: ConfigMap | undefined;
@@ -40,19 +40,19 @@ export class WishObject {
     this.#kube = kube;
   }
 
-  /** Undefined while nobody has asked for another Kubernetes. */
+  /** Returns undefined if no upgrade has been requested. */
   async read(): Promise<StoredWish | undefined> {
     this.#read = await this.#kube.find(RESOURCES.configMap, NAME);
     if (!this.#read) return undefined;
-    const { state, what, ...wish } = Data.parse(this.#read.data);
-    return { ...wish, ...(state !== undefined && what !== undefined && { told: { state, what } }) };
+    const { state, what, ...desired } = Data.parse(this.#read.data);
+    return { ...desired, ...(state !== undefined && what !== undefined && { told: { state, what } }) };
   }
 
-  /** Says how far it is, unless somebody changed the object since it was read: then false, and the next round looks again. */
-  async note(wish: StoredWish): Promise<boolean> {
+  /** Stores the progress. Returns false if the object has changed since it was read; the next pass then reads it again. */
+  async note(desired: StoredWish): Promise<boolean> {
     const read = this.#read;
     if (!read) throw new Error("how far an upgrade is can be noted only after it was read");
-    return this.#kube.replace(RESOURCES.configMap, { ...read, data: textOf(wish) }).then(
+    return this.#kube.replace(RESOURCES.configMap, { ...read, data: toData(desired) }).then(
       (written) => {
         this.#read = written;
         return true;
@@ -62,28 +62,28 @@ export class WishObject {
   }
 
   /**
-   * A person's wish. It takes the place of an earlier one, with whatever stopped that. Who is half-way to the same version goes on: it
-   * may be what is amiss.
+   * Stores an administrator's request, which replaces any earlier one and clears its failure. A step in progress toward the same
+   * version is kept, because it may be the cause of a health problem.
    */
-  async ask(wish: StoredWish, signal: AbortSignal): Promise<void> {
+  async ask(desired: StoredWish, signal: AbortSignal): Promise<void> {
     for (;;) {
       signal.throwIfAborted();
       const before = await this.read();
-      if (!before) return this.#create(wish);
-      const { machine, part } = before.version === wish.version ? before : {};
-      // The server that leads notes how far it is at any time.
-      if (await this.note({ ...wish, machine, part })) return;
+      if (!before) return this.#create(desired);
+      const { machine, part } = before.version === desired.version ? before : {};
+      // Retry on a conflict, because the leader can store its progress at any time.
+      if (await this.note({ ...desired, machine, part })) return;
     }
   }
 
-  async #create(wish: StoredWish): Promise<void> {
+  async #create(desired: StoredWish): Promise<void> {
     const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...NAME, labels: MANAGED_BY } };
-    await this.#kube.create(RESOURCES.configMap, { ...object, data: textOf(wish) });
+    await this.#kube.create(RESOURCES.configMap, { ...object, data: toData(desired) });
   }
 }
 
-function textOf(wish: StoredWish): Record<string, string> {
-  const { version, sha256, from, ask, machine, part, problem, told } = wish;
+function toData(desired: StoredWish): Record<string, string> {
+  const { version, sha256, from, ask, machine, part, problem, told } = desired;
   return {
     version,
     sha256,

@@ -16,7 +16,9 @@ export interface InstallPlan extends BundleCheck {
   readonly aptArguments: readonly string[];
 }
 
-/** What a bundle would change on the system below `root`. Writes only to `directory`, and throws if it must be refused. */
+/**
+ * Computes what a bundle would change on the system below `root`. Writes only to `directory`, and throws to reject the bundle.
+ */
 export async function examine(
   root: string,
   directory: string,

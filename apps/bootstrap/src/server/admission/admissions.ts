@@ -10,7 +10,7 @@ export class NoIndexLeftError extends Error {
   override readonly name = "NoIndexLeftError";
 }
 
-/** The index objects as the API has them: index -> node ID. */
+/** Reads the index objects from the API, as a map from index to node ID. */
 async function listIndexes(kube: KubeClient): Promise<ReadonlyMap<number, string>> {
   const { items } = await kube.list(RESOURCES.configMap, { namespace: NAMESPACE });
   const indexes = new Map<number, string>();
@@ -21,7 +21,7 @@ async function listIndexes(kube: KubeClient): Promise<ReadonlyMap<number, string
   return indexes;
 }
 
-/** Takes an index for a node: see `planIndex`. Taking again gives the same one. */
+/** Allocates an index for a node; see `planIndex`. Repeated calls return the same index. */
 export async function takeIndex(
   kube: KubeClient,
   nodeId: NodeId,

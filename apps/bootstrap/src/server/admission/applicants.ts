@@ -24,24 +24,24 @@ export interface ApplicantsOptions {
   readonly logger: Logger;
 }
 
-/** A machine that waits for a person. */
+/** A host that waits for an administrator's approval. */
 export interface PendingNode {
   readonly name: string;
   readonly nodeId: NodeId;
-  /** When it last applied, in RFC 3339. */
+  /** The time of its last join request, in RFC 3339. */
   readonly appliedAt: string;
   readonly isApproved: boolean;
 }
 
-/** Keys are free, so whoever is on the LAN could ask under any number of them. */
+/** Any host on the LAN can generate keys and request to join under each of them, so the list is bounded. */
 export const MAX_PENDING = 64;
-/** An applicant asks several times a minute; its object says so now and then, and goes when it asks no more. */
+/** A pending host repeats its request several times a minute. Its object is refreshed less often, and expires when it stops. */
 const REFRESH_MS = 600_000;
-const FORGET_MS = 3_600_000;
+const EXPIRY_MS = 3_600_000;
 
 /**
- * Machines that wait for a person: those without a join key that counts, and all where the ClusterConfiguration
- * says so. Each has a ClusterNode, which is the question; the answer is `spec.admission: Approved` in it.
+ * Tracks hosts that need an administrator's approval: those without a valid join key, or all of them if the ClusterConfiguration
+ * requires it. Each has a ClusterNode, and is approved by setting `spec.admission: Approved` in it.
  */
 export class Applicants {
   readonly #options: ApplicantsOptions;
@@ -51,12 +51,12 @@ export class Applicants {
     this.#options = options;
   }
 
-  /** An application came that needs a person. */
+  /** Queues a join request that needs approval. */
   wait(nodeId: NodeId): void {
     if (this.#waiting.size < MAX_PENDING) this.#waiting.add(nodeId);
   }
 
-  /** On every server: makes the questions known. */
+  /** Creates or refreshes the ClusterNodes of the queued requests. Runs on every server. */
   async ask(wallTime: number): Promise<void> {
     if (this.#waiting.size === 0) return;
     const known = new Map((await this.list()).map((pending) => [pending.nodeId, pending]));
@@ -69,7 +69,7 @@ export class Applicants {
     }
   }
 
-  /** On the server that leads: acts on the answers, and forgets who asks no more. */
+  /** Admits approved hosts, and deletes expired requests. Runs on the leader. */
   async answer(wallTime: number): Promise<void> {
     const { kube, isMember, isRevoked, roster, admit, logger } = this.#options;
     for (const { name, nodeId, appliedAt, isApproved } of await this.list()) {
@@ -78,7 +78,7 @@ export class Applicants {
       else if (isApproved) {
         logger.info("node is approved", { node: name });
         await admit(nodeId, await takeIndex(kube, nodeId, MAX_INDEX, roster()));
-      } else if (wallTime - Date.parse(appliedAt) > FORGET_MS) {
+      } else if (wallTime - Date.parse(appliedAt) > EXPIRY_MS) {
         await kube
           .delete(CLUSTER_NODES, { name })
           .catch(when<unknown>((error) => error.isNotFound, undefined));
@@ -86,7 +86,9 @@ export class Applicants {
     }
   }
 
-  /** At a person's request, by name, or by public key before it ever asked. Throws a PeerApiError that says why not. */
+  /**
+   * Approves a host by name, or by public key even before its first request. Throws a PeerApiError with the reason if it cannot.
+   */
   async approve(node: string, wallTime: number): Promise<PendingNode> {
     const pending = (await this.list()).find(({ name, nodeId }) => name === node || nodeId === node);
     const nodeId = pending?.nodeId ?? NodeId.safeParse(node).data;
@@ -107,7 +109,7 @@ export class Applicants {
     return { name, nodeId, appliedAt, isApproved: true };
   }
 
-  /** Everybody who waits. */
+  /** Lists all pending hosts. */
   async list(): Promise<readonly PendingNode[]> {
     const { items } = await this.#options.kube.list(CLUSTER_NODES, { labelSelector: PENDING_LABEL });
     return items.flatMap((node) => readPending(node) ?? []);
@@ -130,7 +132,9 @@ export class Applicants {
   }
 }
 
-/** Undefined for an object whose name does not follow from the key it gives: somebody changed it. */
+/**
+ * Parses a pending ClusterNode. Returns undefined if it is not pending, or was edited so that its name does not match its key.
+ */
 export function readPending({ metadata, spec }: ClusterNodeObject): PendingNode | undefined {
   const nodeId = NodeId.safeParse(metadata.annotations?.[NODE_ID_ANNOTATION]).data;
   if (metadata.labels?.[PENDING_LABEL] === undefined || !nodeId || nodeName(nodeId) !== metadata.name)

@@ -2,14 +2,14 @@ import type { NodeId } from "@cluster-os/identity";
 import { MAX_PENDING } from "./applicants.ts";
 
 export interface Doorkeeper {
-  /** Whether whoever holds the join key is let in unattended. */
+  /** Whether hosts with the join key are admitted without approval. */
   readonly isOpen: boolean;
   readonly admit: (nodeId: NodeId) => Promise<void>;
-  /** Has a person decide. */
+  /** Refers the request to an administrator. */
   readonly ask: (nodeId: NodeId) => void;
 }
 
-/** Who asked to be let in since the last round: what becomes of them is decided by the settings as they are then. */
+/** The join requests since the last reconcile pass. The next pass decides on them, with the settings that are current then. */
 export class Applications {
   readonly #withKey = new Set<NodeId>();
   readonly #withoutKey = new Set<NodeId>();
@@ -24,14 +24,14 @@ export class Applications {
     return this.#withKey.size > 0;
   }
 
-  /** Whoever could not be admitted is in the next round again. */
-  async decide({ isOpen, admit, ask }: Doorkeeper): Promise<void> {
+  /** Admits each request or refers it for approval. A request whose admission fails stays queued for the next pass. */
+  async decide({ isOpen, admit, ask: requestApproval }: Doorkeeper): Promise<void> {
     for (const nodeId of this.#withKey) {
       if (isOpen) await admit(nodeId);
-      else ask(nodeId);
+      else requestApproval(nodeId);
       this.#withKey.delete(nodeId);
     }
-    for (const nodeId of this.#withoutKey) ask(nodeId);
+    for (const nodeId of this.#withoutKey) requestApproval(nodeId);
     this.#withoutKey.clear();
   }
 }

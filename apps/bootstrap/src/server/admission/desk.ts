@@ -18,12 +18,12 @@ import { JoinKeyRotation } from "./join-key-rotation.ts";
 import type { NodeEvents } from "../node-events.ts";
 import { Revocations, type RevocationsOptions } from "../revocation/revocations.ts";
 
-/** What the desk has of the protocol: what is known, and what it may have signed and spread. */
+/** The admission service's interface to the protocol: it reads cluster records, and signs and gossips new ones. */
 export interface Trust {
   readonly genesis: () => Genesis | undefined;
   readonly authoritySeed: () => Uint8Array | undefined;
   readonly admissions: () => readonly AdmissionPayload[];
-  /** Of other clusters, whose machines came here. */
+  /** The dissolution records of clusters that merged into this one. */
   readonly dissolutions: () => readonly DissolutionPayload[];
   readonly ringKey: () => RingKeyStatus | undefined;
   readonly joinKeyInForce: () => JoinKeyDecision | undefined;
@@ -47,7 +47,7 @@ export interface DeskOptions {
   readonly logger: Logger;
 }
 
-/** Everything on a server about who may be in the cluster: applicants, revocations, the join key, and the log of it all. */
+/** Controls cluster membership on a server: pending nodes, revocations, the join key and the audit log. */
 export class Desk {
   readonly revocations: Revocations;
   readonly applicants: Applicants;
@@ -56,7 +56,7 @@ export class Desk {
   readonly #genesis: Genesis;
   readonly #trust: Trust;
   readonly #logger: Logger;
-  /** Why the log could not be written, the last time that it was tried. */
+  /** The error of the last attempt to append to the audit log, if it failed. */
   #logFailure: string | undefined;
 
   constructor(options: DeskOptions) {
@@ -108,13 +108,13 @@ export class Desk {
     return this.#logFailure !== undefined;
   }
 
-  /** Forgets what was seen: another server may have led since. */
+  /** Clears the cached state, because another server may have been the leader in the meantime. */
   restart(): void {
     this.revocations.restart();
     this.#audit.restart();
   }
 
-  /** By the server that leads. False when it is this server itself that is revoked. */
+  /** Runs one reconcile pass on the leader. Returns false if this server itself is revoked. */
   async round(wallTime: number): Promise<boolean> {
     if (!(await this.revocations.round(wallTime))) return false;
     await this.applicants.answer(wallTime);
@@ -133,7 +133,7 @@ export class Desk {
     return true;
   }
 
-  /** Nothing that is done waits for the log to work: where it does not, that is said once. */
+  /** Appends to the audit log. A failure does not block the audited action, and each distinct error is logged once. */
   async note(notes: readonly AuditNote[]): Promise<void> {
     try {
       await this.#audit.keep(notes);
@@ -146,7 +146,7 @@ export class Desk {
     }
   }
 
-  /** The log as the API has it. */
+  /** Reads the audit log from the API. */
   async audit(): Promise<{
     readonly genesis: Genesis;
     readonly entries: readonly (Uint8Array | undefined)[];

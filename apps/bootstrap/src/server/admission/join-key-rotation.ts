@@ -8,15 +8,15 @@ import { createOnce } from "../kube.ts";
 export interface JoinKeyRotationOptions {
   readonly kube: KubeClient;
   readonly rng: Rng;
-  /** IDs of the keys that admit unattended at present. */
+  /** IDs of the keys that currently admit a host without approval. */
   readonly acceptedIds: () => readonly string[];
-  /** The key that this machine knows to be in force; undefined before the first rotation. */
+  /** The active key as this node knows it; undefined before the first rotation. */
   readonly inForce: () => JoinKeyDecision | undefined;
-  /** Signs the record and spreads it. */
+  /** Signs the record and gossips it. */
   readonly publish: (decision: JoinKeyDecision) => Promise<void>;
 }
 
-/** Gives the cluster a new join key: first as a Secret of the next number, which is created once, then as a record. */
+/** Rotates the join key. It first creates a Secret with the next sequence number, which succeeds only once, and then a record. */
 export class JoinKeyRotation {
   readonly #options: JoinKeyRotationOptions;
 
@@ -24,11 +24,11 @@ export class JoinKeyRotation {
     this.#options = options;
   }
 
-  /** At a person's request. */
+  /** Generates and publishes a new key, at an administrator's request. */
   async rotate(wallTime: number): Promise<JoinKeyDecision> {
-    const { kube, rng, acceptedIds, inForce } = this.#options;
-    // An etcd that was made anew from a snapshot may be behind the members.
-    const newest = (await this.#unpublished()) ?? inForce();
+    const { kube, rng, acceptedIds, inForce: activeKey } = this.#options;
+    // An etcd that was restored from a snapshot may be behind the members.
+    const newest = (await this.#unpublished()) ?? activeKey();
     const before = newest ? [...newest.retired, joinKeyId(newest.key)] : [];
     const decision: JoinKeyDecision = {
       sequence: (newest?.sequence ?? 0) + 1,
@@ -36,26 +36,26 @@ export class JoinKeyRotation {
       retired: [...new Set([...before, ...acceptedIds()])],
       createdAt: Math.round(wallTime),
     };
-    // Two people who rotate at the same moment get the same key.
+    // Concurrent rotations get the same key.
     const isFirst = await createOnce(kube, joinKeyObject(decision));
     const decided = isFirst ? decision : ((await this.list()).at(-1) ?? decision);
     await this.#options.publish(decided);
     return decided;
   }
 
-  /** By the server that leads: what was decided is in force. */
+  /** Publishes a key that is stored but not active yet. Runs on the leader. */
   async round(): Promise<void> {
     const decided = await this.#unpublished();
     if (decided) await this.#options.publish(decided);
   }
 
-  /** A key that was decided and is not in force yet. */
+  /** Returns the newest stored key if it is not active yet. */
   async #unpublished(): Promise<JoinKeyDecision | undefined> {
     const newest = (await this.list()).at(-1);
     return newest && newest.sequence > (this.#options.inForce()?.sequence ?? 0) ? newest : undefined;
   }
 
-  /** Every key there was, in their order. */
+  /** Lists all keys, oldest first. */
   async list(): Promise<readonly JoinKeyDecision[]> {
     const selection = { namespace: NAMESPACE, labelSelector: JOIN_KEY_LABEL };
     const { items } = await this.#options.kube.list(RESOURCES.secret, selection);

@@ -12,7 +12,7 @@ import type { NodeId, SigningKey } from "@cluster-os/identity";
 import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import { createOnce } from "../kube.ts";
 
-/** Something to be in the log. */
+/** An event to append to the audit log. */
 export interface AuditNote {
   readonly event: AuditEvent;
   /** Unix milliseconds. */
@@ -20,27 +20,27 @@ export interface AuditNote {
   readonly by: string;
 }
 
-/** Puts into the log what a machine asked for and gets; again is the same. Never fails. */
-export type RecordAct = (event: AuditEvent, askedBy: NodeId) => Promise<void>;
+/** Records a node's granted request in the audit log. Idempotent, and never throws. */
+export type RecordAct = (event: AuditEvent, requestedBy: NodeId) => Promise<void>;
 
 export interface AuditLogOptions {
   readonly kube: KubeClient;
   readonly authority: Authority;
-  /** Where the chain begins. */
+  /** The start of the hash chain. */
   readonly genesisBytes: Uint8Array;
   /** Undefined while this server has no authority key. */
   readonly signer: () => SigningKey | undefined;
-  /** Has the newest entry spread to all members. */
+  /** Gossips the newest entry to all members. */
   readonly publishHead: (entry: Uint8Array) => Promise<void>;
 }
 
 /**
- * The audit log in the API, where a majority keeps it: signed entries, each with the hash of the one before it. Only what
- * is not there yet is added, so whoever leads may go through all that was ever decided.
+ * The audit log, stored in the API: signed entries, each with the hash of its predecessor. Events that are already logged are
+ * skipped, so any leader can safely replay all past decisions.
  */
 export class AuditLog {
   readonly #options: AuditLogOptions;
-  /** As far as this process has read it. */
+  /** The entries that this process has read or written. */
   #entries: readonly Uint8Array[] | undefined;
   #subjects = new Set<string>();
 
@@ -48,12 +48,12 @@ export class AuditLog {
     this.#options = options;
   }
 
-  /** Forgets what was read: another server may have written since. */
+  /** Clears the cached entries, because another server may have appended in the meantime. */
   restart(): void {
     this.#entries = undefined;
   }
 
-  /** The signed entries, from the first; undefined where one is missing. */
+  /** Lists the signed entries in order; a missing one is undefined. */
   async list(): Promise<readonly (Uint8Array | undefined)[]> {
     const selection = { namespace: NAMESPACE, labelSelector: `${AUDIT_LABEL}=entry` };
     const { items } = await this.#options.kube.list(RESOURCES.configMap, selection);
@@ -65,12 +65,12 @@ export class AuditLog {
     return Array.from(entries);
   }
 
-  /** Adds what the log does not have yet, in this order. */
+  /** Appends, in order, the events that are not in the log yet. */
   async keep(notes: readonly AuditNote[]): Promise<void> {
     if (!this.#entries) await this.#read();
     for (const note of notes) {
       while (!this.#subjects.has(auditSubject(note.event))) {
-        // Another server wrote this number meanwhile: perhaps of the very same.
+        // Another server took this sequence number, possibly for the same event.
         if (!(await this.#append(note))) await this.#read();
       }
     }
@@ -92,7 +92,7 @@ export class AuditLog {
     return true;
   }
 
-  /** Nothing is built upon a log with a gap. */
+  /** Loads the log. Throws if it has a gap, so that nothing is appended to a broken chain. */
   async #read(): Promise<void> {
     const entries = await this.list();
     const gap = entries.indexOf(undefined);
@@ -100,11 +100,11 @@ export class AuditLog {
       throw new Error(
         `entry ${gap + 1} of the audit log is missing; run \`cluster-os audit verify\` for details`,
       );
-    const whole = entries as readonly Uint8Array[];
+    const complete = entries as readonly Uint8Array[];
     const { authority } = this.#options;
-    this.#entries = whole;
+    this.#entries = complete;
     this.#subjects = new Set(
-      whole.map((bytes) => auditSubject(openAuditEntry(bytes, authority).payload.event)),
+      complete.map((bytes) => auditSubject(openAuditEntry(bytes, authority).payload.event)),
     );
   }
 }

@@ -9,7 +9,7 @@ import { joinKeyId, type RingKeyStatus } from "@cluster-os/formation";
 import type { NodeId } from "@cluster-os/identity";
 import type { AuditNote } from "./log.ts";
 
-/** What is known of all that was ever decided about members and keys. */
+/** All known decisions about members and keys. */
 export interface Decided {
   readonly genesis: Pick<GenesisPayload, "createdAt" | "founders" | "servers">;
   readonly admissions: readonly AdmissionPayload[];
@@ -20,21 +20,21 @@ export interface Decided {
 
 const BY = "a server";
 
-/** Pure: all of it as the log is to have it, in the order in which it happened. */
-export function auditNotes(decided: Decided): readonly AuditNote[] {
-  const { createdAt, founders, servers } = decided.genesis;
-  const founding: AuditNote = {
+/** Converts the decisions to audit events, in chronological order. */
+export function auditNotes(decisions: Decided): readonly AuditNote[] {
+  const { createdAt, founders, servers } = decisions.genesis;
+  const creation: AuditNote = {
     event: { kind: "genesis", founders: founders.map(({ nodeId }) => nodeId), servers: [...servers] },
     at: createdAt,
     by: "the founders",
   };
   const later = [
-    ...decided.admissions.map(ofAdmission),
-    ...decided.revocations.map(ofRevocation),
-    ...decided.joinKeys.map(ofJoinKey),
-    ...ofRingKey(decided.ringKey),
+    ...decisions.admissions.map(ofAdmission),
+    ...decisions.revocations.map(ofRevocation),
+    ...decisions.joinKeys.map(ofJoinKey),
+    ...ofRingKey(decisions.ringKey),
   ];
-  return [founding, ...later.sort((left, right) => left.at - right.at)];
+  return [creation, ...later.sort((left, right) => left.at - right.at)];
 }
 
 function ofAdmission({ nodeId, index, admittedAt }: AdmissionPayload): AuditNote {
@@ -50,13 +50,13 @@ function ofJoinKey({ sequence, key, createdAt }: JoinKeyDecision): AuditNote {
   return { event: { kind: "join-key", sequence, id: joinKeyId(key) }, at: createdAt, by: BY };
 }
 
-/** None before members seal with it: a key that is handed out may yet be overtaken by another. */
+/** Logs a gossip key only once it is active: a key that is still being distributed may be superseded. */
 function ofRingKey(status: RingKeyStatus | undefined): readonly AuditNote[] {
   if (status?.madeAt === undefined || status.stage !== "active") return [];
   return [{ event: { kind: "ring-key", id: status.newest }, at: status.madeAt, by: BY }];
 }
 
-/** Other clusters whose machines came here. Their records have no time: it is when the log heard of them. */
+/** Returns the events for clusters that merged into this one. Their records have no timestamp, so `at` is when they were seen. */
 export function mergerNotes(
   dissolutions: readonly DissolutionPayload[],
   own: string,

@@ -17,73 +17,73 @@ import type { AutopilotAct } from "./events.ts";
 import { outdatedNodes } from "../outdated.ts";
 import type { Roles } from "./roles-object.ts";
 
-/** Rounds come every few seconds; what was not looked at for so long is not taken for unchanged. */
+/** Passes run every few seconds. After a longer gap than this, autopilot does not assume that the state stayed the same. */
 const STALE_AFTER_MS = 30_000;
 /** Zones and `spec.roles` seldom change, and reading them takes lists of all nodes. */
 const LIST_EVERY_MS = 30_000;
 
 export interface AutopilotOptions {
-  /** As it is at this time. */
+  /** Returns the current policy. */
   readonly policy: () => AutopilotPolicy;
   /** A reason to change nothing, besides an administrator's pause. */
   readonly hold?: () => string | undefined;
-  /** Whether zones count. */
+  /** Whether servers are placed by zone. */
   readonly heedsZones: () => boolean;
-  /** etcd's members under the names of their nodes; none while it does not answer. */
+  /** Returns etcd's members with their node names; empty while etcd is unreachable. */
   readonly etcdMembers: (signal: AbortSignal) => Promise<readonly EtcdMemberStatus[]>;
   readonly nodes: () => AutopilotSnapshot["nodes"];
-  /** The node ID behind a node's name; undefined of one that is no member. */
+  /** Returns the node ID for a node name; undefined if it is not a member. */
   readonly nodeIdOf: (name: string) => NodeId | undefined;
-  /** The newest roles that this machine's protocol knows. */
+  /** The newest roles that this node's protocol knows. */
   readonly known: () => Pick<Roles, "epoch" | "servers">;
-  /** Signs the roles and tells all members. */
+  /** Signs the roles and gossips them to all members. */
   readonly publish: (roles: {
     epoch: number;
     servers: readonly NodeId[];
     decidedAt: number;
   }) => Promise<void>;
-  /** Removes a lost machine unless it has come back since it was looked at; then false. */
+  /** Removes a dead member. Returns false if it has recovered since it was observed. */
   readonly bury: Distribution["bury"];
   readonly tell: (act: AutopilotAct) => Promise<void>;
-  /** Puts something into the audit log that happened at this wall time; again is the same. Never fails. */
+  /** Appends an event with this wall time to the audit log. Idempotent, and never throws. */
   readonly record: (event: AuditEvent, at: number) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** The object that holds the roles, by this server's own access. */
+/** Access to the roles object and to node data, with this server's identity. */
 export interface RolesStore {
   /** How long the results of {@link zones} and {@link workersOnly} are reused, in milliseconds. Default: 30 s. */
   readonly listEveryMs?: number | undefined;
   read(): Promise<Roles>;
   decide(roles: Omit<Roles, "pause">): Promise<boolean>;
-  /** Which machines people want without the control plane, by name. */
+  /** The nodes that an administrator has marked as retiring from the control plane, by name. */
   retiring(): Promise<ReadonlyMap<string, Retiring>>;
-  /** Each node's Kubernetes, for example "v1.34.4", by the node's name. */
+  /** Each node's kubelet version, for example "v1.34.4", by node name. */
   kubelets(): Promise<ReadonlyMap<string, string>>;
-  /** Where nodes stand that say so, by the node's name. */
+  /** The zones of the nodes that have one, by node name. */
   zones(): Promise<ReadonlyMap<string, string>>;
   /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
   workersOnly(): Promise<ReadonlySet<string>>;
 }
 
-/** What autopilot last saw and wants. */
+/** Autopilot's latest observation and plan. */
 export interface AutopilotView {
   readonly epoch: number;
   readonly servers: readonly NodeId[];
   readonly plan: AutopilotPlan;
-  /** How many voters answer. */
+  /** The number of healthy voters. */
   readonly answering: number;
-  /** Whether this server carries the plan out. */
+  /** Whether this server executes the plan. */
   readonly isLeader: boolean;
   readonly pause: string | undefined;
   readonly at: Instant;
 }
 
 /**
- * Keeps the right machines in the control plane. Every ready server looks and plans, so that each knows since when things
- * are as they are; only the holder of the control Lease decides, in etcd first, under the next epoch. Others learn of a
- * decision by its record, which any server signs: all would sign the same bytes.
+ * Maintains the set of control-plane nodes. Every ready server observes and plans, so that each knows how long a state has
+ * lasted. Only the holder of the control Lease decides, by writing the next roles epoch to etcd. Other nodes learn the decision
+ * from its record, which any server can sign, because all would sign the same bytes.
  */
 export class Autopilot {
   readonly #options: AutopilotOptions;
@@ -92,19 +92,19 @@ export class Autopilot {
   #observed: AutopilotObserved | undefined;
   #zones: { readonly at: Instant; readonly byName: ReadonlyMap<string, string> } | undefined;
   #workersOnly: { readonly at: Instant; readonly names: ReadonlySet<string> } | undefined;
-  /** etcd's members as they were looked at in this round. */
+  /** etcd's members as observed in this pass. */
   #members: readonly EtcdMemberStatus[] = [];
 
   constructor(options: AutopilotOptions) {
     this.#options = options;
   }
 
-  /** Undefined until the first look. */
+  /** Undefined until the first pass. */
   get view(): AutopilotView | undefined {
     return this.#view;
   }
 
-  /** What it would do if this machine were to serve no more; undefined until the first look. */
+  /** Returns the plan for the case that this node retires as a server; undefined until the first pass. */
   considerRetirement(nodeId: NodeId, mayReduce: boolean): AutopilotPlan | undefined {
     const observed = this.#observed;
     if (!observed) return undefined;
@@ -118,14 +118,14 @@ export class Autopilot {
     const { clock, known, publish, policy } = this.#options;
     const roles = await store.read();
     if (known().epoch > roles.epoch) return this.#adopt(store, isLeader);
-    // First of all: a leader that died between deciding and signing left this to whoever comes next.
+    // First, publish any decision that a leader wrote to etcd but did not sign before it died.
     if (roles.epoch > known().epoch) await publish(roles);
     if (isLeader) await this.#recordRoles(roles);
     const voters = await this.#voters(signal);
     const { epoch, servers, pause } = roles;
     const now = clock.now();
-    const placed = await this.#placed(this.#nodes(await store.retiring()), store, now);
-    const nodes = await this.#withOptOuts(placed, store, now);
+    const withZones = await this.#withZones(this.#nodes(await store.retiring()), store, now);
+    const nodes = await this.#withOptOuts(withZones, store, now);
     const hold = pause ?? this.#options.hold?.();
     const snapshot = { nodes, servers, epoch, voters, ...(hold !== undefined && { pause: hold }) };
     const observed = await this.#withKubelets(
@@ -136,13 +136,13 @@ export class Autopilot {
     this.#observed = observed;
     const plan = planAutopilot(observed, now);
     const answering = voters?.filter(({ isLearner, isHealthy }) => !isLearner && isHealthy).length ?? 0;
-    this.#note({ epoch, servers, plan, answering, isLeader, pause, at: now });
-    if (isLeader && plan.action.kind !== "none") await this.#act(store, roles, plan, signal);
+    this.#updateView({ epoch, servers, plan, answering, isLeader, pause, at: now });
+    if (isLeader && plan.action.kind !== "none") await this.#execute(store, roles, plan, signal);
   }
 
   /**
-   * No record is signed before etcd has the decision: an etcd that is behind was made anew from an older state, and takes
-   * over what the members know. Nothing is decided before.
+   * Writes the members' roles to etcd, before any new decision. A record is only signed after etcd has the decision, so an etcd
+   * that is behind must have been restored from an older state.
    */
   async #adopt(store: RolesStore, isLeader: boolean): Promise<void> {
     const { clock, known, logger } = this.#options;
@@ -153,16 +153,16 @@ export class Autopilot {
     await store.decide({ epoch, servers, decidedAt: Math.round(clock.wallTime()), cause });
   }
 
-  /** A machine is retired by its own word, or by a person's. */
+  /** Returns the nodes with their retirement state. A node can announce its retirement, or an administrator can request it. */
   #nodes(wanted: ReadonlyMap<string, Retiring>): AutopilotSnapshot["nodes"] {
     return this.#options.nodes().map((node) => {
-      const wish = wanted.get(nodeName(node.nodeId));
-      if (wish === undefined) return node;
-      return { ...node, isRetiring: true, mayReduce: node.mayReduce === true || wish === "anyway" };
+      const mode = wanted.get(nodeName(node.nodeId));
+      if (mode === undefined) return node;
+      return { ...node, isRetiring: true, mayReduce: node.mayReduce === true || mode === "anyway" };
     });
   }
 
-  async #placed(
+  async #withZones(
     nodes: AutopilotSnapshot["nodes"],
     store: RolesStore,
     now: Instant,
@@ -191,7 +191,7 @@ export class Autopilot {
     );
   }
 
-  /** Asked only when somebody is to become a server: it is a list of all nodes, and a round comes every other second. */
+  /** Adds kubelet versions, but only before a promotion: this lists all nodes, and a pass runs every two seconds. */
   async #withKubelets(
     observed: AutopilotObserved,
     store: RolesStore,
@@ -203,22 +203,22 @@ export class Autopilot {
     const outdated = outdatedNodes(kubelets, observed.servers.map(nodeName));
     const nodes = observed.nodes.map((node) => ({
       ...node,
-      // One that a person removed takes itself for ready still, and is not to be handed the root keys.
+      // A node that an administrator deleted still reports itself as ready, but must not get the root keys.
       isReady: node.isReady && kubelets.has(nodeName(node.nodeId)),
       isOutdated: outdated.has(nodeName(node.nodeId)),
     }));
     return { ...observed, nodes };
   }
 
-  /** In the round after a decision and before the next one: so none is missing, whoever leads then. */
+  /** Logs the current roles. This runs after each decision and before the next, so a leader change cannot lose an entry. */
   async #recordRoles({ epoch, servers, decidedAt, cause }: Roles): Promise<void> {
-    // Those of before the first decision are in the entry of genesis.
+    // The initial roles are in the genesis entry.
     if (epoch === 0) return;
     const why = cause === undefined ? {} : { cause: cause.slice(0, CAUSE_MAX_LENGTH) };
     await this.#options.record({ kind: "roles", epoch, servers: [...servers], ...why }, decidedAt);
   }
 
-  /** Every member, or nothing: a list in which one cannot be told would make a majority of what is none. */
+  /** Returns etcd's members, or undefined if one cannot be identified: a partial list could show a quorum that does not exist. */
   async #voters(signal: AbortSignal): Promise<AutopilotSnapshot["voters"]> {
     const members = await this.#options.etcdMembers(signal);
     this.#members = members;
@@ -229,7 +229,7 @@ export class Autopilot {
     return voters.length === members.length ? voters : undefined;
   }
 
-  #note(view: AutopilotView): void {
+  #updateView(view: AutopilotView): void {
     const before = this.#view?.plan;
     this.#view = view;
     if (before?.reason === view.plan.reason) return;
@@ -242,18 +242,18 @@ export class Autopilot {
     });
   }
 
-  async #act(
+  async #execute(
     store: RolesStore,
     roles: Roles,
     { action, reason }: AutopilotPlan,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, publish, tell, logger } = this.#options;
+    const { clock, publish, tell: onChange, logger } = this.#options;
     const act = describeAction(action);
     if (action.kind === "bury") {
       logger.warn("autopilot is changing the control plane", { act, reason });
-      if (await this.#bury(store, roles, action.nodeId, signal))
-        await tell({ action, reason, epoch: roles.epoch });
+      if (await this.#removeDeadMember(store, roles, action.nodeId, signal))
+        await onChange({ action, reason, epoch: roles.epoch });
       return;
     }
     const next = {
@@ -264,7 +264,7 @@ export class Autopilot {
     };
     logger.warn("autopilot is changing the control plane", { act, reason, epoch: next.epoch });
     if (!(await store.decide(next))) {
-      // It led when it looked, and was frozen or cut off meanwhile.
+      // This server was the leader when it planned, but has since been frozen or partitioned.
       logger.warn("autopilot's change was rejected because another server decided first", {
         act,
         epoch: next.epoch,
@@ -272,28 +272,33 @@ export class Autopilot {
       return;
     }
     await publish(next);
-    await tell({ action, reason, epoch: next.epoch });
+    await onChange({ action, reason, epoch: next.epoch });
   }
 
   /**
-   * The one act that is no decision in etcd, which would check what it rests on. So that is looked at again here, and by etcd's own
-   * ID of the member in the act itself: this process may have been frozen since it planned, and others may have acted.
+   * Removes a dead member. This is the only action that is not protected by a conditional write to etcd, and this process may
+   * have been frozen since it planned. So it checks the roles epoch again, and removes the member by its etcd member ID.
    */
-  async #bury(store: RolesStore, planned: Roles, nodeId: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { bury, record, clock, logger } = this.#options;
+  async #removeDeadMember(
+    store: RolesStore,
+    planned: Roles,
+    nodeId: NodeId,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { bury: removeDeadMember, record, clock, logger } = this.#options;
     const name = nodeName(nodeId);
     const memberId = this.#members.find((member) => member.name === name)?.id;
     const { epoch } = await store.read();
     if (epoch !== planned.epoch || memberId === undefined) return false;
-    // First, since afterwards nothing shows that there was anything to bury.
+    // Audit first, because the removal leaves no trace from which to write the entry later.
     await record({ kind: "removal", name, epoch }, clock.wallTime());
-    const isBuried = await bury({ nodeName: name, memberId }, signal);
-    if (!isBuried) logger.warn("the node has returned and is not removed", { node: name });
-    return isBuried;
+    const isRemoved = await removeDeadMember({ nodeName: name, memberId }, signal);
+    if (!isRemoved) logger.warn("the node has returned and is not removed", { node: name });
+    return isRemoved;
   }
 }
 
-/** An action in words: "replace n-b by n-d". */
+/** Describes an action, for example "replace n-b by n-d". */
 export function describeAction(action: AutopilotAction): string {
   switch (action.kind) {
     case "none":

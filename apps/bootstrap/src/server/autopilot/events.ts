@@ -2,15 +2,15 @@ import type { AutopilotAction } from "@cluster-os/election";
 import { nodeName } from "@cluster-os/identity";
 import type { NodeAct } from "../node-events.ts";
 
-/** One act of autopilot, for the log of events. */
+/** A change that autopilot has made, to be reported as Events. */
 export interface AutopilotAct {
   readonly action: AutopilotAction;
   readonly reason: string;
-  /** Of the roles in force afterwards. */
+  /** The roles epoch after the change. */
   readonly epoch: number;
 }
 
-/** The events of an act: one on each node that it concerns. */
+/** Returns one event for each node that the change affects. */
 export function eventsOf({
   action,
   reason,

@@ -3,12 +3,12 @@ import type { Instant } from "@cluster-os/std";
 import type { AutopilotView } from "./autopilot.ts";
 
 /** Well below the gap after which autopilot forgets how long a state has lasted. */
-const REST_MS = 9000;
+const IDLE_PERIOD_MS = 9000;
 const STAY_AWAKE_MS = 30_000;
 
 /**
- * A round of autopilot queries every etcd member and scans all nodes, so a server skips most rounds while nothing happens. It
- * cannot skip all of them, because no event reports etcd's health.
+ * An autopilot pass queries every etcd member and scans all nodes, so a server skips most passes while nothing happens. It cannot
+ * skip all of them, because no event reports etcd's health.
  */
 export class AutopilotPace {
   #inputs: unknown;
@@ -23,7 +23,7 @@ export class AutopilotPace {
   ): boolean {
     if (!isDeepStrictEqual(inputs, this.#inputs)) this.wake(now);
     this.#inputs = inputs;
-    return last?.isLeader === isLeader && this.isIdle(last, now) && now - last.at < REST_MS;
+    return last?.isLeader === isLeader && this.isIdle(last, now) && now - last.at < IDLE_PERIOD_MS;
   }
 
   /** Whether the plan is settled and no input has changed recently. */
@@ -31,7 +31,7 @@ export class AutopilotPace {
     return last?.plan.isSettled === true && now >= this.#awakeUntil;
   }
 
-  /** Runs every round for a while. */
+  /** Disables skipping for a while. */
   wake(now: Instant): void {
     this.#awakeUntil = now + STAY_AWAKE_MS;
   }

@@ -14,15 +14,15 @@ import { z } from "zod";
 import { createOnce } from "../kube.ts";
 import type { ServerWatches } from "../watches.ts";
 
-/** Who runs the control plane, as etcd has it: the truth, of which every record is a copy. */
+/** The set of control-plane nodes as stored in etcd. This is the source of truth; the signed records mirror it. */
 export interface Roles {
   readonly epoch: number;
   readonly servers: readonly NodeId[];
-  /** Unix milliseconds; 0 for what was established. */
+  /** Unix milliseconds; 0 for the initial roles. */
   readonly decidedAt: number;
-  /** What was decided and why, in words; undefined of what was established. */
+  /** A description of the decision and its reason; undefined for the initial roles. */
   readonly cause?: string | undefined;
-  /** Why autopilot is to change nothing; undefined unless somebody said so. */
+  /** The reason, if an administrator has paused autopilot. */
   readonly pause: string | undefined;
 }
 
@@ -35,7 +35,7 @@ const StoredRoles = z.object({
 
 const NAME = { name: ROLES_OBJECT, namespace: NAMESPACE };
 
-/** The object in the API that holds the roles. Every change of it is checked against the version it was read at. */
+/** The ConfigMap that stores the roles. Every write is conditional on the resource version that was read. */
 export class RolesObject {
   readonly #kube: KubeClient;
   readonly #watches: ServerWatches;
@@ -46,7 +46,7 @@ export class RolesObject {
     this.#watches = watches;
   }
 
-  /** As it is now; made of what this server knows if there is none, or none any more. */
+  /** Reads the roles. Creates the object from `known` if it does not exist. */
   async read(known: Pick<Roles, "epoch" | "servers">): Promise<Roles> {
     let found = await this.#kube.find(RESOURCES.configMap, NAME);
     if (!found) {
@@ -73,19 +73,19 @@ export class RolesObject {
     return { ...stored, pause };
   }
 
-  /** Which machines people want without the control plane, by name. */
+  /** Returns the nodes that an administrator has marked as retiring from the control plane, by name. */
   async retiring(): Promise<ReadonlyMap<string, Retiring>> {
     const items = await this.#watches.retiring.list(this.#kube);
     return new Map(
       items.map(({ metadata: { name, labels } }) => [
         name,
-        // Anything else that was written there is the careful one.
+        // Any other value selects the safer mode.
         labels?.[RETIRING_LABEL] === "anyway" ? "anyway" : "when-replaced",
       ]),
     );
   }
 
-  /** Each node's Kubernetes by its kubelet's word, for example "v1.34.4", by the node's name. */
+  /** Returns each node's kubelet version, for example "v1.34.4", by node name. */
   async kubelets(): Promise<ReadonlyMap<string, string>> {
     const { items } = await this.#kube.list(RESOURCES.node);
     return new Map(
@@ -93,7 +93,7 @@ export class RolesObject {
     );
   }
 
-  /** Where nodes stand that say so, by their names. */
+  /** Returns the zones of the nodes that have one, by node name. */
   async zones(): Promise<ReadonlyMap<string, string>> {
     const items =
       this.#watches.nodes.cached ??
@@ -108,7 +108,7 @@ export class RolesObject {
     return new Set(items.filter(avoidsControlPlane).map(({ metadata }) => metadata.name));
   }
 
-  /** The next epoch, unless somebody changed the object since it was read: then false. */
+  /** Writes the next roles epoch. Returns false if the object has changed since it was read. */
   async decide(roles: Omit<Roles, "pause">): Promise<boolean> {
     const read = this.#read;
     if (!read) throw new Error("roles are decided only after they were read");

@@ -13,8 +13,8 @@ const ORGANIZATION = "2.5.4.10";
 const COMMON_NAME = "2.5.4.3";
 
 /**
- * Refuses a certificate request that asks for any other name than its node's own: a certificate says who somebody is,
- * and the signer of Kubernetes does not look at it.
+ * Rejects a certificate request whose subject is not the requesting node's own. The subject is the client's identity, and the
+ * Kubernetes signer does not check it.
  */
 export function checkAgentRequest(csrPem: string, from: NodeId): void {
   const subject = parseSubject(csrPem);
@@ -51,12 +51,12 @@ export interface IssueOptions {
   readonly rng: Rng;
   readonly from: NodeId;
   readonly csrPem: string;
-  /** Life of the certificate; Kubernetes accepts 600 s and more. */
+  /** The certificate's lifetime; Kubernetes accepts 600 s and more. */
   readonly expirationSeconds: number;
   readonly signal: AbortSignal;
 }
 
-/** Has the cluster's own signer issue node-agent's client certificate. Returns it in PEM. */
+/** Issues node-agent's client certificate through the cluster's signer. Returns it in PEM. */
 export async function issueAgentCertificate(options: IssueOptions): Promise<string> {
   checkAgentRequest(options.csrPem, options.from);
   const { kube, signal } = options;

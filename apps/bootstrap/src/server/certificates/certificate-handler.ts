@@ -8,17 +8,17 @@ import { issueAgentCertificate } from "./agent-certificates.ts";
 
 export const CERTIFICATE_TOPIC = "agent-certificate";
 
-/** Life of node-agent's client certificate: long enough for a night's network trouble to be short of it by far. */
+/** The lifetime of node-agent's client certificate. */
 const CERTIFICATE_SECONDS = 3600;
 const CA_PATH = "/etc/kubernetes/pki/ca.crt";
 
 export interface CertificateIssuer {
-  /** The API, while this machine is a ready server. */
+  /** The API client; undefined unless this node is a ready server. */
   readonly kube: () => KubeClient | undefined;
   readonly rng: Rng;
 }
 
-/** On a server: a certificate for the node-agent of `from`, which proved to be that node. */
+/** Issues a certificate for the node-agent of `from`, which must already be authenticated. Runs on a server. */
 export async function issueFor(
   issuer: CertificateIssuer,
   from: NodeId,
@@ -39,7 +39,7 @@ export async function issueFor(
   return { certificatePem, caPem: await readFile(CA_PATH, "utf8") };
 }
 
-/** The same over the peer API, for nodes that are no servers. */
+/** Serves {@link issueFor} over the peer API, for workers. */
 export function certificateHandler(issuer: CertificateIssuer) {
   return async (from: NodeId, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> => {
     const { csrPem } = AgentCertificateRequest.parse(decodeCbor(body));

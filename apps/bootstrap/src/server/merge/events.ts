@@ -1,34 +1,34 @@
 import type { MergerVerdict } from "./merger.ts";
 
-/** How things stand with other clusters, in words: for an event, and for condition OnlyCluster. */
+/** A description of the merge status, for an Event and for the OnlyCluster condition. */
 export interface MergerWords {
   readonly reason: string;
   readonly message: string;
-  /** Whether a person has to do something. */
+  /** Whether an administrator has to intervene. */
   readonly isWarning?: boolean;
 }
 
-export function describeMerger(verdict: MergerVerdict): MergerWords {
-  switch (verdict.kind) {
+export function describeMerger(status: MergerVerdict): MergerWords {
+  switch (status.kind) {
     case "alone":
       return { reason: "NoOther", message: "" };
     case "meets":
       return {
         reason: "Meeting",
-        message: `cluster ${verdict.other} has the same join key; the two clusters are deciding which one remains`,
+        message: `cluster ${status.other} has the same join key; the two clusters are deciding which one remains`,
       };
     case "silent":
       return {
         reason: "OtherSilent",
         message:
-          `cluster ${verdict.other} has the same join key but does not report its state; nothing changes until a majority ` +
+          `cluster ${status.other} has the same join key but does not report its state; nothing changes until a majority ` +
           "of its servers responds",
       };
     case "both-in-use":
       return {
         reason: "TwoClustersInUse",
         message:
-          `cluster ${verdict.other} has the same join key, and both clusters are in use (here: ${verdict.use}), so both ` +
+          `cluster ${status.other} has the same join key, and both clusters are in use (here: ${status.use}), so both ` +
           "remain. To merge them, run cluster-os dissolve on a server of the cluster to give up; everything in that " +
           "cluster is lost",
         isWarning: true,
@@ -37,8 +37,8 @@ export function describeMerger(verdict: MergerVerdict): MergerWords {
       return {
         reason: "ApprovalNeeded",
         message:
-          `cluster ${verdict.other} has the same join key, but cluster ${verdict.host} requires approval for new nodes, so ` +
-          `both remain. To merge them, set admission.mode to Open in the ClusterConfiguration of cluster ${verdict.host}, ` +
+          `cluster ${status.other} has the same join key, but cluster ${status.host} requires approval for new nodes, so ` +
+          `both remain. To merge them, set admission.mode to Open in the ClusterConfiguration of cluster ${status.host}, ` +
           "or run cluster-os dissolve on a server of the other cluster and approve its nodes",
         isWarning: true,
       };
@@ -47,19 +47,19 @@ export function describeMerger(verdict: MergerVerdict): MergerWords {
         reason: "ClusterYields",
         message:
           "this cluster is unused or an administrator dissolved it: it accepts nothing new and is merging into cluster " +
-          `${verdict.other}, which has the same join key`,
+          `${status.other}, which has the same join key`,
       };
     case "dissolves":
       return {
         reason: "ClusterDissolves",
-        message: `this cluster is dissolved; its nodes are joining cluster ${verdict.other}`,
+        message: `this cluster is dissolved; its nodes are joining cluster ${status.other}`,
       };
     case "takes-in":
       return {
         reason: "OtherDissolves",
-        message: `cluster ${verdict.other} has the same join key and is unused; its nodes will join this cluster`,
+        message: `cluster ${status.other} has the same join key and is unused; its nodes will join this cluster`,
       };
     default:
-      return verdict satisfies never;
+      return status satisfies never;
   }
 }

@@ -10,11 +10,11 @@ import {
 import { describeError, toHex, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
 import type { MergerObject, StoredMerger } from "./object.ts";
 
-/** Other clusters under the same join key, as this machine's protocol hears them. */
+/** The other clusters with the same join key that this node's protocol has discovered. */
 export interface OtherClusters {
   readonly heard: () => readonly OtherCluster[];
   readonly tell: (standing: OwnStanding) => Promise<void>;
-  /** Signs that this cluster is no more, and has all members told. */
+  /** Signs this cluster's dissolution record, and gossips it to all members. */
   readonly dissolve: (into: string) => Promise<void>;
 }
 
@@ -24,63 +24,65 @@ export interface MergerOptions {
   readonly others: OtherClusters;
   /** How many nodes are admitted. */
   readonly nodeCount: () => number;
-  /** Whether a person decides on each machine that wants in here. */
+  /** Whether each joining host needs an administrator's approval. */
   readonly needsApproval: () => boolean;
-  /** What a user made here, in words; undefined where nobody did. Throws where that cannot be told. */
+  /** Describes user data in this cluster, or returns undefined if there is none. Throws if it cannot check. */
   readonly lookForUse: () => Promise<string | undefined>;
-  /** Hears how things stand, each time that it changes. */
-  readonly tell: (verdict: MergerVerdict) => Promise<void>;
-  /** How many times slower than usual the machines are. */
+  /** Called each time the merge status changes. */
+  readonly tell: (status: MergerVerdict) => Promise<void>;
+  /** The timeout scale. */
   readonly patience: number;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
 }
 
-/** How this cluster stands to others, for people. */
+/** This cluster's merge status, as shown to administrators. */
 export type MergerVerdict =
   | { readonly kind: "alone" }
-  /** `silent`: the other one is heard, and does not say how it stands. `meets`: it did, and nothing follows yet. */
+  /** `silent`: the other cluster was discovered but has not reported its state. `meets`: it has, and nothing is decided yet. */
   | { readonly kind: "silent" | "meets" | "yields" | "dissolves" | "takes-in"; readonly other: string }
-  /** `use`: by what this one is. */
+  /** `use` describes the user data in this cluster. */
   | { readonly kind: "both-in-use"; readonly other: string; readonly use: string }
-  /** `host`: the one of the two that lets no machine in unattended, so that neither goes. */
+  /** `host` is the cluster that requires approval for new nodes, which blocks the merge. */
   | { readonly kind: "barred"; readonly other: string; readonly host: string };
 
-/** All API servers refuse new objects so long after that was decided, in milliseconds; it takes them less than one second. */
+/** The time for all API servers to start rejecting new objects after a decision to yield. They need less than a second. */
 const SETTLE_MS = 8_000;
-/** What is looked at before nothing depends on it is looked at again after so long. */
-const LOOK_MS = 10_000;
+/** How long the result of a usage check is reused while no decision depends on it. */
+const USAGE_CACHE_MS = 10_000;
 
 /**
- * On the server that leads: what becomes of this cluster and another one that was founded while the two did not hear each other.
- * `planMerger` decides, and etcd has each decision before anybody hears of it.
+ * Merges this cluster with another one that was bootstrapped while the two could not reach each other. Runs on the leader.
+ * `planMerger` decides, and each decision is written to etcd before it is announced.
  */
 export class Merger {
   readonly #options: MergerOptions;
-  /** Whether no other cluster was heard in the last round, and nothing was left to be done. */
+  /** Whether the last pass found no other cluster and no unfinished merge. */
   #isAlone = false;
-  /** Since when this server knows of the decision in force. */
+  /** When this server first saw the current decision. */
   #known: { readonly id: string; readonly since: Instant } | undefined;
-  #looked: { readonly use: string | undefined; readonly at: Instant } | undefined;
-  #verdict: MergerVerdict | undefined;
+  #lastUsage: { readonly use: string | undefined; readonly at: Instant } | undefined;
+  #status: MergerVerdict | undefined;
 
   constructor(options: MergerOptions) {
     this.#options = options;
   }
 
-  /** Forgets what was seen: another server may have led since. */
+  /** Clears the cached state, because another server may have been the leader in the meantime. */
   restart(): void {
     this.#isAlone = false;
-    this.#looked = undefined;
+    this.#lastUsage = undefined;
   }
 
-  /** As of the last round; undefined until there was one. */
+  /** The status as of the last pass; undefined before the first. */
   get verdict(): MergerVerdict | undefined {
-    return this.#verdict;
+    return this.#status;
   }
 
-  /** What else a leader does does not rest on it: while something cannot be told, nothing is decided. */
+  /**
+   * Runs one reconcile pass. An error postpones the decision and is only logged: the leader's other work does not depend on it.
+   */
   async round(): Promise<void> {
     try {
       await this.#round();
@@ -93,50 +95,53 @@ export class Merger {
 
   async #round(): Promise<void> {
     const { others, object, clock, patience, clusterId } = this.#options;
-    const heard = others.heard();
-    if (heard.length === 0 && this.#isAlone) return;
+    const discovered = others.heard();
+    if (discovered.length === 0 && this.#isAlone) return;
     const stored = await object.read();
     const { decision } = stored;
-    // Whoever decided it may not have come to say so.
+    // The leader that decided this may have died before it announced it.
     if (decision?.kind === "dissolved") return others.dissolve(decision.other);
-    const partners = partnersOf(stored, heard);
+    const partners = partnersOf(stored, discovered);
     if (stored.isGivenUp && decision?.kind !== "yields" && (this.#isAlone || partners.length === 0))
-      return this.#forgetWord(decision);
-    this.#isAlone = heard.length === 0 && decision?.kind !== "yields";
-    if (this.#isAlone) return this.#judge({ kind: "alone" });
+      return this.#dropDissolveRequest(decision);
+    this.#isAlone = discovered.length === 0 && decision?.kind !== "yields";
+    if (this.#isAlone) return this.#setStatus({ kind: "alone" });
     if (decision?.id !== this.#known?.id) this.#known = decision && { id: decision.id, since: clock.now() };
-    // Before the look, which then sees all that got in.
+    // Evaluate this before the usage check, so that the check sees every object created before the freeze.
     const isSettled = this.#known !== undefined && clock.now() - this.#known.since >= SETTLE_MS * patience;
-    const use = await this.#lookForUse(stored);
+    const use = await this.#checkUsage(stored);
     const standing = this.#standing(stored, use);
     const own = { clusterId, ...standing, ...(decision && { decision }) };
     const step = planMerger({ own, others: partners, isSettled, isGivenUp: stored.isGivenUp });
     const next = await this.#decide(step, stored);
     await others.tell({ ...standing, ...(next && { decision: next }) });
-    await this.#judge(verdictOf({ own, decision: next, heard, use }));
+    await this.#setStatus(statusOf({ own, decision: next, heard: discovered, use }));
     if (next?.kind === "dissolved") await others.dissolve(next.other);
   }
 
-  #standing({ isGivenUp }: StoredMerger, use: string | undefined): Omit<OwnStanding, "decision"> {
+  #standing(
+    { isGivenUp: isDissolveRequested }: StoredMerger,
+    use: string | undefined,
+  ): Omit<OwnStanding, "decision"> {
     const { nodeCount, needsApproval } = this.#options;
-    // Who is given up stands behind every other cluster.
-    const nodes = isGivenUp ? 0 : nodeCount();
+    // A cluster that an administrator dissolved ranks below every other cluster.
+    const nodes = isDissolveRequested ? 0 : nodeCount();
     return { isInUse: use !== undefined, nodes, ...(needsApproval() && { needsApproval: true }) };
   }
 
-  async #lookForUse({ decision, isGivenUp }: StoredMerger): Promise<string | undefined> {
-    const { clock, lookForUse } = this.#options;
-    if (isGivenUp) return undefined;
-    const isFresh = this.#looked !== undefined && clock.now() - this.#looked.at < LOOK_MS;
+  async #checkUsage({ decision, isGivenUp: isDissolveRequested }: StoredMerger): Promise<string | undefined> {
+    const { clock, lookForUse: detectUsage } = this.#options;
+    if (isDissolveRequested) return undefined;
+    const isFresh = this.#lastUsage !== undefined && clock.now() - this.#lastUsage.at < USAGE_CACHE_MS;
     if (!isFresh || decision?.kind === "yields") {
-      // What does not answer may hold something, and may never answer: nothing is to wait for it.
-      const use = await lookForUse().catch((error) => `usage is unknown: ${describeError(error)}`);
-      this.#looked = { use, at: clock.now() };
+      // An unreachable API may hold user data and may never recover, so count it as usage instead of waiting.
+      const use = await detectUsage().catch((error) => `usage is unknown: ${describeError(error)}`);
+      this.#lastUsage = { use, at: clock.now() };
     }
-    return this.#looked?.use;
+    return this.#lastUsage?.use;
   }
 
-  /** What is in force afterwards; what was, if somebody was faster. */
+  /** Stores the step's decision and returns it. Returns the previous decision if another writer was first. */
   async #decide(step: MergerStep, stored: StoredMerger): Promise<MergerDecision | undefined> {
     if (step.kind === "wait") return stored.decision;
     const { object, rng, logger } = this.#options;
@@ -146,28 +151,34 @@ export class Merger {
     return next;
   }
 
-  /** A person gave this cluster up while no other one said how it stands. It counts at once or never: by the next time much may be in here. */
-  async #forgetWord(decision: MergerDecision | undefined): Promise<void> {
+  /**
+   * Drops an administrator's request to dissolve this cluster when no other cluster has reported its state. The request applies
+   * immediately or not at all, because the cluster may hold much more data by the time another one appears.
+   */
+  async #dropDissolveRequest(decision: MergerDecision | undefined): Promise<void> {
     const { object, logger } = this.#options;
     if (await object.decide(decision))
       logger.warn("not dissolving this cluster, because no other cluster has reported its state");
   }
 
-  async #judge(verdict: MergerVerdict): Promise<void> {
-    const isNews = !isDeepStrictEqual(verdict, this.#verdict);
-    this.#verdict = verdict;
-    if (isNews) await this.#options.tell(verdict);
+  async #setStatus(status: MergerVerdict): Promise<void> {
+    const hasChanged = !isDeepStrictEqual(status, this.#status);
+    this.#status = status;
+    if (hasChanged) await this.#options.tell(status);
   }
 }
 
-/** Those that it may go to, or take in. A person gives it up for the one that it then yields to, and for none that comes later. */
+/**
+ * Returns the clusters that this one may merge with. A request to dissolve applies only to the cluster that this one first yields
+ * to, not to clusters that appear later.
+ */
 function partnersOf(
-  { decision, isGivenUp }: StoredMerger,
-  heard: readonly OtherCluster[],
+  { decision, isGivenUp: isDissolveRequested }: StoredMerger,
+  discovered: readonly OtherCluster[],
 ): readonly StandingPayload[] {
-  const told = heard.flatMap(({ standing }) => standing ?? []);
-  if (!isGivenUp || decision?.kind !== "yields") return told;
-  return told.filter(({ clusterId }) => clusterId === decision.other);
+  const reported = discovered.flatMap(({ standing }) => standing ?? []);
+  if (!isDissolveRequested || decision?.kind !== "yields") return reported;
+  return reported.filter(({ clusterId }) => clusterId === decision.other);
 }
 
 function decisionOf(step: Exclude<MergerStep, { kind: "wait" }>, id: string): MergerDecision | undefined {
@@ -185,25 +196,27 @@ function decisionOf(step: Exclude<MergerStep, { kind: "wait" }>, id: string): Me
   }
 }
 
-function verdictOf(seen: {
+function statusOf(seen: {
   readonly own: StandingPayload;
   readonly decision: MergerDecision | undefined;
   readonly heard: readonly OtherCluster[];
   readonly use: string | undefined;
 }): MergerVerdict {
-  const { own, decision, heard, use } = seen;
+  const { own, decision, heard: discovered, use } = seen;
   if (decision?.kind === "yields") return { kind: "yields", other: decision.other };
   if (decision?.kind === "dissolved") return { kind: "dissolves", other: decision.other };
-  const rival = heard.find(({ standing }) => standing?.isInUse === true);
+  const rival = discovered.find(({ standing }) => standing?.isInUse === true);
   if (rival && use !== undefined) return { kind: "both-in-use", other: rival.clusterId, use };
-  const [first] = heard;
+  const [first] = discovered;
   if (!first) return { kind: "alone" };
-  const taken = heard.find(({ clusterId }) => decision?.kind === "stays" && decision.other === clusterId);
+  const taken = discovered.find(
+    ({ clusterId }) => decision?.kind === "stays" && decision.other === clusterId,
+  );
   if (taken) return { kind: "takes-in", other: taken.clusterId };
-  for (const { clusterId, standing } of heard) {
+  for (const { clusterId, standing } of discovered) {
     const host = standing && barredBy(own, standing);
     if (host !== undefined) return { kind: "barred", other: clusterId, host };
   }
-  const silent = heard.find(({ standing }) => standing === undefined);
+  const silent = discovered.find(({ standing }) => standing === undefined);
   return silent ? { kind: "silent", other: silent.clusterId } : { kind: "meets", other: first.clusterId };
 }

@@ -11,14 +11,14 @@ import { createOnce } from "../kube.ts";
 
 const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
 
-/** What this cluster decided about another one, as etcd has it. */
+/** This cluster's merge decision, as stored in etcd. */
 export interface StoredMerger {
   readonly decision: MergerDecision | undefined;
-  /** Whether a person gives this cluster up with all that is in it. */
+  /** Whether an administrator has requested to dissolve this cluster and discard its contents. */
   readonly isGivenUp: boolean;
 }
 
-/** The object in the API that holds it: one decision at a time, each written at the version that the one before was read at. */
+/** The ConfigMap that stores the merge decision. Every write is conditional on the resource version that was read. */
 export class MergerObject {
   readonly #kube: KubeClient;
   #read: ConfigMap | undefined;
@@ -27,7 +27,7 @@ export class MergerObject {
     this.#kube = kube;
   }
 
-  /** As it is now; made if there is none. */
+  /** Reads the merge state. Creates the object if it does not exist. */
   async read(): Promise<StoredMerger> {
     let found = await this.#kube.find(RESOURCES.configMap, NAME);
     if (!found) {
@@ -43,8 +43,8 @@ export class MergerObject {
   }
 
   /**
-   * Puts a decision in the place of the one that was read, unless somebody changed the object since: then false. A person's word that
-   * gives this cluster up stays for as long as the cluster yields.
+   * Replaces the decision. Returns false if the object has changed since it was read. An administrator's request to dissolve is
+   * retained as long as the cluster yields.
    */
   async decide(decision: MergerDecision | undefined): Promise<boolean> {
     const read = this.#read;
@@ -62,7 +62,7 @@ function toObject(
   { labels = {}, annotations = {}, ...metadata }: Partial<ConfigMap["metadata"]>,
 ): ConfigMap {
   const { [MERGER_FROZEN_LABEL]: _label, ...others } = labels;
-  const { [GIVEN_UP_ANNOTATION]: _word, ...notes } = annotations;
+  const { [GIVEN_UP_ANNOTATION]: _request, ...otherAnnotations } = annotations;
   const isFrozen = decision?.kind === "yields" || decision?.kind === "dissolved";
   return {
     apiVersion: "v1",
@@ -71,7 +71,7 @@ function toObject(
       ...metadata,
       ...NAME,
       labels: { ...others, ...MANAGED_BY, ...(isFrozen && { [MERGER_FROZEN_LABEL]: "true" }) },
-      annotations: isFrozen ? annotations : notes,
+      annotations: isFrozen ? annotations : otherAnnotations,
     },
     data: { ...decision },
   };

@@ -11,26 +11,26 @@ export interface OpenMergerOptions extends Omit<MergerOptions, "object" | "lookF
   readonly kube: KubeClient;
   readonly distribution: Pick<Distribution, "adminKubeconfig">;
   readonly events: Pick<NodeEvents, "tell">;
-  /** Name of this server's node, on which people are told. */
+  /** The name of this server's node, on which Events are recorded. */
   readonly self: string;
 }
 
-/** What is soon over, or nothing to speak of: no event tells of it. */
-const PASSING: readonly MergerVerdict["kind"][] = ["alone", "silent", "meets"];
+/** Transient or uninteresting states, for which no Event is recorded. */
+const UNREPORTED: readonly MergerVerdict["kind"][] = ["alone", "silent", "meets"];
 
-/** The merger of a server's cluster, on the API as this server has it. */
+/** Creates the merge controller with this server's API client. */
 export function openMerger({ kube, distribution, events, self, ...options }: OpenMergerOptions): Merger {
   return new Merger({
     ...options,
     object: new MergerObject(kube),
-    // Nobody else may see everything.
+    // Only the administrator's identity may list every resource.
     lookForUse: async () => {
       using admin = await openKube(distribution.adminKubeconfig(), options.patience);
       return lookForUse(admin);
     },
-    tell: async (verdict) => {
-      if (PASSING.includes(verdict.kind)) return;
-      await events.tell(self, { kind: "merger", words: describeMerger(verdict) });
+    tell: async (status) => {
+      if (UNREPORTED.includes(status.kind)) return;
+      await events.tell(self, { kind: "merger", words: describeMerger(status) });
     },
   });
 }

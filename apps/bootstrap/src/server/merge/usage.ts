@@ -14,16 +14,18 @@ import {
 import { RESOURCES, resourceOfDefinition, when, type KubeClient, type Resource } from "@cluster-os/kube";
 import { CLUSTER_NODES } from "../kube.ts";
 
-/** Where people's objects are that are in no namespace. A namespace that somebody made tells of all that is in it. */
-const CLUSTERED: readonly Resource[] = [
+/** The cluster-scoped resources that can hold user data. A user-created namespace stands for everything in it. */
+const CLUSTER_SCOPED: readonly Resource[] = [
   resourceOfDefinition(SlurmCluster),
   resourceOfDefinition(ClusterConfiguration),
   RESOURCES.namespace,
   RESOURCES.customResourceDefinition,
   { group: "", version: "v1", kind: "PersistentVolume", plural: "persistentvolumes", namespaced: false },
 ];
-/** Of one kind the system itself has a few objects in the namespace `default`: among so many there is a user's, if there is one. */
-const ENOUGH = 100;
+/**
+ * The system has only a few objects of each kind in `default`, so a page of this size includes a user's object if there is one.
+ */
+const PAGE_SIZE = 100;
 
 interface ResourceList {
   readonly resources: readonly {
@@ -34,28 +36,28 @@ interface ResourceList {
   }[];
 }
 
-/** What a user made in this cluster, in words; undefined where it is as it was founded. Needs the administrator's access. */
+/** Describes user data in this cluster, or returns undefined if it is unused. Needs the administrator's kubeconfig. */
 export async function lookForUse(kube: KubeClient): Promise<string | undefined> {
   const ofFeatures = await listFeatureObjects(kube);
-  const featureUse = findUse(ofFeatures) ?? (await lookForChangedPassword(kube, ofFeatures));
+  const featureUse = findUse(ofFeatures) ?? (await detectChangedPassword(kube, ofFeatures));
   if (featureUse !== undefined) return featureUse;
-  for (const resource of CLUSTERED) {
+  for (const resource of CLUSTER_SCOPED) {
     const use = findUse((await kube.list(resource)).items);
     if (use !== undefined) return use;
   }
   for (const resource of await namespacedResources(kube)) {
-    const use = findUse((await kube.list(resource, { namespace: "default", limit: ENOUGH })).items);
+    const use = findUse((await kube.list(resource, { namespace: "default", limit: PAGE_SIZE })).items);
     if (use !== undefined) return use;
   }
-  // Last, for there may be thousands.
+  // Last, because there may be thousands.
   const { items: nodes } = await kube.list(CLUSTER_NODES);
-  // Without a SharedFilesystem, nothing says whether Ceph's data includes users' files.
+  // Without a SharedFilesystem, it is unknown whether Ceph's data includes users' files.
   const isDescribed = ofFeatures.some(({ kind }) => kind === SharedFilesystem.kind);
   const holder = isDescribed ? undefined : nodes.find(({ status }) => status?.storage?.fsid !== undefined);
   return holder ? `shared storage data on ${holder.metadata.name}` : findUse(nodes);
 }
 
-async function lookForChangedPassword(
+async function detectChangedPassword(
   kube: KubeClient,
   objects: readonly ListedObject[],
 ): Promise<string | undefined> {
@@ -76,7 +78,7 @@ async function listFeatureObjects(kube: KubeClient): Promise<readonly ListedObje
   return (await Promise.all(lists)).flat();
 }
 
-/** Every kind of object that the namespace `default` may have, whoever defined it, but events. */
+/** Discovers all namespaced resources that can be listed, including custom ones, except for events. */
 async function namespacedResources(kube: KubeClient): Promise<readonly Resource[]> {
   const { groups } = await kube.request<{
     readonly groups: readonly { readonly preferredVersion: { readonly groupVersion: string } }[];

@@ -1,6 +1,6 @@
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
 
-/** What is looked at before a node is revoked. */
+/** The inputs of the check before a revocation. */
 export interface RevocationRequest {
   readonly name: string;
   readonly isServer: boolean;
@@ -9,31 +9,36 @@ export interface RevocationRequest {
 }
 
 /**
- * Why a node must not be revoked now, with the way out; undefined if it may. A server takes its vote with it: the voters
- * that stay must have a living majority among them, or nothing could ever be decided again.
+ * Returns why a node cannot be revoked now and how to resolve that, or undefined if it can. Revoking a server removes its vote,
+ * so a majority of the remaining voters must be healthy, or etcd would lose quorum permanently.
  */
 export function planRevocation({ name, isServer, etcdMembers }: RevocationRequest): string | undefined {
   if (!isServer) return undefined;
   const voters = etcdMembers.filter((member) => !member.isLearner);
   if (!voters.some((voter) => voter.name === name)) return undefined;
-  const staying = voters.filter((voter) => voter.name !== name);
-  const living = staying.filter(({ healthy }) => healthy);
-  if (staying.length === 0) {
+  const remaining = voters.filter((voter) => voter.name !== name);
+  const healthyVoters = remaining.filter(({ healthy }) => healthy);
+  if (remaining.length === 0) {
     return `${name} is the only server, so the cluster cannot run without it. Add another server first`;
   }
-  if (living.length * 2 > staying.length) return undefined;
-  const dead = staying
+  if (healthyVoters.length * 2 > remaining.length) return undefined;
+  const dead = remaining
     .filter(({ healthy }) => !healthy)
     .map((voter) => voter.name || "a server that never started");
   return (
-    `without ${name}, only ${living.length} of ${staying.length} servers would respond, which is not a quorum. Bring ` +
+    `without ${name}, only ${healthyVoters.length} of ${remaining.length} servers would respond, which is not a quorum. Bring ` +
     `${dead.join(" and ")} back, or first revoke the servers that are permanently lost`
   );
 }
 
-/** Whether etcd has its majority only with this node's vote, as with one of two: once out of the mesh, it could not be voted out. */
+/**
+ * Returns whether etcd's quorum depends on this node, as with one of two voters. Such a member must be removed from etcd before
+ * it is cut off from the mesh.
+ */
 export function isVoteNeeded(name: string, etcdMembers: readonly EtcdMemberStatus[]): boolean {
   const voters = etcdMembers.filter((member) => !member.isLearner);
-  const living = voters.filter(({ healthy }) => healthy);
-  return living.some((voter) => voter.name === name) && (living.length - 1) * 2 <= voters.length;
+  const healthyVoters = voters.filter(({ healthy }) => healthy);
+  return (
+    healthyVoters.some((voter) => voter.name === name) && (healthyVoters.length - 1) * 2 <= voters.length
+  );
 }

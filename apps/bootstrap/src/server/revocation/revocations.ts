@@ -25,58 +25,58 @@ export interface RevocationsOptions {
   readonly self: NodeId;
   readonly events: Pick<NodeEvents, "tell">;
   readonly etcdMembers: () => Promise<readonly EtcdMemberStatus[]>;
-  /** Whether a node was a server at any time: a stolen one has been replaced by the time somebody misses it. */
+  /** Whether a node may ever have been a server. Autopilot has replaced a stolen server by the time the theft is noticed. */
   readonly mayHaveServed: (nodeId: NodeId) => Promise<boolean>;
-  /** Signs the record and spreads it. */
+  /** Signs the record and gossips it. */
   readonly revoke: (decision: RevocationDecision) => Promise<void>;
-  /** Takes a machine out of etcd and Kubernetes; safe to repeat. */
+  /** Removes a node from etcd and Kubernetes. Idempotent. */
   readonly removeMember: (nodeName: string) => Promise<void>;
-  /** The same for etcd alone. */
+  /** Removes a node from etcd only. Idempotent. */
   readonly removeVoter: (nodeName: string) => Promise<void>;
   readonly logger: Logger;
 }
 
 /**
- * Takes nodes out for ever. What is decided is an object in the API, created once and never changed, before anybody hears
- * of it: a minority of the servers revokes nobody, and a server that dies half-way is followed by the next that leads.
+ * Revokes nodes permanently. Each revocation is stored as an immutable API object before it is announced. So a minority of the
+ * servers cannot revoke a node, and the next leader completes a revocation that was interrupted.
  */
 export class Revocations {
   readonly #options: RevocationsOptions;
-  /** Nodes of which nothing is left in the API, as far as this process saw. */
+  /** The nodes whose API objects this process has deleted. */
   readonly #cleaned = new Set<string>();
-  readonly #refused = new Map<string, string>();
+  readonly #rejections = new Map<string, string>();
   #exposedBy: readonly string[] = [];
 
   constructor(options: RevocationsOptions) {
     this.#options = options;
   }
 
-  /** Forgets what was seen: another server may have led since. */
+  /** Clears the cached state, because another server may have been the leader in the meantime. */
   restart(): void {
     this.#cleaned.clear();
   }
 
-  /** At a person's request, by name or public key. Throws a PeerApiError that says why not. */
+  /** Revokes a node by name or public key, at an administrator's request. Throws a PeerApiError with the reason if it cannot. */
   async revoke(node: string, decidedBy: string, wallTime: number): Promise<Revocation> {
     const nodeId = this.#find(node);
-    const known = await this.#decided(nodeName(nodeId));
+    const known = await this.#findStored(nodeName(nodeId));
     const revocation = known ?? (await this.#decide(nodeId, decidedBy, wallTime));
-    await this.#spread(revocation);
+    await this.#publish(revocation);
     return revocation;
   }
 
-  /** Revoked servers whose keys nobody has replaced yet, as of the last round. */
+  /** Revoked servers whose keys have not been replaced yet, as of the last pass. */
   get exposedBy(): readonly string[] {
     return this.#exposedBy;
   }
 
   /**
-   * By the server that leads: what the API says, whoever wrote it and however far it got. False when it is this server
-   * itself that is revoked: then another one has to lead.
+   * Completes every revocation in the API, whoever created it. Runs on the leader. Returns false if this server itself is
+   * revoked, in which case another server has to become the leader.
    */
   async round(wallTime: number): Promise<boolean> {
     for (const { metadata, spec } of (await this.#options.kube.list(CLUSTER_NODES)).items) {
-      // Of one that waits, the name alone does not tell the key.
+      // A pending node is not in the roster, so its key cannot be found from its name.
       const node = metadata.annotations?.[NODE_ID_ANNOTATION] ?? metadata.name;
       if (spec?.admission === "Revoked") await this.#revokeBySpec(node, wallTime);
     }
@@ -85,20 +85,20 @@ export class Revocations {
       .filter(({ wasServer, keysReplacedAt }) => wasServer && keysReplacedAt === undefined)
       .map((revocation) => revocation.nodeName);
     for (const revocation of revocations) {
-      await this.#spread(revocation);
+      await this.#publish(revocation);
       await this.#clean(revocation, new Date(wallTime).toISOString());
     }
     return !revocations.some(({ nodeId }) => nodeId === this.#options.self);
   }
 
-  /** Every revocation that was decided. */
+  /** Lists all stored revocations. */
   async list(): Promise<readonly Revocation[]> {
     const selection = { namespace: NAMESPACE, labelSelector: REVOKED_LABEL };
     const { items } = await this.#options.kube.list(RESOURCES.configMap, selection);
     return items.flatMap((object) => readRevocation(object) ?? []);
   }
 
-  /** What the members know and an etcd that was made anew from an older state does not: a revocation is never lost. */
+  /** Recreates the revocations that the members know but a restored etcd lacks, so that none is ever lost. */
   async #withKnown(listed: readonly Revocation[]): Promise<readonly Revocation[]> {
     const { view, kube, logger } = this.#options;
     const missing = view
@@ -108,7 +108,7 @@ export class Revocations {
     for (const { nodeId, revokedAt, retiredJoinKeys } of missing) {
       const name = nodeName(nodeId);
       logger.warn("recreated a missing revocation in the API", { node: name });
-      // Whether it was a server is known no more: then its keys count as exposed.
+      // It is no longer known whether it was a server, so treat its keys as exposed.
       const known = { nodeName: name, nodeId, revokedAt, retiredJoinKeys: [...retiredJoinKeys] };
       await createOnce(
         kube,
@@ -120,8 +120,8 @@ export class Revocations {
 
   #find(node: string): NodeId {
     const { view } = this.#options;
-    const given = NodeId.safeParse(node).data;
-    const found = given ?? view.roster().find(({ nodeId }) => nodeName(nodeId) === node)?.nodeId;
+    const parsed = NodeId.safeParse(node).data;
+    const found = parsed ?? view.roster().find(({ nodeId }) => nodeName(nodeId) === node)?.nodeId;
     if (found) return found;
     throw new PeerApiError(
       409,
@@ -134,8 +134,8 @@ export class Revocations {
     const name = nodeName(nodeId);
     const isServer = view.isServer(nodeId);
     const etcdMembers = isServer ? await this.#options.etcdMembers() : [];
-    const refusal = planRevocation({ name, isServer, etcdMembers });
-    if (refusal !== undefined) throw new PeerApiError(409, refusal);
+    const rejection = planRevocation({ name, isServer, etcdMembers });
+    if (rejection !== undefined) throw new PeerApiError(409, rejection);
     const wasServer = isServer || (await this.#options.mayHaveServed(nodeId));
     const revocation: Revocation = {
       nodeName: name,
@@ -145,27 +145,27 @@ export class Revocations {
       wasServer,
       decidedBy,
     };
-    await this.#keepIndex(nodeId);
+    await this.#reserveIndex(nodeId);
     if (await createOnce(kube, revocationObject(revocation))) {
       logger.warn("node is revoked", { node: name, wasServer, decidedBy });
       return revocation;
     }
-    const first = await this.#decided(name);
+    const first = await this.#findStored(name);
     if (!first) throw new Error(`the revocation of ${name} in the API cannot be read`);
     return first;
   }
 
   /**
-   * Once it is revoked no record gives the node its index any more: whoever is admitted next must find it taken, also where the
-   * server that leads has not made the members' objects yet.
+   * Creates the node's index object. After the revocation no record holds the index, and the next admission must find it taken
+   * even if the leader has not created the members' objects yet.
    */
-  async #keepIndex(nodeId: NodeId): Promise<void> {
+  async #reserveIndex(nodeId: NodeId): Promise<void> {
     const { kube, view } = this.#options;
     const entry = view.roster().find((one) => one.nodeId === nodeId);
     if (entry) await createOnce(kube, nodeIndexObject(entry.index, nodeId));
   }
 
-  async #decided(name: string): Promise<Revocation | undefined> {
+  async #findStored(name: string): Promise<Revocation | undefined> {
     return (await this.list()).find((revocation) => revocation.nodeName === name);
   }
 
@@ -176,15 +176,17 @@ export class Revocations {
     } catch (error) {
       if (!(error instanceof PeerApiError)) throw error;
       const { message } = error;
-      if (this.#refused.get(name) === message) return;
-      this.#refused.set(name, message);
+      if (this.#rejections.get(name) === message) return;
+      this.#rejections.set(name, message);
       logger.warn("could not revoke the node", { node: name, reason: message });
       await events.tell(name, { kind: "not-revoked", reason: message });
     }
   }
 
-  /** Nothing happens where it is known already. A server leaves its own end to the others, since it ends with it. */
-  async #spread(revocation: Revocation): Promise<void> {
+  /**
+   * Publishes the revocation unless it is already known. A server leaves its own to the others, because it would stop with it.
+   */
+  async #publish(revocation: Revocation): Promise<void> {
     const { view, self, revoke, etcdMembers, removeVoter } = this.#options;
     const { nodeName: name, wasServer, revokedAt, retiredJoinKeys } = revocation;
     const nodeId = NodeId.parse(revocation.nodeId);

@@ -18,39 +18,41 @@ export interface TracesOptions {
   /** The revoked node's name. */
   readonly name: string;
   readonly removeMember: (nodeName: string) => Promise<void>;
-  /** Now, in RFC 3339. */
+  /** The current time, in RFC 3339. */
   readonly nowIso: string;
 }
 
-const gone = when<unknown>((error: KubeError) => error.isNotFound, undefined);
+const ignoreNotFound = when<unknown>((error: KubeError) => error.isNotFound, undefined);
 
 /**
- * Takes everything that stands for a revoked node out of the API, rights first: the operator does as much of what is
- * deleted by hand, but a revocation waits for no pod. What is gone already is as wished.
+ * Deletes a revoked node's API objects, RBAC first, and ignores missing ones. The operator does the same for a manually deleted
+ * node, but a revocation must not depend on a pod.
  */
 export async function removeTraces({ kube, name, removeMember, nowIso }: TracesOptions): Promise<void> {
-  // Bindings before roles: the rights end with the first call.
+  // Delete bindings before roles, so that the first call removes the permissions.
   for (const object of [...agentAccessObjects(name)].reverse())
-    await kube.delete(resourceOf(object), object.metadata).catch(gone);
-  await kube.delete(RESOURCES.lease, { name: agentLeaseName(name), namespace: NAMESPACE }).catch(gone);
+    await kube.delete(resourceOf(object), object.metadata).catch(ignoreNotFound);
+  await kube
+    .delete(RESOURCES.lease, { name: agentLeaseName(name), namespace: NAMESPACE })
+    .catch(ignoreNotFound);
   await removeRequests(kube, name);
   await removeMember(name);
-  await restIndex(kube, name, nowIso);
-  await kube.delete(CLUSTER_NODES, { name }).catch(gone);
+  await quarantineIndex(kube, name, nowIso);
+  await kube.delete(CLUSTER_NODES, { name }).catch(ignoreNotFound);
 }
 
-/** A certificate that was asked for and not fetched yet is not given any more. */
+/** Deletes the node's certificate requests, so that it cannot fetch a certificate that is still pending. */
 async function removeRequests(kube: KubeClient, name: string): Promise<void> {
   const users = [kubeletUser(name), agentUser(name), serverUser(name)];
   for (const { metadata, spec } of (await kube.list(RESOURCES.certificateSigningRequest)).items) {
     const isForAgent = metadata.name.startsWith(`cluster-os-${name}-`);
     if (!isForAgent && !users.includes(spec.username ?? "")) continue;
-    await kube.delete(RESOURCES.certificateSigningRequest, metadata).catch(gone);
+    await kube.delete(RESOURCES.certificateSigningRequest, metadata).catch(ignoreNotFound);
   }
 }
 
-/** Machines may still send to its addresses: they are not given to another one for now. */
-async function restIndex(kube: KubeClient, name: string, nowIso: string): Promise<void> {
+/** Quarantines the node's index, because other nodes may still send to its addresses. */
+async function quarantineIndex(kube: KubeClient, name: string, nowIso: string): Promise<void> {
   const { items } = await kube.list(RESOURCES.configMap, {
     namespace: NAMESPACE,
     labelSelector: INDEX_LABEL,
