@@ -16,7 +16,7 @@ function stop(): void {
 
 onShutdown(stop);
 if (process.stdin.isTTY) {
-  // Typed keys are not echoed over the screen. Ctrl+C ends the program only if a person started it.
+  // Typed keys are not echoed over the screen. Ctrl+C ends the program only if it was started interactively.
   process.stdin.setRawMode(true).on("data", (keys: Buffer) => {
     if (keys.includes(CTRL_C) && process.ppid !== 1) stop();
   });

@@ -1,14 +1,14 @@
 /** Explains the state of a node's network in plain words. */
 import type { Card, Facts, WifiFailure } from "./facts.ts";
 
-/** A card's addresses without the link-local ones, IPv4 first. */
+/** An interface's addresses without the link-local ones, IPv4 first. */
 export function routableAddresses({ addresses }: Card): readonly string[] {
   return addresses
     .filter((address) => !/^(fe80:|169\.254\.)/i.test(address))
     .toSorted((left, right) => Number(left.includes(":")) - Number(right.includes(":")));
 }
 
-/** Seconds after boot by which drivers have loaded and the cards are switched on. */
+/** Seconds after boot by which drivers have loaded and the interfaces are up. */
 const CARDS_UP_S = 60;
 /** Seconds that a card needs from then on to negotiate a link and get an address. */
 const ADDRESS_S = 20;

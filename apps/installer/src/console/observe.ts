@@ -35,7 +35,7 @@ export class Observer {
   #config: ClusterConfigFile = {};
   #configBytes: Buffer | undefined;
   #configProblems: readonly ConfigProblem[] = [];
-  /** Seconds after boot at which a card was first seen switched on. */
+  /** Seconds after boot at which an interface was first seen up. */
   #cardUpAt: number | undefined;
 
   /** `root` is the root of the node's file system. */
@@ -111,15 +111,16 @@ export class Observer {
   #cards(): readonly Card[] {
     const addresses = networkInterfaces();
     return this.#list("sys/class/net").flatMap((name) => {
-      const folder = `sys/class/net/${name}`;
-      const has = (entry: string): boolean => existsSync(join(this.#root, folder, entry));
-      if (!has("device") || this.#read(`${folder}/type`) !== ARPHRD_ETHER) return [];
+      const directory = `sys/class/net/${name}`;
+      const has = (entry: string): boolean => existsSync(join(this.#root, directory, entry));
+      if (!has("device") || this.#read(`${directory}/type`) !== ARPHRD_ETHER) return [];
       return {
         name,
-        mac: this.#read(`${folder}/address`),
+        mac: this.#read(`${directory}/address`),
         isWifi: has("phy80211"),
         // A WiFi card has a carrier, but is dormant, until the access point has accepted the key.
-        hasLink: this.#read(`${folder}/carrier`) === "1" && this.#read(`${folder}/operstate`) !== "dormant",
+        hasLink:
+          this.#read(`${directory}/carrier`) === "1" && this.#read(`${directory}/operstate`) !== "dormant",
         addresses: (addresses[name] ?? []).map(({ address }) => address),
       };
     });

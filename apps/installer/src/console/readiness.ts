@@ -1,4 +1,4 @@
-/** Reads what node-agent and storage-agent say about this node. Neither the API nor /home is accessed. */
+/** Reads what node-agent and storage-agent report about this node. Neither the API nor /home is accessed. */
 import {
   STORAGE_AGENT_PATH,
   STORAGE_DESIRED_PATH,
