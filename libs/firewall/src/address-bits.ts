@@ -1,11 +1,11 @@
-/** An IP address as a number, and how many bits it has; undefined of anything else. */
+/** Parses an IP address into a number and its width in bits. Returns undefined for anything else. */
 export function addressBits(text: string): { readonly bits: bigint; readonly length: 32 | 128 } | undefined {
   if (!text.includes(":")) {
     const octets = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text)?.slice(1).map(Number);
     if (!octets || octets.some((octet) => octet > 255)) return undefined;
     return { bits: octets.reduce((bits, octet) => (bits << 8n) | BigInt(octet), 0n), length: 32 };
   }
-  // The URL standard's host parser knows every way to write an IPv6 address, and one to print it.
+  // The URL parser accepts every IPv6 notation and prints a canonical one.
   const canonical = URL.parse(`http://[${text.replace(/%.*$/, "")}]/`)?.hostname.slice(1, -1);
   if (canonical === undefined) return undefined;
   const [head = "", tail] = canonical.split("::");

@@ -1,6 +1,6 @@
 import type { Match, Rule, Selector, Value } from "./ruleset.ts";
 
-/** A rule in nftables' own words, shortened: `tcp dport 22 accept  # SSH`. Of what is not ours, the JSON. */
+/** Formats a rule in abbreviated nft syntax, such as `tcp dport 22 accept  # SSH`. Unknown statements appear as JSON. */
 export function describeRule({ comment, expr }: Rule): string {
   const words = expr.map((statement) => {
     if ("match" in statement) return describeMatch(statement.match);
@@ -12,7 +12,7 @@ export function describeRule({ comment, expr }: Rule): string {
   return comment === "" ? words.join(" ") : `${words.join(" ")}  # ${comment}`;
 }
 
-/** How many packets a rule met; nothing of a rule that does not count. */
+/** Returns the number of packets that matched a rule, or an empty object if the rule has no counter. */
 export function countOf({ expr }: Rule): { readonly packets?: number } {
   for (const statement of expr) if ("counter" in statement) return { packets: statement.counter.packets };
   return {};

@@ -2,7 +2,7 @@ import { describeRule } from "./describe.ts";
 import { joinHalves } from "./join-halves.ts";
 import type { Rule, Ruleset, Value } from "./ruleset.ts";
 
-/** A rule that is not as it should be: `add` it, or `remove` what is there. */
+/** A rule to add or to remove. */
 export interface Difference {
   readonly change: "add" | "remove";
   readonly chain: string;
@@ -10,11 +10,14 @@ export interface Difference {
 }
 
 /**
- * What would have to change for the table to be as planned; nothing when it is so. Undefined stands for no table at all. Rules
- * that only changed their places are told as removed and added: order decides.
+ * Lists the changes that would turn the observed table into the desired one. Undefined means that there is no table. A rule
+ * that has moved is reported as removed and added, because order matters.
  */
-export function differences(observed: Ruleset | undefined, wish: Ruleset | undefined): readonly Difference[] {
-  const [present, planned] = [observed ?? NOTHING, wish ?? NOTHING];
+export function differences(
+  observed: Ruleset | undefined,
+  desired: Ruleset | undefined,
+): readonly Difference[] {
+  const [present, planned] = [observed ?? EMPTY, desired ?? EMPTY];
   const names = [...new Set([...present.chains, ...planned.chains].map(({ name }) => name))];
   const settings = present.chains.flatMap(({ name, foreignSettings }) =>
     [present.hasFlags && "table flags", foreignSettings].flatMap((rule) =>
@@ -27,35 +30,35 @@ export function differences(observed: Ruleset | undefined, wish: Ruleset | undef
   ];
 }
 
-/** Whether two tables have the same chains, settings and numbers of rules, however the rules are spelled. */
+/** Returns whether two tables have the same chains, settings and rule counts, whatever the rules contain. */
 export function isSameOutline(left: Ruleset | undefined, right: Ruleset | undefined): boolean {
   return canonical(left, () => "") === canonical(right, () => "");
 }
 
-/** Whether two tables treat every packet alike, as far as can be told from their rules. Counts do not matter. */
+/** Returns whether two tables have equivalent rules and settings. It ignores counter values. */
 export function isSameRuleset(left: Ruleset | undefined, right: Ruleset | undefined): boolean {
   return canonical(left) === canonical(right);
 }
 
-const NOTHING: Ruleset = { chains: [] };
+const EMPTY: Ruleset = { chains: [] };
 
 function compareChain(
   chain: string,
   present: readonly Rule[],
   planned: readonly Rule[],
 ): readonly Difference[] {
-  const [was, shall] = [present.map(key), planned.map(key)];
-  if (was.join("\n") === shall.join("\n")) return [];
-  const kept = longestCommon(was, shall);
-  const gone = present.filter((_, at) => !kept.some(([left]) => left === at));
-  const come = planned.filter((_, at) => !kept.some(([, right]) => right === at));
+  const [presentKeys, plannedKeys] = [present.map(key), planned.map(key)];
+  if (presentKeys.join("\n") === plannedKeys.join("\n")) return [];
+  const common = longestCommon(presentKeys, plannedKeys);
+  const removed = present.filter((_, at) => !common.some(([left]) => left === at));
+  const added = planned.filter((_, at) => !common.some(([, right]) => right === at));
   return [
-    ...gone.map((rule) => ({ change: "remove", chain, rule: describeRule(rule) }) as const),
-    ...come.map((rule) => ({ change: "add", chain, rule: describeRule(rule) }) as const),
+    ...removed.map((rule) => ({ change: "remove", chain, rule: describeRule(rule) }) as const),
+    ...added.map((rule) => ({ change: "add", chain, rule: describeRule(rule) }) as const),
   ];
 }
 
-/** Positions of the rules that are in both lists in the same order. */
+/** Returns the index pairs of a longest common subsequence. */
 function longestCommon(
   left: readonly string[],
   right: readonly string[],
@@ -99,7 +102,7 @@ function canonical(ruleset: Ruleset | undefined, keyOf: (rule: Rule) => string =
   ]);
 }
 
-/** A rule as a text that is the same for rules that do the same: sets without an order, counters without their counts. */
+/** Returns a comparison key for a rule. It ignores the order of set elements and the values of counters. */
 function key({ comment, expr }: Rule): string {
   return JSON.stringify([comment, expr.map(normalise)]);
 }

@@ -1,7 +1,7 @@
 /**
- * What may come into a machine from the local network, and where its own connections to a service that moves go. A wish
- * becomes the rules of one table of nftables; the table that is there is compared with them and replaced as a whole. Nothing
- * here touches the machine; the drivers do.
+ * Plans a node's packet filtering: what it accepts from the LAN, and where its own connections to a failover service go. A
+ * desired state becomes the rules of one nftables table. The live table is compared with them and replaced as a whole. Only the
+ * drivers access the host.
  */
 export { countOf, describeRule } from "./describe.ts";
 export { differences, isSameOutline, isSameRuleset, type Difference } from "./difference.ts";

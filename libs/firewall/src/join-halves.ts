@@ -2,15 +2,15 @@ import { addressBits } from "./address-bits.ts";
 import type { Value } from "./ruleset.ts";
 
 interface Network {
-  /** The bits that all its addresses begin with, as a number. */
+  /** The network prefix bits, as a number. */
   readonly start: bigint;
   readonly length: number;
   readonly family: number;
 }
 
 /**
- * Members of a set, with two networks that are the halves of a larger one told as that: so nft prints 10.86.0.0/16 and 10.87.0.0/16,
- * that is as 10.86.0.0/15. What is no network stays as it is.
+ * Merges sibling networks in a set into their parent, as nft does: it prints 10.86.0.0/16 and 10.87.0.0/16 as 10.86.0.0/15.
+ * Elements that are not networks are unchanged.
  */
 export function joinHalves(members: readonly Value[]): readonly unknown[] {
   const joined = new Map<string, Network>();

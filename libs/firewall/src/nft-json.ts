@@ -2,26 +2,25 @@ import { z } from "zod";
 import { PRIORITY, type Chain, type Rule, type Ruleset, type Statement, type Table } from "./ruleset.ts";
 
 /**
- * The input for `nft --json --file` that puts a table in the place of the one that is there, in one transaction: no packet
- * meets half a ruleset, and a refused one changes nothing. A table is added first, since only one that is there can be
- * deleted.
+ * Renders the input for `nft --json --file` that replaces a table in one transaction. No packet sees a partial ruleset, and a
+ * rejected one changes nothing. It adds the table first, because deleting a missing table is an error.
  */
 export function renderReplacement(table: Table, { chains }: Ruleset): string {
   const add = { add: { table } };
   return render([add, { delete: { table } }, add, ...chains.flatMap((chain) => renderChain(table, chain))]);
 }
 
-/** The input that removes a table, whether it is there or not. */
+/** Renders the input that removes a table, whether or not it exists. */
 export function renderRemoval(table: Table): string {
   return render([{ add: { table } }, { delete: { table } }]);
 }
 
 function renderChain(table: Table, { name, type, hook, rules }: Chain): readonly object[] {
-  const place = { family: table.family, table: table.name };
-  const base = { ...place, name, type, hook, prio: PRIORITY[type], policy: "accept" };
+  const tableRef = { family: table.family, table: table.name };
+  const base = { ...tableRef, name, type, hook, prio: PRIORITY[type], policy: "accept" };
   return [
     { add: { chain: base } },
-    ...rules.map((rule) => ({ add: { rule: { ...place, chain: name, ...rule } } })),
+    ...rules.map((rule) => ({ add: { rule: { ...tableRef, chain: name, ...rule } } })),
   ];
 }
 
@@ -50,8 +49,8 @@ const Rules = z.object({
 });
 
 /**
- * A table as `nft --json list table` prints it. Rules that somebody else put there come along, whatever they are made of:
- * they differ from every plan.
+ * Parses the output of `nft --json list table`. It includes foreign rules with any statements, so that they show up as
+ * differences from the plan.
  */
 export function parseTable(json: string): Ruleset {
   const { nftables } = z.object({ nftables: z.array(z.unknown()) }).parse(JSON.parse(json));

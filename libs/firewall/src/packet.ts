@@ -12,32 +12,30 @@ export interface Packet {
   readonly sourcePort?: number;
   readonly destinationPort?: number;
   readonly icmpType?: string;
-  /** Of its connection. */
+  /** The conntrack state. */
   readonly state: "new" | "established" | "related" | "invalid";
-  /** The port that was asked for, of a packet whose destination a service has replaced. */
+  /** The destination port before DNAT. Set only for a translated packet. */
   readonly askedPort?: number;
   /** The address before DNAT. Default: `destination`. */
   readonly askedAddress?: string;
 }
 
-/**
- * Whether the packet is as a rule's condition says. Undefined where the condition looks at something that is not known here.
- */
+/** Returns whether the packet matches a rule's condition, or undefined if the condition is not supported. */
 export function fits(packet: Packet, op: string, left: unknown, right: unknown): boolean | undefined {
   const value = select(packet, left);
-  if (value === NOT_OF_PACKET) return false;
+  if (value === OTHER_PROTOCOL) return false;
   const isIn = value === undefined ? undefined : contains(right, value);
   if (isIn === undefined) return undefined;
   if (op === "==" || op === "in") return isIn;
   return op === "!=" ? !isIn : undefined;
 }
 
-/** The packet is of another protocol, so no rule about this one fits. */
-const NOT_OF_PACKET = Symbol("another protocol");
-type Selected = string | number | typeof NOT_OF_PACKET | undefined;
+/** The packet has a different protocol, so no condition on this field matches. */
+const OTHER_PROTOCOL = Symbol("another protocol");
+type Selected = string | number | typeof OTHER_PROTOCOL | undefined;
 type Transport = { readonly protocol: string; readonly field: string };
 
-/** What a selector takes from the packet; undefined if it is nothing that is known of it. */
+/** Returns the packet's value for a selector, or undefined if it is not known. */
 function select(packet: Packet, left: unknown): Selected {
   const { meta, payload, ct } = (left ?? {}) as {
     readonly meta?: { readonly key: string };
@@ -63,7 +61,7 @@ function select(packet: Packet, left: unknown): Selected {
     case "ct originalproto-dst":
       return packet.askedPort ?? packet.destinationPort;
     case "ct originalip daddr":
-      return packet.source.includes(":") ? NOT_OF_PACKET : (packet.askedAddress ?? packet.destination);
+      return packet.source.includes(":") ? OTHER_PROTOCOL : (packet.askedAddress ?? packet.destination);
     default:
       return undefined;
   }
@@ -72,19 +70,19 @@ function select(packet: Packet, left: unknown): Selected {
 function selectPayload(packet: Packet, { protocol, field }: Transport): Selected {
   const isV6 = packet.source.includes(":");
   if (protocol === "ip" || protocol === "ip6") {
-    if (isV6 !== (protocol === "ip6")) return NOT_OF_PACKET;
+    if (isV6 !== (protocol === "ip6")) return OTHER_PROTOCOL;
     if (field === "saddr") return packet.source;
     if (field === "daddr") return packet.destination;
     return field === "protocol" ? packet.protocol : undefined;
   }
   const isPorts = packet.protocol === "tcp" || packet.protocol === "udp";
-  if (protocol === "th" ? !isPorts : protocol !== packet.protocol) return NOT_OF_PACKET;
+  if (protocol === "th" ? !isPorts : protocol !== packet.protocol) return OTHER_PROTOCOL;
   if (field === "sport") return packet.sourcePort;
   if (field === "dport") return packet.destinationPort;
   return field === "type" ? packet.icmpType : undefined;
 }
 
-/** Whether a value is among those that a condition names; undefined if that cannot be told. */
+/** Returns whether a condition's right-hand side contains `value`, or undefined if that cannot be determined. */
 function contains(right: unknown, value: string | number): boolean | undefined {
   if (Array.isArray(right)) return some(right, value);
   if (typeof right === "string") {
@@ -103,12 +101,12 @@ function contains(right: unknown, value: string | number): boolean | undefined {
 }
 
 function some(entries: readonly unknown[], value: string | number): boolean | undefined {
-  const answers = entries.map((entry) => contains(elementOf(entry), value));
-  if (answers.includes(true)) return true;
-  return answers.includes(undefined) ? undefined : false;
+  const results = entries.map((entry) => contains(elementOf(entry), value));
+  if (results.includes(true)) return true;
+  return results.includes(undefined) ? undefined : false;
 }
 
-/** An element of a set with a timeout or a comment is wrapped. */
+/** Unwraps a set element that has a timeout or a comment. */
 function elementOf(entry: unknown): unknown {
   return (entry as { readonly elem?: { readonly val?: unknown } } | null)?.elem?.val ?? entry;
 }

@@ -1,41 +1,41 @@
 import { mergePorts, type PortRange } from "./ports.ts";
 import type { Chain, Rule, Ruleset, Selector, Statement, Value } from "./ruleset.ts";
 
-/** What the firewall of a machine shall be. */
+/** The desired state of a node's firewall. */
 export interface FirewallWish {
   /** `observe` counts what `on` would drop, and drops nothing. */
   readonly mode: "on" | "observe";
   readonly gossipPort: number;
   readonly wireguardPort: number;
-  /** Where sshd listens: these ports are open on every interface, whatever else is wished. */
+  /** The ports on which sshd listens. They are always open on every interface. */
   readonly sshPorts: readonly number[];
-  /** Ports that were declared for users. */
+  /** The ports that an administrator has opened. */
   readonly openPorts: readonly PortRange[];
   /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
   readonly frontDoorPorts?: readonly PortRange[];
-  /** Ports of LoadBalancer Services. They admit only what kube-proxy has translated, never a program on the host's port. */
+  /** Ports of LoadBalancer Services. They admit only what kube-proxy has translated, never traffic to a host process. */
   readonly loadBalancerPorts?: readonly PortRange[];
   /** Ports for MPI on the LAN, and the IPv4 addresses that may connect to them. */
   readonly mpi?: { readonly ports: PortRange; readonly peers: readonly string[] };
-  /** Interfaces of the cluster's own, from which everything may come: the mesh and the bridge of this machine's pods. */
+  /** The cluster's own interfaces, from which all traffic is accepted: the mesh and this node's pod bridge. */
   readonly clusterInterfaces: readonly string[];
   /**
-   * Interfaces of other networks inside this machine, such as docker's, as names or beginnings with a `*`. Their programs
-   * are the machine's own affair, but they do not belong to the cluster.
+   * The interfaces of other networks on this host, such as Docker's, as names or as prefixes that end in `*`. They may reach
+   * the host, but not the cluster's addresses.
    */
   readonly innerInterfaces: readonly string[];
-  /** The cluster's networks as CIDRs; empty before this machine is a member. */
+  /** The cluster's networks as CIDRs. Empty until this host has joined. */
   readonly clusterNetworks: readonly string[];
 }
 
-/** ICMPv6 that a machine must hear to be on a network at all (RFC 4890 section 4.4): errors, neighbours, multicast. */
+/** The ICMPv6 types that a host must accept (RFC 4890 section 4.4): errors, neighbour discovery and multicast listeners. */
 const ICMPV6_TYPES = [
   "destination-unreachable",
   "packet-too-big",
   "time-exceeded",
   "parameter-problem",
   "echo-request",
-  // The answers to who asks all machines of a link are no answers to a connection.
+  // Conntrack does not associate the replies to a multicast ping with the request.
   "echo-reply",
   "mld-listener-query",
   "mld-listener-report",
@@ -50,19 +50,22 @@ const ICMPV6_TYPES = [
 const LOOPBACK = "127.0.0.0/8";
 
 /**
- * The rules of a machine. From the local network come in: answers, what a network needs to work, SSH, gossip, WireGuard and
- * what was declared; everything else of the cluster answers on the mesh and to pods only. It is a drop at the end and not a
- * chain's policy, so that what is dropped is counted, and `observe` differs in one statement.
+ * Plans a node's firewall. From the LAN it accepts replies, essential network protocols, SSH, gossip, WireGuard and the
+ * declared ports. All other cluster services are reachable only from the mesh and from pods. The chains end with a drop rule
+ * instead of a drop policy, so that dropped packets are counted and `observe` differs in only one statement.
+ *
+ * The rule comments are stored in the kernel and compared with the live table, so changing one replaces the table.
  */
-export function planFirewall(wish: FirewallWish): Ruleset {
-  return { chains: [planInput(wish), planForward(wish)] };
+export function planFirewall(desired: FirewallWish): Ruleset {
+  return { chains: [planInput(desired), planForward(desired)] };
 }
 
-function planInput(wish: FirewallWish): Chain {
-  const { sshPorts, gossipPort, wireguardPort, clusterInterfaces, innerInterfaces, clusterNetworks } = wish;
+function planInput(desired: FirewallWish): Chain {
+  const { sshPorts, gossipPort, wireguardPort, clusterInterfaces, innerInterfaces, clusterNetworks } =
+    desired;
   const networks = [LOOPBACK, ...clusterNetworks].map(prefix);
   const rules = [
-    accept("answers", ANSWERS),
+    accept("answers", ESTABLISHED),
     accept("this machine itself, the mesh and its pods", incoming(["lo", ...clusterInterfaces])),
     accept("SSH", ports("tcp", sshPorts.map(single))),
     accept("ICMPv6: errors, neighbours, multicast, ping", icmp("icmpv6", ICMPV6_TYPES)),
@@ -73,10 +76,10 @@ function planInput(wish: FirewallWish): Chain {
     accept("gossip: messages", port("udp", "dport", gossipPort)),
     accept("gossip: streams", port("tcp", "dport", gossipPort)),
     accept("WireGuard", port("udp", "dport", wireguardPort)),
-    ...declared(wish, (protocol, ranges) => [ports(protocol, ranges)]),
+    ...declared(desired, (protocol, ranges) => [ports(protocol, ranges)]),
     // A NodePort whose endpoint is on this node's host network arrives with the endpoint's address and port. A neighbour
     // that addresses a ClusterIP directly does not get in this way.
-    ...declared(wish, (protocol, ranges) =>
+    ...declared(desired, (protocol, ranges) =>
       clusterNetworks.length === 0
         ? []
         : ranges.map((range) => [
@@ -84,31 +87,31 @@ function planInput(wish: FirewallWish): Chain {
             { match: { op: "!=", left: ORIGINAL_DESTINATION, right: anyOf(networks) } },
           ]),
     ),
-    ...loadBalancers(wish),
-    refuse(wish, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
-    // After that refusal, because haproxy also listens on the mesh address.
-    ...frontDoor(wish),
-    ...directMpi(wish),
+    ...loadBalancers(desired),
+    deny(desired, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
+    // After that deny rule, because haproxy also listens on the mesh address.
+    ...frontDoor(desired),
+    ...directMpi(desired),
     ...(innerInterfaces.length === 0
       ? []
       : [accept("other networks inside this machine", incoming(innerInterfaces))]),
-    refuse(wish, "everything else"),
+    deny(desired, "everything else"),
   ];
   return { name: "input", type: "filter", hook: "input", rules };
 }
 
-/** What goes through this machine: only the way to the mesh and to pods is the cluster's to guard. */
-function planForward(wish: FirewallWish): Chain {
+/** Plans the forward chain. It restricts only traffic to the mesh and to pods. */
+function planForward(desired: FirewallWish): Chain {
   const rules = [
-    accept("answers", ANSWERS),
-    accept("the mesh and pods", incoming(wish.clusterInterfaces)),
-    // A service has put a pod's address and port into the packet already; what was asked for is in the connection.
-    ...declared(wish, (protocol, ranges) => ranges.map((range) => translatedFrom(protocol, range))),
-    ...loadBalancers(wish),
-    refuse(
-      wish,
+    accept("answers", ESTABLISHED),
+    accept("the mesh and pods", incoming(desired.clusterInterfaces)),
+    // DNAT has already rewritten the destination to a pod's, so match the original port from conntrack.
+    ...declared(desired, (protocol, ranges) => ranges.map((range) => translatedFrom(protocol, range))),
+    ...loadBalancers(desired),
+    deny(
+      desired,
       "pods and mesh from elsewhere",
-      is({ meta: { key: "oifname" } }, anyOf(wish.clusterInterfaces)),
+      is({ meta: { key: "oifname" } }, anyOf(desired.clusterInterfaces)),
     ),
   ];
   return { name: "forward", type: "filter", hook: "forward", rules };
@@ -127,7 +130,7 @@ function translatedFrom(protocol: PortRange["protocol"], range: Ports): readonly
   ];
 }
 
-/** Rules for the declared ports of each protocol; one rule for each list of conditions. */
+/** Returns the rules for each protocol's declared ports, one for each list of conditions. */
 function declared(
   { openPorts }: FirewallWish,
   conditions: (
@@ -167,12 +170,12 @@ function accept(comment: string, ...conditions: readonly Statement[]): Rule {
   return { comment, expr: [...conditions, { accept: null }] };
 }
 
-function refuse({ mode }: FirewallWish, comment: string, ...conditions: readonly Statement[]): Rule {
+function deny({ mode }: FirewallWish, comment: string, ...conditions: readonly Statement[]): Rule {
   const counter = { counter: { packets: 0, bytes: 0 } };
   return { comment, expr: [...conditions, counter, mode === "on" ? { drop: null } : { accept: null }] };
 }
 
-const ANSWERS: Statement = {
+const ESTABLISHED: Statement = {
   match: { op: "in", left: { ct: { key: "state" } }, right: ["established", "related"] },
 };
 
@@ -213,7 +216,7 @@ export function prefix(cidr: string): Value {
   return { prefix: { addr, len: Number(length) } };
 }
 
-/** nft prints a set of one as its member. */
+/** Returns a set, or its only element, because that is how nft prints a one-element set. */
 function anyOf(values: readonly Value[]): Value {
   const [only] = values;
   return values.length === 1 && only !== undefined ? only : { set: values };

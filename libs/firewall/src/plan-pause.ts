@@ -1,17 +1,17 @@
 import { prefix } from "./plan-firewall.ts";
 import type { Ruleset } from "./ruleset.ts";
 
-/** A service of a network that nobody is to begin to talk to for a moment. */
+/** A service to which new connections are paused briefly. */
 export interface PauseWish {
-  /** The network, as a CIDR of IPv4. */
+  /** The service's network, as an IPv4 CIDR. */
   readonly network: string;
-  /** Its port of TCP. */
+  /** The service's TCP port. */
   readonly port: number;
 }
 
 /**
- * Holds this machine's own new connections to that port up: TCP asks again after a second, and again, and nobody is refused.
- * A connection that stands goes on.
+ * Delays this host's new connections to the port by dropping their SYN packets. TCP retransmits them, first after a second, so
+ * clients see no error. Established connections are unaffected.
  */
 export function planPause({ network, port }: PauseWish): Ruleset {
   const address = { payload: { protocol: "ip", field: "daddr" } } as const;

@@ -1,20 +1,20 @@
 import { prefix } from "./plan-firewall.ts";
 import type { Ruleset } from "./ruleset.ts";
 
-/** One service of a network that is on one of its machines at a time, and moves. */
+/** A service that runs on one node of a network at a time, and can fail over to another. */
 export interface RedirectWish {
-  /** The network, as a CIDR of IPv4. */
+  /** The network, as an IPv4 CIDR. */
   readonly network: string;
-  /** Its port of TCP, on whichever machine it is. */
+  /** The service's TCP port, which is the same on every node. */
   readonly port: number;
-  /** Where it is now. */
+  /** The service's current address. */
   readonly to: string;
 }
 
 /**
- * Sends this machine's own new connections to the service's port, wherever in the network they mean to go, to where it is now.
- * That is for programs that look an address up once and keep to it. A connection that stands, and one that was begun, go on as
- * they did (conntrack decides at the first packet); so the next try of such a program is the first that arrives.
+ * Redirects this host's new connections to the service's port, at any address in the network, to the service's current address.
+ * This is for clients that resolve an address only once. Conntrack decides on the first packet, so established and half-open
+ * connections keep their destination, and only the client's next attempt is redirected.
  */
 export function planRedirect({ network, port, to }: RedirectWish): Ruleset {
   const address = { payload: { protocol: "ip", field: "daddr" } } as const;

@@ -1,14 +1,14 @@
-/** Ports of one transport protocol, both ends included. */
+/** An inclusive range of TCP or UDP ports. */
 export interface PortRange {
   readonly protocol: "tcp" | "udp";
   readonly first: number;
   readonly last: number;
 }
 
-/** How a port to be opened is written: `443/tcp`, `60000-61000/udp`. */
+/** The syntax of a port or range: `443/tcp`, `60000-61000/udp`. */
 const OPEN_PORT = /^([1-9]\d{0,4})(?:-([1-9]\d{0,4}))?\/(tcp|udp)$/;
 
-/** Reads `443/tcp` or `60000-61000/udp`; undefined of anything else. */
+/** Parses `443/tcp` or `60000-61000/udp`. Returns undefined for anything else. */
 export function parsePortRange(text: string): PortRange | undefined {
   const [, first, last = first, protocol] = OPEN_PORT.exec(text) ?? [];
   if (protocol !== "tcp" && protocol !== "udp") return undefined;
@@ -16,7 +16,7 @@ export function parsePortRange(text: string): PortRange | undefined {
   return range.first <= range.last && range.last <= 65_535 ? range : undefined;
 }
 
-/** The same ports in the fewest ranges, ascending: nftables refuses a set in which two overlap, and joins neighbours. */
+/** Merges overlapping and adjacent ranges, in ascending order. nftables rejects the former in a set and joins the latter. */
 export function mergePorts(ranges: readonly Pick<PortRange, "first" | "last">[]) {
   const merged: { first: number; last: number }[] = [];
   for (const { first, last } of [...ranges].sort((left, right) => left.first - right.first)) {

@@ -1,55 +1,60 @@
-/** What is known of where this machine's SSH listens: the texts of programs that were asked; undefined where none answered. */
+/** The output of the commands that show where SSH listens on this host. A field is undefined if its command failed. */
 export interface SshFacts {
   /** `sshd -T`: the effective configuration. */
   readonly effective: string | undefined;
-  /** The configuration files, one after the other: what counts where sshd cannot be asked. */
+  /** The concatenated configuration files. They are used only if `sshd -T` fails. */
   readonly configuration: string | undefined;
-  /** `systemctl show --property=Listen ssh.socket sshd.socket`: there systemd listens in sshd's place. */
+  /** `systemctl show --property=Listen ssh.socket sshd.socket`: the ports of socket activation. */
   readonly sockets: string | undefined;
-  /** `ss -Hltnpe`: every TCP socket that waits now, with who holds it and whose it is. */
+  /** `ss -Hltnpe`: all listening TCP sockets, with their processes and owners. */
   readonly waiting: string | undefined;
 }
 
-/** IANA's port of SSH. */
+/** SSH's IANA port. */
 export const SSH_PORT = 22;
 
 /**
- * Every port at which SSH may be waiting, ascending. One too many lets nobody in; one too few would lock out the person who
- * is to mend the machine. So port 22 is there unless sshd itself said that it listens elsewhere. What it says is its
- * configuration; until it is started anew, it waits where it did before.
+ * Returns every port on which SSH may listen, in ascending order. An extra port is harmless, while a missing one would lock out
+ * the administrator. So port 22 is included unless sshd itself reports other ports. Listening sockets count too, because sshd
+ * reports its configuration and keeps its old ports until it restarts.
  */
 export function sshPorts({ effective, configuration, sockets, waiting }: SshFacts): readonly number[] {
-  const told = [...portsOf(effective ?? ""), ...listenPorts(sockets ?? ""), ...waitingPorts(waiting ?? "")];
-  const read = effective === undefined ? [...portsOf(configuration ?? ""), SSH_PORT] : [];
-  const all = [...new Set([...told, ...read])].filter((port) => port >= 1 && port <= 65_535);
+  const reported = [
+    ...portsOf(effective ?? ""),
+    ...socketUnitPorts(sockets ?? ""),
+    ...sshdListeningPorts(waiting ?? ""),
+  ];
+  const fallback = effective === undefined ? [...portsOf(configuration ?? ""), SSH_PORT] : [];
+  const all = [...new Set([...reported, ...fallback])].filter((port) => port >= 1 && port <= 65_535);
   return all.length === 0 ? [SSH_PORT] : all.sort((left, right) => left - right);
 }
 
-/** `port 2222`, and the port of `listenaddress [::]:2222`; the same words in a file, in any case and with `=`. */
+/** Extracts the ports of `port 2222` and `listenaddress [::]:2222`. Configuration files may use any case, and `=`. */
 function portsOf(text: string): readonly number[] {
   return text.split("\n").flatMap((line) => {
-    const [, word = "", value = ""] = /^\s*([A-Za-z]+)(?:\s+|\s*=\s*)"?([^\s"]+)/.exec(line) ?? [];
-    if (word.toLowerCase() === "port") return [Number(value)];
+    const [, keyword = "", value = ""] = /^\s*([A-Za-z]+)(?:\s+|\s*=\s*)"?([^\s"]+)/.exec(line) ?? [];
+    if (keyword.toLowerCase() === "port") return [Number(value)];
     const port =
-      word.toLowerCase() === "listenaddress" ? /^(?:[^:]+|\[.*\]):(\d+)$/.exec(value)?.[1] : undefined;
+      keyword.toLowerCase() === "listenaddress" ? /^(?:[^:]+|\[.*\]):(\d+)$/.exec(value)?.[1] : undefined;
     return port === undefined ? [] : [Number(port)];
   });
 }
 
-/** `Listen=[::]:22 (Stream)`. */
-function listenPorts(text: string): readonly number[] {
+/** Parses lines such as `Listen=[::]:22 (Stream)`. */
+function socketUnitPorts(text: string): readonly number[] {
   return [...text.matchAll(/^Listen=.*?:(\d+) \(Stream\)$/gm)].map(([, port]) => Number(port));
 }
 
 /**
- * `LISTEN 0 128 [::]:22 [::]:* users:(("sshd",pid=845,fd=4)) uid:1000 ino:7 sk:1`; root's sockets have no `uid:`. sshd also
- * waits at ports that it forwards for who is logged in: for them the socket is that user's or on loopback, and is no way in.
+ * Parses lines such as `LISTEN 0 128 [::]:22 [::]:* users:(("sshd",pid=845,fd=4)) uid:1000 ino:7 sk:1`. Root's sockets have no
+ * `uid:`. sshd also listens on ports that it forwards for logged-in users. Those sockets belong to the user or are on loopback,
+ * and are skipped.
  */
-function waitingPorts(text: string): readonly number[] {
+function sshdListeningPorts(text: string): readonly number[] {
   return text.split("\n").flatMap((line) => {
-    const [, address = "", port, holders = ""] =
+    const [, address = "", port, processes = ""] =
       /^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s+\S+\s+(.*)/.exec(line) ?? [];
-    const isWayIn = !/^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) && !/ uid:\d/.test(holders);
-    return isWayIn && holders.includes('("sshd",') ? [Number(port)] : [];
+    const isLoginPort = !/^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) && !/ uid:\d/.test(processes);
+    return isLoginPort && processes.includes('("sshd",') ? [Number(port)] : [];
   });
 }

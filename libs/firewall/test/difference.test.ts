@@ -13,7 +13,7 @@ import { listed, WISH } from "./fixtures.ts";
 const plan = planFirewall(WISH);
 
 describe("differences", () => {
-  it("are none between a plan and what is listed of it, in whatever order sets are and whatever was counted", () => {
+  it("ignore the order of sets and the values of counters", () => {
     const shuffled = listed(plan)
       .replace('["lo","cos0","cni0"]', '["cni0","cos0","lo"]')
       .replaceAll('"packets":0', '"packets":7');
@@ -22,7 +22,7 @@ describe("differences", () => {
     expect(isSameRuleset(parseTable(shuffled), plan)).to.equal(true);
   });
 
-  it("are none where nft tells two halves as the whole that they make", () => {
+  it("ignore that nft merges sibling networks", () => {
     const halves = '{"prefix":{"addr":"10.86.0.0","len":16}},';
     const other = ',{"prefix":{"addr":"10.87.0.0","len":16}}';
     expect(listed(plan)).to.include(halves).and.include(other);
@@ -34,7 +34,7 @@ describe("differences", () => {
     expect(isSameRuleset(parseTable(quarter), plan)).to.equal(false);
   });
 
-  it("name a declared port that comes, and one that goes", () => {
+  it("list added and removed ports", () => {
     const other = planFirewall({ ...WISH, openPorts: [{ protocol: "tcp", first: 80, last: 80 }] });
     expect(
       differences(plan, other).map(({ change, chain, rule }) => `${change} ${chain}: ${rule}`),
@@ -51,7 +51,7 @@ describe("differences", () => {
     ]);
   });
 
-  it("name a rule that somebody put in by hand, and one that was taken out", () => {
+  it("list a rule that was added by hand and one that was deleted", () => {
     const [input, forward] = plan.chains as [Ruleset["chains"][number], Ruleset["chains"][number]];
     const foreign = {
       comment: "",
@@ -65,7 +65,7 @@ describe("differences", () => {
     expect(isSameRuleset(touched, plan)).to.equal(false);
   });
 
-  it("tell of a rule that moved", () => {
+  it("list a rule that has moved", () => {
     const [input, forward] = plan.chains as [Ruleset["chains"][number], Ruleset["chains"][number]];
     const moved = {
       chains: [{ ...input, rules: [...input.rules.slice(1), ...input.rules.slice(0, 1)] }, forward],
@@ -73,7 +73,7 @@ describe("differences", () => {
     expect(differences(moved, plan)).to.have.length(2);
   });
 
-  it("are all rules where there is no table, and where there shall be none", () => {
+  it("list all rules if the observed or the desired table is absent", () => {
     const count = plan.chains.flatMap(({ rules }) => rules).length;
     expect(differences(undefined, plan).filter(({ change }) => change === "add")).to.have.length(count);
     expect(differences(plan, undefined).filter(({ change }) => change === "remove")).to.have.length(count);
@@ -93,7 +93,7 @@ describe("ports", () => {
     it(`reads ${text}`, () => expect(parsePortRange(text)).to.deep.equal(expected));
   }
 
-  it("joins what overlaps and what is next to each other", () => {
+  it("merges overlapping and adjacent ranges", () => {
     const single = (port: number) => ({ first: port, last: port });
     expect(
       mergePorts([single(5), { first: 1, last: 3 }, single(4), { first: 2, last: 2 }, single(9)]),

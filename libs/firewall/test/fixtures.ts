@@ -14,17 +14,17 @@ export const WISH: FirewallWish = {
   clusterNetworks: ["10.86.0.0/16", "10.112.0.0/12", "10.87.0.0/16"],
 };
 
-/** A ruleset as `nft --json list ruleset` would print it. */
+/** Renders a ruleset as `nft --json list ruleset` would print it. */
 export function listed({ chains }: Ruleset): string {
-  const place = { family: "inet", table: "cluster_os" };
+  const tableRef = { family: "inet", table: "cluster_os" };
   const entries = chains.flatMap(({ name, hook, rules }) => [
-    { chain: { ...place, name, hook, type: "filter", prio: 0, policy: "accept" } },
-    ...rules.map((rule) => ({ rule: { ...place, chain: name, ...rule } })),
+    { chain: { ...tableRef, name, hook, type: "filter", prio: 0, policy: "accept" } },
+    ...rules.map((rule) => ({ rule: { ...tableRef, chain: name, ...rule } })),
   ]);
-  return JSON.stringify({ nftables: [{ metainfo: {} }, { table: place }, ...entries] });
+  return JSON.stringify({ nftables: [{ metainfo: {} }, { table: tableRef }, ...entries] });
 }
 
-/** A first packet of a machine on the local network. */
+/** Returns the first packet of a connection from a host on the LAN. */
 export function arriving(change: Partial<Packet> = {}): Packet {
   return {
     hook: "input",
@@ -39,6 +39,6 @@ export function arriving(change: Partial<Packet> = {}): Packet {
   };
 }
 
-export function judgeWish(wish: FirewallWish, packet: Packet): string {
-  return judge(listed(planFirewall(wish)), packet).judgement;
+export function judgeWish(desired: FirewallWish, packet: Packet): string {
+  return judge(listed(planFirewall(desired)), packet).judgement;
 }

@@ -1,18 +1,18 @@
 /**
- * Runs in a network namespace of nftables.test.ts. `listen PORTS` echoes what comes to any address, `probe TARGETS` calls
- * each `protocol/address/port` and writes, as JSON, those that answered once all of `awaited` have.
+ * Runs inside a network namespace for nftables.test.ts. `listen PORTS` runs echo servers on all addresses. `probe TARGETS
+ * AWAITED` sends to each `protocol/address/port`, and prints those that replied as JSON once all of AWAITED have.
  */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 
-const [role, ...words] = process.argv.slice(2);
+const [role, ...args] = process.argv.slice(2);
 
-if (role === "listen") await listen(words.map(Number));
-else if (role === "probe") await probe(list(words[0]), list(words[1]));
+if (role === "listen") await listen(args.map(Number));
+else if (role === "probe") await probe(list(args[0]), list(args[1]));
 
-function list(word: string = ""): readonly string[] {
-  return word.split(",").filter((target) => target !== "");
+function list(text: string = ""): readonly string[] {
+  return text.split(",").filter((target) => target !== "");
 }
 
 async function listen(ports: readonly number[]): Promise<void> {
@@ -27,30 +27,30 @@ async function listen(ports: readonly number[]): Promise<void> {
   process.stdout.write("ready\n");
 }
 
-/** What is dropped says nothing, so it is called first: once what was called later has answered, it would have too. */
+/** A drop produces no reply, so `targets` are probed first. Once the later `awaited` have replied, they would have too. */
 async function probe(targets: readonly string[], awaited: readonly string[]): Promise<void> {
-  const answered = new Set<string>();
-  for (let round = 0; round < 60; round += 1) {
+  const replied = new Set<string>();
+  for (let attempt = 0; attempt < 60; attempt += 1) {
     for (const target of [...targets, ...awaited])
-      if (!answered.has(target)) call(target, () => answered.add(target));
+      if (!replied.has(target)) send(target, () => replied.add(target));
     await new Promise((resolve) => setTimeout(resolve, 500));
-    if (awaited.every((target) => answered.has(target))) break;
+    if (awaited.every((target) => replied.has(target))) break;
   }
-  process.stdout.write(JSON.stringify([...answered].sort()));
+  process.stdout.write(JSON.stringify([...replied].sort()));
   process.exit(0);
 }
 
-function call(target: string, onAnswer: () => void): void {
+function send(target: string, onReply: () => void): void {
   const [protocol = "", address = "", port] = target.split("/");
   if (protocol === "tcp") {
     const socket = connect({ host: address, port: Number(port) });
     socket
       .on("error", () => {})
-      .on("data", onAnswer)
+      .on("data", onReply)
       .write("hello");
     return;
   }
   const socket = createSocket(address.includes(":") ? "udp6" : "udp4");
-  socket.on("error", () => {}).on("message", onAnswer);
+  socket.on("error", () => {}).on("message", onReply);
   socket.send("hello", Number(port), address);
 }

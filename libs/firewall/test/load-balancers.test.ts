@@ -18,7 +18,7 @@ describe("the port of a LoadBalancer Service", () => {
     expect(admits(toPod)).to.equal(true);
   });
 
-  it("admits nothing to a ClusterIP, to another port or to a program on the host", () => {
+  it("admits nothing to a ClusterIP, to another port or to a host process", () => {
     expect(admits({ ...toPod, askedAddress: "10.87.0.9" })).to.equal(false);
     expect(admits({ ...toPod, askedPort: 8081 })).to.equal(false);
     expect(admits({ destinationPort: 8080 })).to.equal(false);

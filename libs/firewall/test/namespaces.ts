@@ -7,16 +7,16 @@ import { execa } from "execa";
 const PREFIX = "cos-fw-test";
 const GUEST = join(import.meta.dirname, "guest.ts");
 
-/** Why the tests in namespaces cannot run here; undefined when they can. */
+/** Returns why the namespace tests cannot run on this host, or undefined if they can. */
 export async function whyNotHere(): Promise<string | undefined> {
-  if (process.geteuid?.() !== 0) return "they make network namespaces: run them as root";
+  if (process.geteuid?.() !== 0) return "they create network namespaces: run them as root";
   const { failed } = await execa("nft", ["--version"], { reject: false });
   return failed ? "there is no nft: install the package nftables" : undefined;
 }
 
 /**
- * A machine in a network namespace without any way out, with an `eth0` to a neighbour on its LAN, a `cos0` to another member,
- * a `cni0` to a pod and a `docker0` to a container: each of them a namespace too. Dispose it to remove all.
+ * An isolated test network. The namespace "machine" has an `eth0` to a LAN neighbour, a `cos0` to another member, a `cni0` to a
+ * pod and a `docker0` to a container, each in its own namespace. Disposing it removes them all.
  */
 export class Surroundings implements AsyncDisposable {
   readonly #children: ChildProcess[] = [];
@@ -24,12 +24,12 @@ export class Surroundings implements AsyncDisposable {
 
   static async open(): Promise<Surroundings> {
     await removeLeftovers();
-    const surroundings = new Surroundings();
+    const network = new Surroundings();
     try {
-      await surroundings.#build();
-      return surroundings;
+      await network.#build();
+      return network;
     } catch (error) {
-      await surroundings[Symbol.asyncDispose]();
+      await network[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -46,38 +46,38 @@ export class Surroundings implements AsyncDisposable {
     for (const namespace of this.#namespaces.splice(0)) await ip("netns", "delete", namespace);
   }
 
-  /** Programs that answer on these TCP and UDP ports of all the machine's addresses. */
-  async listen(place: string, ports: readonly number[]): Promise<void> {
-    const words = [
+  /** Starts TCP and UDP echo servers on these ports, on all addresses of the namespace `name`. */
+  async listen(name: string, ports: readonly number[]): Promise<void> {
+    const args = [
       "netns",
       "exec",
-      this.namespace(place),
+      this.namespace(name),
       process.execPath,
       GUEST,
       "listen",
       ...ports.map(String),
     ];
-    const child = spawn("ip", words, { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn("ip", args, { stdio: ["ignore", "pipe", "inherit"] });
     this.#children.push(child);
     await once(child.stdout, "data");
   }
 
-  /** Those of the targets that answered somebody there; all of `awaited` have to. */
+  /** Returns the targets that reply to the namespace `name`. It waits until all of `awaited` have replied. */
   async probe(
-    place: string,
+    name: string,
     targets: readonly string[],
     awaited: readonly string[],
   ): Promise<readonly string[]> {
-    const words = [process.execPath, GUEST, "probe", targets.join(","), awaited.join(",")];
-    return JSON.parse(await this.run(place, ...words)) as readonly string[];
+    const args = [process.execPath, GUEST, "probe", targets.join(","), awaited.join(",")];
+    return JSON.parse(await this.run(name, ...args)) as readonly string[];
   }
 
-  async run(place: string, ...words: readonly string[]): Promise<string> {
-    return (await this.start(place, ...words)).stdout;
+  async run(name: string, ...args: readonly string[]): Promise<string> {
+    return (await this.start(name, ...args)).stdout;
   }
 
-  start(place: string, ...words: readonly string[]) {
-    return execa("ip", ["netns", "exec", this.namespace(place), ...words]);
+  start(name: string, ...args: readonly string[]) {
+    return execa("ip", ["netns", "exec", this.namespace(name), ...args]);
   }
 
   async #build(): Promise<void> {
@@ -118,7 +118,7 @@ export class Surroundings implements AsyncDisposable {
   }
 }
 
-/** What a test process that was killed left behind. Names hold the process's ID. */
+/** Removes the namespaces of test processes that were killed. Their names contain the PID. */
 async function removeLeftovers(): Promise<void> {
   for (const name of await readdir("/run/netns").catch(() => [])) {
     const pid = new RegExp(`^${PREFIX}-(\\d+)-`).exec(name)?.[1];
@@ -128,8 +128,8 @@ async function removeLeftovers(): Promise<void> {
       () => false,
     );
     if (isAlive) continue;
-    for (const left of (await ip("netns", "pids", name)).split("\n").filter((line) => line !== ""))
-      process.kill(Number(left), "SIGKILL");
+    for (const leftover of (await ip("netns", "pids", name)).split("\n").filter((line) => line !== ""))
+      process.kill(Number(leftover), "SIGKILL");
     await ip("netns", "delete", name);
   }
 }

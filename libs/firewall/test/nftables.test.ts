@@ -5,25 +5,25 @@ import { FirewallError, Nftables } from "../src/drivers/index.ts";
 import { arriving, WISH } from "./fixtures.ts";
 import { Surroundings, whyNotHere } from "./namespaces.ts";
 
-const wish = { ...WISH, clusterNetworks: ["10.86.0.0/16", "10.112.0.0/12"] };
-const plan = planFirewall(wish);
+const desired = { ...WISH, clusterNetworks: ["10.86.0.0/16", "10.112.0.0/12"] };
+const plan = planFirewall(desired);
 const SSH = 22;
 const [GOSSIP, WIREGUARD, DECLARED, API, KUBELET, OTHER] = [8686, 51_820, 443, 6443, 10_250, 5000];
 const ALL = [SSH, GOSSIP, WIREGUARD, DECLARED, API, KUBELET, OTHER];
 
-const obstacle = await whyNotHere();
-if (obstacle !== undefined) it(`the kernel's packet filter is not tested here: ${obstacle}`);
+const reason = await whyNotHere();
+if (reason !== undefined) it(`the kernel's packet filter is not tested here: ${reason}`);
 else {
   describe("the kernel's packet filter, with sockets on both sides", function () {
     this.timeout(120_000);
-    let around: Surroundings;
+    let network: Surroundings;
     let nftables: Nftables;
-    const nft = (...words: readonly string[]) => around.run("machine", "nft", ...words);
+    const nft = (...args: readonly string[]) => network.run("machine", "nft", ...args);
 
-    /** A connection of the neighbour's that, when it is told to, sends a word and gives what comes back. */
+    /** Opens a connection from the neighbour. `echo` sends a word over it and returns the reply. */
     async function connected(port: number) {
       const script = `exec 3<>/dev/tcp/192.0.2.1/${port}; echo connected; read; echo word >&3; head -n 1 <&3`;
-      const call = around.start("neighbour", "bash", "-c", script);
+      const call = network.start("neighbour", "bash", "-c", script);
       await once(call.stdout, "data");
       const echo = async (): Promise<string | undefined> => {
         call.stdin.write("go on\n");
@@ -33,40 +33,40 @@ else {
     }
 
     before(async () => {
-      around = await Surroundings.open();
-      nftables = new Nftables({ namespace: around.namespace("machine") });
-      await around.listen("machine", ALL);
-      await around.listen("pod", [OTHER]);
+      network = await Surroundings.open();
+      nftables = new Nftables({ namespace: network.namespace("machine") });
+      await network.listen("machine", ALL);
+      await network.listen("pod", [OTHER]);
     });
-    after(() => around?.[Symbol.asyncDispose]());
+    after(() => network?.[Symbol.asyncDispose]());
 
-    it("has no table of ours to begin with, and removing it is no error", async () => {
+    it("has no table at first, and removing it succeeds", async () => {
       expect(await nftables.observe()).to.equal(undefined);
       await nftables.remove();
       expect(await nftables.observe()).to.equal(undefined);
     });
 
-    it("then is as planned, word for word", async () => {
+    it("matches the plan exactly after it is loaded", async () => {
       await nftables.replace(plan);
       expect(differences(await nftables.observe(), plan)).to.deep.equal([]);
       expect(isSameRuleset(await nftables.observe(), plan)).to.equal(true);
     });
 
-    it("lets the neighbour in to what is open, and to nothing else", async () => {
+    it("lets the neighbour reach only the open ports", async () => {
       const open = ["tcp/22", "tcp/8686", "udp/8686", "udp/51820", "tcp/443"];
       for (const address of ["192.0.2.1", "fd00:db8::1"]) {
         const at = (target: string) => target.replace("/", `/${address}/`);
         const closed = ALL.flatMap((port) => [`tcp/${port}`, `udp/${port}`]).filter(
           (target) => !open.includes(target),
         );
-        const answered = await around.probe("neighbour", closed.map(at), open.map(at));
-        expect(answered).to.deep.equal(open.map(at).sort());
+        const replied = await network.probe("neighbour", closed.map(at), open.map(at));
+        expect(replied).to.deep.equal(open.map(at).sort());
       }
-      await around.run("neighbour", "ping", "-c", "1", "-W", "20", "192.0.2.1");
-      await around.run("neighbour", "ping", "-c", "1", "-W", "20", "fd00:db8::1");
+      await network.run("neighbour", "ping", "-c", "1", "-W", "20", "192.0.2.1");
+      await network.run("neighbour", "ping", "-c", "1", "-W", "20", "fd00:db8::1");
     });
 
-    it("keeps the cluster's addresses and the pods from the neighbour, who may only reach SSH there", async () => {
+    it("blocks the neighbour from the cluster's addresses and from pods", async () => {
       const targets = [
         "tcp/10.86.0.1/6443",
         "tcp/10.86.0.1/10250",
@@ -74,7 +74,7 @@ else {
         "udp/10.112.1.9/5000",
       ];
       const awaited = ["tcp/192.0.2.1/22"];
-      expect(await around.probe("neighbour", targets, awaited)).to.deep.equal(awaited);
+      expect(await network.probe("neighbour", targets, awaited)).to.deep.equal(awaited);
       const listing = await nft("list", "table", "inet", "cluster_os");
       expect(listing).to.match(
         /oifname .* counter packets [1-9]\d* .* drop comment "pods and mesh from elsewhere"/,
@@ -86,7 +86,7 @@ else {
       const [target, ssh] = ["tcp/192.0.2.1/5000", "tcp/192.0.2.1/22"];
       const admit = async (...peers: readonly string[]) => {
         const direct = planFirewall({
-          ...wish,
+          ...desired,
           mpi: { ports: { protocol: "tcp", first: OTHER, last: OTHER + 9 }, peers },
         });
         await nftables.replace(direct);
@@ -94,30 +94,30 @@ else {
       };
       await admit("192.0.2.8", "192.0.2.9");
       const closed = ["tcp/192.0.2.1/6443", "udp/192.0.2.1/5000", "tcp/10.86.0.1/5000"];
-      expect(await around.probe("neighbour", closed, [target])).to.deep.equal([target]);
+      expect(await network.probe("neighbour", closed, [target])).to.deep.equal([target]);
       await admit("192.0.2.8");
-      expect(await around.probe("neighbour", [target], [ssh])).to.deep.equal([ssh]);
+      expect(await network.probe("neighbour", [target], [ssh])).to.deep.equal([ssh]);
       await nftables.replace(plan);
     });
 
-    it("lets members and pods reach all, and pods the world", async () => {
-      for (const place of ["member", "pod"]) {
+    it("lets members and pods reach everything, and pods reach the LAN", async () => {
+      for (const source of ["member", "pod"]) {
         const targets = ["tcp/10.86.0.1/6443", "tcp/10.86.0.1/10250", "udp/10.86.0.1/5000"];
-        expect(await around.probe(place, [], targets)).to.deep.equal([...targets].sort());
+        expect(await network.probe(source, [], targets)).to.deep.equal([...targets].sort());
       }
-      expect(await around.probe("member", [], ["tcp/10.112.1.9/5000"])).to.deep.equal([
+      expect(await network.probe("member", [], ["tcp/10.112.1.9/5000"])).to.deep.equal([
         "tcp/10.112.1.9/5000",
       ]);
-      await around.listen("neighbour", [OTHER]);
-      expect(await around.probe("pod", [], ["tcp/192.0.2.9/5000"])).to.deep.equal(["tcp/192.0.2.9/5000"]);
+      await network.listen("neighbour", [OTHER]);
+      expect(await network.probe("pod", [], ["tcp/192.0.2.9/5000"])).to.deep.equal(["tcp/192.0.2.9/5000"]);
     });
 
-    it("leaves the machine's other networks alone, but for the cluster's addresses", async () => {
+    it("lets the host's other networks reach the host, but not the cluster's addresses", async () => {
       const own = ["tcp/172.17.0.1/5000"];
-      expect(await around.probe("container", ["tcp/10.86.0.1/6443"], own)).to.deep.equal(own);
+      expect(await network.probe("container", ["tcp/10.86.0.1/6443"], own)).to.deep.equal(own);
     });
 
-    it("lets a declared port through that a service leads to a pod, and no other", async () => {
+    it("forwards a declared port that a Service translates to a pod, and no other port", async () => {
       await nft("add", "table", "ip", "services");
       await nft("add", "chain", "ip", "services", "pre", "{ type nat hook prerouting priority dstnat; }");
       for (const port of [443, 444])
@@ -137,8 +137,8 @@ else {
           "to",
           "10.112.1.9:5000",
         );
-      const answered = await around.probe("neighbour", ["tcp/192.0.2.1/444"], ["tcp/192.0.2.1/443"]);
-      expect(answered).to.deep.equal(["tcp/192.0.2.1/443"]);
+      const replied = await network.probe("neighbour", ["tcp/192.0.2.1/444"], ["tcp/192.0.2.1/443"]);
+      expect(replied).to.deep.equal(["tcp/192.0.2.1/443"]);
       await nft("delete", "table", "ip", "services");
     });
 
@@ -149,11 +149,11 @@ else {
     ]) {
       it(`lets a declared NodePort through to ${where}, and drops an undeclared one`, async () => {
         if (endpoint === "10.112.2.9") {
-          await around.run("member", "ip", "address", "add", `${endpoint}/32`, "dev", "lo");
-          await around.run("machine", "ip", "route", "add", "10.112.2.0/24", "via", "10.86.0.9");
+          await network.run("member", "ip", "address", "add", `${endpoint}/32`, "dev", "lo");
+          await network.run("machine", "ip", "route", "add", "10.112.2.0/24", "via", "10.86.0.9");
           // UDP responses must come from the pod's address.
-          await around.run("member", "ip", "route", "add", "10.86.0.1/32", "dev", "eth0", "src", endpoint);
-          await around.listen("member", [KUBELET]);
+          await network.run("member", "ip", "route", "add", "10.86.0.1/32", "dev", "eth0", "src", endpoint);
+          await network.listen("member", [KUBELET]);
         }
         const target = `${endpoint}:${endpoint === "10.112.2.9" ? KUBELET : OTHER}`;
         // What kube-proxy does: DNAT on every local address, and masquerading for traffic from outside.
@@ -170,9 +170,9 @@ else {
         try {
           await nftables.replace(declared);
           expect(differences(await nftables.observe(), declared)).to.deep.equal([]);
-          expect(await around.probe("neighbour", closed, open)).to.deep.equal(open);
+          expect(await network.probe("neighbour", closed, open)).to.deep.equal(open);
           await nftables.remove();
-          expect(await around.probe("neighbour", [], closed)).to.have.members(closed);
+          expect(await network.probe("neighbour", [], closed)).to.have.members(closed);
         } finally {
           await nft("delete", "table", "ip", "services");
           await nftables.replace(plan);
@@ -197,7 +197,7 @@ else {
       });
     }
 
-    it("keeps everybody else's tables, and mends its own", async () => {
+    it("preserves other tables and repairs its own", async () => {
       await nft("add", "table", "inet", "theirs");
       await nft("add", "chain", "inet", "theirs", "in", "{ type filter hook input priority 0; }");
       await nft("add", "rule", "inet", "theirs", "in", "tcp", "dport", "9", "drop");
@@ -216,75 +216,79 @@ else {
       ).to.deep.equal({ judgement: "drop", table: "inet theirs" });
     });
 
-    it("cuts no SSH when it is put in place, and no connection when a port is no longer declared", async () => {
+    it("breaks no connection when it is loaded or when a port is closed", async () => {
       await nftables.remove();
       const ssh = await connected(22);
       await nftables.replace(plan);
       expect(await ssh.echo()).to.equal("word");
       const declared = await connected(443);
-      await nftables.replace(planFirewall({ ...wish, openPorts: [] }));
+      await nftables.replace(planFirewall({ ...desired, openPorts: [] }));
       expect(await declared.echo()).to.equal("word");
-      const refused = await around.probe("neighbour", ["tcp/192.0.2.1/443"], ["tcp/192.0.2.1/22"]);
-      expect(refused).to.deep.equal(["tcp/192.0.2.1/22"]);
+      const reachable = await network.probe("neighbour", ["tcp/192.0.2.1/443"], ["tcp/192.0.2.1/22"]);
+      expect(reachable).to.deep.equal(["tcp/192.0.2.1/22"]);
     });
 
-    it("changes nothing where it is refused, and says why", async () => {
+    it("changes nothing if nft rejects the rules, and reports that", async () => {
       const before = await nftables.observe();
-      const wrong = { chains: [{ ...plan.chains[0], rules: [{ comment: "x", expr: [{ nonsense: 1 }] }] }] };
+      const invalid = { chains: [{ ...plan.chains[0], rules: [{ comment: "x", expr: [{ nonsense: 1 }] }] }] };
       const failure = await nftables
-        .replace(wrong as unknown as typeof plan)
+        .replace(invalid as unknown as typeof plan)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(FirewallError);
       expect(String(failure)).to.include("nothing was changed");
       expect(await nftables.observe()).to.deep.equal(before);
     });
 
-    it("drops nothing when it only observes", async () => {
-      await nftables.replace(planFirewall({ ...wish, mode: "observe" }));
+    it("drops nothing in observe mode", async () => {
+      await nftables.replace(planFirewall({ ...desired, mode: "observe" }));
       const targets = ["tcp/192.0.2.1/6443", "udp/192.0.2.1/5000", "tcp/10.112.1.9/5000"];
-      expect(await around.probe("neighbour", [], targets)).to.deep.equal([...targets].sort());
+      expect(await network.probe("neighbour", [], targets)).to.deep.equal([...targets].sort());
     });
 
-    it("is gone when it is removed, and theirs is not", async () => {
+    it("removes only its own table", async () => {
       await nftables.remove();
       expect(await nftables.observe()).to.equal(undefined);
       expect(await nft("list", "tables")).to.equal("table inet theirs");
     });
 
-    it("new connections to a service are held up for a moment, and arrive after it", async () => {
+    it("delays new connections during a pause, and lets them through afterwards", async () => {
       const table = { family: "ip", name: "pause" } as const;
-      const pause = new Nftables({ namespace: around.namespace("machine"), table });
-      await around.listen("member", [6827, 6828]);
-      const [held, free] = ["tcp/10.86.0.9/6827", "tcp/10.86.0.9/6828"];
+      const pause = new Nftables({ namespace: network.namespace("machine"), table });
+      await network.listen("member", [6827, 6828]);
+      const [paused, free] = ["tcp/10.86.0.9/6827", "tcp/10.86.0.9/6828"];
       await pause.replace(planPause({ network: "10.86.0.0/16", port: 6827 }));
-      expect(await around.probe("machine", [held], [free])).to.deep.equal([free]);
+      expect(await network.probe("machine", [paused], [free])).to.deep.equal([free]);
       await pause.remove();
-      expect(await around.probe("machine", [], [held, free])).to.deep.equal([held, free]);
+      expect(await network.probe("machine", [], [paused, free])).to.deep.equal([paused, free]);
     });
 
-    it("a service that moves is reached by its last address, and nothing else is led astray", async () => {
+    it("redirects connections for a service's old address, and nothing else", async () => {
       const table = { family: "ip", name: "moves" } as const;
-      const moves = new Nftables({ namespace: around.namespace("machine"), table });
-      const [wanderer, lost] = [6817, "10.86.0.77"];
-      await around.listen("member", [wanderer, OTHER]);
+      const redirectTable = new Nftables({ namespace: network.namespace("machine"), table });
+      const [servicePort, oldAddress] = [6817, "10.86.0.77"];
+      await network.listen("member", [servicePort, OTHER]);
       for (const { to, other } of [
         { to: "10.86.0.9", other: ["tcp/10.86.0.9/5000"] },
         { to: "10.86.0.1", other: ["tcp/10.86.0.1/5000"] },
       ]) {
-        if (to === "10.86.0.1") await around.listen("machine", [wanderer]);
-        const redirect = planRedirect({ network: "10.86.0.0/16", port: wanderer, to });
-        expect(isSameRuleset(await moves.observe(), redirect)).to.equal(false);
-        await moves.replace(redirect);
-        expect(differences(await moves.observe(), redirect)).to.deep.equal([]);
-        expect(isSameRuleset(await moves.observe(), redirect)).to.equal(true);
-        const led = [`tcp/${to}/${wanderer}`, `tcp/${lost}/${wanderer}`, ...other].sort();
-        const dead = [`tcp/${lost}/5000`, `udp/${lost}/${wanderer}`, `tcp/192.0.2.9/${wanderer}`];
-        expect(await around.probe("machine", dead, led)).to.deep.equal(led);
+        if (to === "10.86.0.1") await network.listen("machine", [servicePort]);
+        const redirect = planRedirect({ network: "10.86.0.0/16", port: servicePort, to });
+        expect(isSameRuleset(await redirectTable.observe(), redirect)).to.equal(false);
+        await redirectTable.replace(redirect);
+        expect(differences(await redirectTable.observe(), redirect)).to.deep.equal([]);
+        expect(isSameRuleset(await redirectTable.observe(), redirect)).to.equal(true);
+        const redirected = [`tcp/${to}/${servicePort}`, `tcp/${oldAddress}/${servicePort}`, ...other].sort();
+        const unreachable = [
+          `tcp/${oldAddress}/5000`,
+          `udp/${oldAddress}/${servicePort}`,
+          `tcp/192.0.2.9/${servicePort}`,
+        ];
+        expect(await network.probe("machine", unreachable, redirected)).to.deep.equal(redirected);
       }
-      await moves.remove();
-      expect(await moves.observe()).to.equal(undefined);
+      await redirectTable.remove();
+      expect(await redirectTable.observe()).to.equal(undefined);
       expect(
-        await around.probe("machine", [`tcp/${lost}/${wanderer}`], ["tcp/10.86.0.9/5000"]),
+        await network.probe("machine", [`tcp/${oldAddress}/${servicePort}`], ["tcp/10.86.0.9/5000"]),
       ).to.deep.equal(["tcp/10.86.0.9/5000"]);
     });
   });

@@ -17,183 +17,195 @@ const MULTICAST = { source: "fe80::9", destination: "ff02::c05:8686" };
 const ROWS: readonly {
   readonly name: string;
   readonly packet: Partial<Packet>;
-  readonly comesIn: boolean;
+  readonly isAccepted: boolean;
 }[] = [
-  { name: "SSH", packet: { destinationPort: 22 }, comesIn: true },
-  { name: "SSH over IPv6", packet: { ...V6, destinationPort: 22 }, comesIn: true },
-  { name: "gossip", packet: { ...V6, protocol: "udp", destinationPort: 8686 }, comesIn: true },
+  { name: "SSH", packet: { destinationPort: 22 }, isAccepted: true },
+  { name: "SSH over IPv6", packet: { ...V6, destinationPort: 22 }, isAccepted: true },
+  { name: "gossip", packet: { ...V6, protocol: "udp", destinationPort: 8686 }, isAccepted: true },
   {
-    name: "a beacon to all",
+    name: "a multicast beacon",
     packet: { ...MULTICAST, protocol: "udp", destinationPort: 8686 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a beacon to all over IPv4",
+    name: "a multicast beacon over IPv4",
     packet: { destination: "239.77.86.86", protocol: "udp", destinationPort: 8686 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
     name: "gossip that is too large for a datagram",
     packet: { ...V6, destinationPort: 8686 },
-    comesIn: true,
+    isAccepted: true,
   },
-  { name: "WireGuard", packet: { ...V6, protocol: "udp", destinationPort: 51820 }, comesIn: true },
-  { name: "TCP to WireGuard's port", packet: { destinationPort: 51820 }, comesIn: false },
-  { name: "a declared port", packet: { destinationPort: 443 }, comesIn: true },
+  { name: "WireGuard", packet: { ...V6, protocol: "udp", destinationPort: 51820 }, isAccepted: true },
+  { name: "TCP to WireGuard's port", packet: { destinationPort: 51820 }, isAccepted: false },
+  { name: "a declared port", packet: { destinationPort: 443 }, isAccepted: true },
   {
     name: "a declared port of the other protocol",
     packet: { protocol: "udp", destinationPort: 443 },
-    comesIn: false,
+    isAccepted: false,
   },
   {
     name: "the end of a declared range",
     packet: { protocol: "udp", destinationPort: 60_010 },
-    comesIn: true,
+    isAccepted: true,
   },
-  { name: "beyond a declared range", packet: { protocol: "udp", destinationPort: 60_011 }, comesIn: false },
   {
-    name: "an answer of a DHCP server",
+    name: "beyond a declared range",
+    packet: { protocol: "udp", destinationPort: 60_011 },
+    isAccepted: false,
+  },
+  {
+    name: "a DHCP reply",
     packet: { protocol: "udp", sourcePort: 67, destinationPort: 68 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "an answer of a DHCPv6 server",
+    name: "a DHCPv6 reply",
     packet: { ...V6, protocol: "udp", sourcePort: 547, destinationPort: 546 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "DHCPv6 from afar",
+    name: "DHCPv6 from a global address",
     packet: { source: "2001:db8::1", destination: "2001:db8::2", protocol: "udp", destinationPort: 546 },
-    comesIn: false,
+    isAccepted: false,
   },
   {
-    name: "a neighbour's question",
+    name: "a neighbour solicitation",
     packet: { ...V6, protocol: "icmpv6", icmpType: "nd-neighbor-solicit" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
     name: "packet too big",
     packet: { ...V6, protocol: "icmpv6", icmpType: "packet-too-big" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a switch's question who listens (IPv6)",
+    name: "an MLD query",
     packet: { ...V6, protocol: "icmpv6", icmpType: "mld-listener-query" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a switch's question who listens (IPv4)",
+    name: "an IGMP query",
     packet: { destination: "224.0.0.1", protocol: "igmp" },
-    comesIn: true,
+    isAccepted: true,
   },
-  { name: "ping", packet: { protocol: "icmp", icmpType: "echo-request" }, comesIn: true },
-  { name: "an ICMP redirect", packet: { protocol: "icmp", icmpType: "redirect" }, comesIn: false },
-  { name: "an answer", packet: { destinationPort: 40_001, state: "established" }, comesIn: true },
+  { name: "ping", packet: { protocol: "icmp", icmpType: "echo-request" }, isAccepted: true },
+  { name: "an ICMP redirect", packet: { protocol: "icmp", icmpType: "redirect" }, isAccepted: false },
+  {
+    name: "a reply on an established connection",
+    packet: { destinationPort: 40_001, state: "established" },
+    isAccepted: true,
+  },
   {
     name: "an ICMP error about a connection",
     packet: { protocol: "icmp", icmpType: "destination-unreachable", state: "related" },
-    comesIn: true,
+    isAccepted: true,
   },
-  { name: "the API server at the machine's LAN address", packet: { destinationPort: 6443 }, comesIn: false },
+  { name: "the API server at the node's LAN address", packet: { destinationPort: 6443 }, isAccepted: false },
   {
     name: "the API server at its mesh address",
     packet: { destination: "10.86.0.1", destinationPort: 6443 },
-    comesIn: false,
+    isAccepted: false,
   },
-  { name: "etcd", packet: { destination: "10.86.0.1", destinationPort: 2379 }, comesIn: false },
-  { name: "the kubelet", packet: { ...V6, destinationPort: 10_250 }, comesIn: false },
-  { name: "the peer API", packet: { destination: "10.86.0.1", destinationPort: 8687 }, comesIn: false },
+  { name: "etcd", packet: { destination: "10.86.0.1", destinationPort: 2379 }, isAccepted: false },
+  { name: "the kubelet", packet: { ...V6, destinationPort: 10_250 }, isAccepted: false },
+  { name: "the peer API", packet: { destination: "10.86.0.1", destinationPort: 8687 }, isAccepted: false },
   {
-    name: "copies of SLURM's state",
+    name: "SLURM state replication",
     packet: { destination: "10.86.0.1", destinationPort: 8688 },
-    comesIn: false,
+    isAccepted: false,
   },
   {
-    name: "a program on this machine's loopback",
+    name: "a process on this node's loopback",
     packet: { destination: "127.0.0.1", destinationPort: 7443 },
-    comesIn: false,
+    isAccepted: false,
   },
   {
     name: "the API server over the mesh",
     packet: { iifname: "cos0", source: "10.86.0.2", destination: "10.86.0.1", destinationPort: 6443 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "the kubelet, asked by a pod",
+    name: "a pod's request to the kubelet",
     packet: { iifname: "cni0", source: "10.112.1.5", destination: "10.86.0.1", destinationPort: 10_250 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "this machine to itself",
+    name: "traffic from this node to itself",
     packet: { iifname: "lo", destination: "10.86.0.1", destinationPort: 6443 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a container of the machine's own to the machine",
+    name: "traffic from a local container to the host",
     packet: { iifname: "docker0", source: "172.17.0.2", destination: "172.17.0.1", destinationPort: 5000 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a container of the machine's own to the mesh address",
+    name: "traffic from a local container to the mesh address",
     packet: { iifname: "docker0", source: "172.17.0.2", destination: "10.86.0.1", destinationPort: 6443 },
-    comesIn: false,
+    isAccepted: false,
   },
 ];
 
-const THROUGH: typeof ROWS = [
-  { name: "from the LAN to a pod", packet: { oifname: "cni0", destination: "10.112.1.5" }, comesIn: false },
+const FORWARDED: typeof ROWS = [
+  {
+    name: "from the LAN to a pod",
+    packet: { oifname: "cni0", destination: "10.112.1.5" },
+    isAccepted: false,
+  },
   {
     name: "from the LAN into the mesh",
     packet: { oifname: "cos0", destination: "10.86.0.2" },
-    comesIn: false,
+    isAccepted: false,
   },
   {
-    name: "an answer to a pod",
+    name: "a reply to a pod",
     packet: { oifname: "cni0", destination: "10.112.1.5", state: "established" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a declared port that a service leads to a pod",
+    name: "a declared port that a Service translates to a pod",
     packet: { oifname: "cni0", destination: "10.112.1.5", destinationPort: 8080, askedPort: 443 },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "another port that a service leads to a pod",
+    name: "another port that a Service translates to a pod",
     packet: { oifname: "cni0", destination: "10.112.1.5", destinationPort: 443, askedPort: 30_443 },
-    comesIn: false,
+    isAccepted: false,
   },
   {
-    name: "a pod to the world",
+    name: "a pod to the LAN",
     packet: { iifname: "cni0", oifname: "eth0", source: "10.112.1.5", destination: "192.0.2.9" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "a pod to another machine's pod",
+    name: "a pod to another node's pod",
     packet: { iifname: "cni0", oifname: "cos0", source: "10.112.1.5", destination: "10.112.2.5" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
     name: "from the mesh to a pod",
     packet: { iifname: "cos0", oifname: "cni0", source: "10.86.0.2", destination: "10.112.1.5" },
-    comesIn: true,
+    isAccepted: true,
   },
   {
-    name: "to the machine's own containers",
+    name: "to the host's own containers",
     packet: { oifname: "docker0", destination: "172.17.0.2" },
-    comesIn: true,
+    isAccepted: true,
   },
 ];
 
 describe("planFirewall", () => {
-  for (const { name, packet, comesIn } of ROWS) {
-    it(`${comesIn ? "lets in" : "refuses"} ${name}`, () => {
-      expect(judgeWish(WISH, arriving(packet))).to.equal(comesIn ? "accept" : "drop");
+  for (const { name, packet, isAccepted } of ROWS) {
+    it(`${isAccepted ? "accepts" : "drops"} ${name}`, () => {
+      expect(judgeWish(WISH, arriving(packet))).to.equal(isAccepted ? "accept" : "drop");
     });
   }
 
-  for (const { name, packet, comesIn } of THROUGH) {
-    it(`${comesIn ? "lets through" : "stops"}: ${name}`, () => {
-      const expected = comesIn ? "accept" : "drop";
+  for (const { name, packet, isAccepted } of FORWARDED) {
+    it(`${isAccepted ? "forwards" : "drops"}: ${name}`, () => {
+      const expected = isAccepted ? "accept" : "drop";
       expect(judgeWish(WISH, arriving({ ...packet, hook: "forward" }))).to.equal(expected);
     });
   }
@@ -216,11 +228,11 @@ describe("planFirewall", () => {
     expect(planFirewall(open).chains[1]).to.deep.equal(planFirewall(closed).chains[1]);
   });
 
-  it("drops nothing when it only observes, and counts the same", () => {
+  it("drops nothing in observe mode, and has the same counters", () => {
     const observing: FirewallWish = { ...WISH, mode: "observe" };
     for (const { packet } of ROWS) expect(judgeWish(observing, arriving(packet))).to.equal("accept");
-    const counters = (wish: FirewallWish) =>
-      planFirewall(wish).chains.flatMap(({ rules }) =>
+    const counters = (desired: FirewallWish) =>
+      planFirewall(desired).chains.flatMap(({ rules }) =>
         rules
           .filter(({ expr }) => expr.some((statement) => "counter" in statement))
           .map(({ comment }) => comment),
@@ -228,7 +240,7 @@ describe("planFirewall", () => {
     expect(counters(observing)).to.deep.equal(counters(WISH));
   });
 
-  it("is this table", () => {
+  it("matches the golden files", () => {
     expectGolden("member.json", renderReplacement(TABLE, planFirewall(WISH)));
     expectGolden("member.txt", text(WISH));
     expectGolden("alone.txt", text({ ...WISH, openPorts: [], innerInterfaces: [], clusterNetworks: [] }));
@@ -239,7 +251,7 @@ describe("planFirewall", () => {
     protocol: fc.constantFrom("tcp" as const, "udp" as const),
     ports: fc.tuple(port, port),
   });
-  const wish = fc.record({
+  const anyDesired = fc.record({
     mode: fc.constantFrom("on" as const, "observe" as const),
     gossipPort: port,
     wireguardPort: port,
@@ -257,18 +269,18 @@ describe("planFirewall", () => {
     clusterNetworks: fc.subarray(["10.86.0.0/16", "10.112.0.0/12", "192.168.0.0/16", "0.0.0.0/1"]),
   });
 
-  it("never locks SSH out, whatever is wished and whoever asks", () => {
+  it("never blocks SSH, for any desired state and source", () => {
     const address = fc.oneof(fc.ipV4(), fc.ipV6());
     fc.assert(
       fc.property(
-        wish,
+        anyDesired,
         fc.constantFrom("eth0", "wlan0", "docker0", "eth9", "cos0"),
         address,
         fc.nat(),
-        (wished, iifname, source, at) => {
-          const destinationPort = wished.sshPorts[at % wished.sshPorts.length] ?? 22;
+        (desired, iifname, source, at) => {
+          const destinationPort = desired.sshPorts[at % desired.sshPorts.length] ?? 22;
           const destination = source.includes(":") ? "fe80::1" : "192.168.1.1";
-          expect(judgeWish(wished, arriving({ iifname, source, destination, destinationPort }))).to.equal(
+          expect(judgeWish(desired, arriving({ iifname, source, destination, destinationPort }))).to.equal(
             "accept",
           );
         },
@@ -277,24 +289,24 @@ describe("planFirewall", () => {
     );
   });
 
-  it("lets in from the local network what is declared, and no other TCP port", () => {
+  it("accepts only the declared TCP ports from the LAN", () => {
     fc.assert(
-      fc.property(wish, port, (wished, destinationPort) => {
+      fc.property(anyDesired, port, (desired, destinationPort) => {
         const isDeclared =
-          [wished.gossipPort, ...wished.sshPorts].includes(destinationPort) ||
-          wished.openPorts.some(
+          [desired.gossipPort, ...desired.sshPorts].includes(destinationPort) ||
+          desired.openPorts.some(
             ({ protocol, first, last }) =>
               protocol === "tcp" && first <= destinationPort && destinationPort <= last,
           );
-        const isOpen = wished.mode === "observe" || isDeclared;
-        expect(judgeWish(wished, arriving({ destinationPort }))).to.equal(isOpen ? "accept" : "drop");
+        const isOpen = desired.mode === "observe" || isDeclared;
+        expect(judgeWish(desired, arriving({ destinationPort }))).to.equal(isOpen ? "accept" : "drop");
       }),
     );
   });
 });
 
-function text(wish: FirewallWish): string {
-  return planFirewall(wish)
+function text(desired: FirewallWish): string {
+  return planFirewall(desired)
     .chains.flatMap(({ name, rules }) => [`${name}:`, ...rules.map((rule) => `  ${describeRule(rule)}`), ""])
     .join("\n");
 }

@@ -21,20 +21,20 @@ const ROWS: readonly {
   readonly facts: Partial<SshFacts>;
   readonly ports: readonly number[];
 }[] = [
-  { name: "nothing is known", facts: {}, ports: [22] },
+  { name: "no source is available", facts: {}, ports: [22] },
   {
-    name: "sshd says its port",
+    name: "sshd reports its port",
     facts: { effective: "port 2222\naddressfamily any\nlistenaddress [::]:2222\n" },
     ports: [2222],
   },
-  { name: "sshd says several", facts: { effective: "port 22\nport 2022\n" }, ports: [22, 2022] },
+  { name: "sshd reports several ports", facts: { effective: "port 22\nport 2022\n" }, ports: [22, 2022] },
   {
-    name: "a port stands in an address alone",
+    name: "a port appears only in a listen address",
     facts: { effective: "listenaddress 10.0.0.7:2022\nlistenaddress [fe80::1%eth0]:2023\n" },
     ports: [2022, 2023],
   },
   {
-    name: "systemd listens in sshd's place",
+    name: "systemd listens for sshd",
     facts: { effective: "port 22\n", sockets: "Listen=[::]:2200 (Stream)\nListen=0.0.0.0:2201 (Stream)\n" },
     ports: [22, 2200, 2201],
   },
@@ -44,22 +44,22 @@ const ROWS: readonly {
     ports: [22],
   },
   {
-    name: "sshd cannot be asked: its files count, and 22 besides",
+    name: "sshd -T fails: uses its files and port 22",
     facts: { configuration: "# Port 99\nPort 2222\n  port=2223\nMatch all\n" },
     ports: [22, 2222, 2223],
   },
   {
-    name: "sshd answers, so its files do not count",
+    name: "sshd -T succeeds: ignores its files",
     facts: { effective: "port 2222\n", configuration: "Port 22\n" },
     ports: [2222],
   },
   {
-    name: "sshd was not started anew since its port was changed",
+    name: "sshd has not restarted since its port was changed",
     facts: { effective: "port 2222\n", waiting: line("0.0.0.0:22", SSHD) + line("[::]:22", SSHD) },
     ports: [22, 2222],
   },
   {
-    name: "sshd waits at one address of one interface, at a socket that it has of systemd",
+    name: "sshd listens on a scoped address, with a socket from systemd",
     facts: {
       effective: "port 22\n",
       waiting: line("[fe80::1]%eth0:2022", `${SSHD},("systemd",pid=1,fd=49)`) + line("*:2023", SSHD),
@@ -67,7 +67,7 @@ const ROWS: readonly {
     ports: [22, 2022, 2023],
   },
   {
-    name: "others wait too",
+    name: "ignores the sockets of other processes",
     facts: {
       effective: "port 2222\n",
       waiting:
@@ -78,7 +78,7 @@ const ROWS: readonly {
     ports: [2222],
   },
   {
-    name: "what sshd forwards for who is logged in is no way in",
+    name: "ignores ports that sshd forwards for logged-in users",
     facts: {
       effective: "port 2222\n",
       waiting:
@@ -88,7 +88,7 @@ const ROWS: readonly {
     },
     ports: [2222],
   },
-  { name: "a port that is none", facts: { effective: "port 0\nport 70000\nport x\n" }, ports: [22] },
+  { name: "ignores invalid ports", facts: { effective: "port 0\nport 70000\nport x\n" }, ports: [22] },
 ];
 
 describe("sshPorts", () => {
@@ -96,7 +96,7 @@ describe("sshPorts", () => {
     it(name, () => expect(sshPorts({ ...NOTHING, ...facts })).to.deep.equal(ports));
   }
 
-  it("always gives a port, of any text", () => {
+  it("returns at least one valid port for any input", () => {
     fc.assert(
       fc.property(fc.option(fc.string(), { nil: undefined }), fc.string(), (effective, text) => {
         const ports = sshPorts({ effective, configuration: text, sockets: text, waiting: text });

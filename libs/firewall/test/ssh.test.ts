@@ -4,14 +4,15 @@ import { expect } from "chai";
 import { sshPorts } from "../src/index.ts";
 import { readSshFacts } from "../src/drivers/index.ts";
 
-/** Waits at a port of the kernel's choice under sshd's name, and says which. */
+/** Listens on an ephemeral port under the name sshd, and prints the port. */
 const PROGRAM = `
   process.title = "sshd";
   const server = require("node:net").createServer().listen(0, "0.0.0.0", () => console.log(String(server.address().port)));`;
 
-if (process.geteuid?.() !== 0) it("where sshd waits is not asked here: only root is told whose a socket is");
+if (process.geteuid?.() !== 0)
+  it("sshd's listening sockets are not tested here: only root can see a socket's process");
 else {
-  it("an sshd that waits elsewhere than it is configured to is found", async () => {
+  it("finds an sshd that listens on a port other than the configured one", async () => {
     const sshd = spawn(process.execPath, ["-e", PROGRAM], { stdio: ["ignore", "pipe", "inherit"] });
     try {
       const [port] = (await once(sshd.stdout, "data")) as [Buffer];

@@ -1,3 +1,3 @@
-/** The firewall of a real machine: nftables, and where its SSH listens. */
+/** Drivers for the host: nftables, and discovery of SSH's ports. */
 export * from "./nftables.ts";
 export * from "./ssh.ts";

@@ -5,29 +5,29 @@ import { execa } from "execa";
 import { parseTable, renderRemoval, renderReplacement } from "../nft-json.ts";
 import { TABLE, type Ruleset, type Table } from "../ruleset.ts";
 
-/** nftables refused, or is not there. */
+/** nft rejected a command or is not installed. */
 export class FirewallError extends Error {
   override readonly name = "FirewallError";
 }
 
-/** One table of a machine's packet filter. */
+/** Manages one table of the host's packet filter. */
 export interface FirewallDriver {
-  /** The table; undefined while there is none. */
+  /** Reads the table. Returns undefined if it does not exist. */
   observe(): Promise<Ruleset | undefined>;
-  /** Puts the rules in the place of the table at one instant. */
+  /** Replaces the table atomically. */
   replace(ruleset: Ruleset): Promise<void>;
-  /** The table goes; none is no error. */
+  /** Removes the table. Succeeds if it does not exist. */
   remove(): Promise<void>;
 }
 
 export interface NftablesOptions {
-  /** Default the firewall's. */
+  /** Default: the firewall's table. */
   readonly table?: Table;
-  /** A network namespace of ip-netns(8) to work in; default this process's own. */
+  /** The ip-netns(8) namespace to use. Default: this process's own. */
   readonly namespace?: string;
 }
 
-/** The kernel's nftables, through `nft`. */
+/** A FirewallDriver that runs `nft`. */
 export class Nftables implements FirewallDriver {
   readonly #table: Table;
   readonly #prefix: readonly string[];
@@ -42,7 +42,7 @@ export class Nftables implements FirewallDriver {
     const { stdout, exitCode, stderr } = await this.#run("--json", "list", "table", family, name);
     if (exitCode === 0) return parseTable(stdout);
     if (/No such file or directory/.test(stderr)) return undefined;
-    throw new FirewallError(`nft cannot list the table ${name}: ${stderr.trim() || NOT_THERE}`);
+    throw new FirewallError(`nft cannot list the table ${name}: ${stderr.trim() || NOT_INSTALLED}`);
   }
 
   replace(ruleset: Ruleset): Promise<void> {
@@ -53,26 +53,31 @@ export class Nftables implements FirewallDriver {
     return this.#load(renderRemoval(this.#table));
   }
 
-  /** Through a file of its own: from a pipe, nft takes a part for the whole. */
+  /** Loads the commands from a temporary file, because nft may apply partial input from a pipe. */
   async #load(json: string): Promise<void> {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-firewall-"));
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-firewall-"));
     try {
-      const path = join(folder, "ruleset.json");
+      const path = join(directory, "ruleset.json");
       await writeFile(path, json, { mode: 0o600 });
       const { exitCode, stderr } = await this.#run("--json", "--file", path);
       if (exitCode !== 0)
         throw new FirewallError(
-          `nft rejected the rules, and nothing was changed: ${stderr.trim() || NOT_THERE}`,
+          `nft rejected the rules, and nothing was changed: ${stderr.trim() || NOT_INSTALLED}`,
         );
     } finally {
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     }
   }
 
   async #run(...args: readonly string[]) {
-    const [program = "nft", ...words] = [...this.#prefix, "nft", ...args];
-    return execa(program, words, { reject: false, stdin: "ignore", timeout: 10_000, env: { LC_ALL: "C" } });
+    const [command = "nft", ...commandArgs] = [...this.#prefix, "nft", ...args];
+    return execa(command, commandArgs, {
+      reject: false,
+      stdin: "ignore",
+      timeout: 10_000,
+      env: { LC_ALL: "C" },
+    });
   }
 }
 
-const NOT_THERE = "nft is not installed; install the package nftables";
+const NOT_INSTALLED = "nft is not installed; install the package nftables";

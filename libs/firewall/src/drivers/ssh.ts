@@ -9,20 +9,20 @@ const TCP_TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
 const TCP_LISTEN = "0A";
 const CACHE_MS = 3_600_000;
 
-/** Asks sshd, its files, systemd and the kernel where SSH listens. What does not answer is left out, and never an error. */
+/** Queries sshd, its configuration files, systemd and the kernel for SSH's ports. A source that fails is omitted. */
 export async function readSshFacts(): Promise<SshFacts> {
   const [effective, configuration, sockets, waiting] = await Promise.all([
-    ask(SSHD, "-T"),
+    outputOf(SSHD, "-T"),
     readFiles(),
-    ask("systemctl", "show", "--property=Listen", ...SOCKETS),
-    ask("ss", "-Hltnpe"),
+    outputOf("systemctl", "show", "--property=Listen", ...SOCKETS),
+    outputOf("ss", "-Hltnpe"),
   ]);
   return { effective, configuration, sockets, waiting };
 }
 
 /**
- * Returns a cached {@link readSshFacts}, which starts three programs. They run again when sshd's configuration files or the host's
- * listening TCP sockets have changed, and otherwise once an hour.
+ * Returns a cached {@link readSshFacts}, which starts three processes. They run again when sshd's configuration files or the
+ * host's listening TCP sockets have changed, and otherwise once an hour.
  */
 export function cachedSshFacts(
   clock: { now(): number },
@@ -49,8 +49,8 @@ async function readFingerprint(): Promise<string> {
   return [await readFiles(), ...listeners.sort()].join("\n");
 }
 
-async function ask(program: string, ...args: readonly string[]): Promise<string | undefined> {
-  const { stdout, exitCode } = await execa(program, args, { reject: false, stdin: "ignore", timeout: 5_000 });
+async function outputOf(command: string, ...args: readonly string[]): Promise<string | undefined> {
+  const { stdout, exitCode } = await execa(command, args, { reject: false, stdin: "ignore", timeout: 5_000 });
   return exitCode === 0 ? stdout : undefined;
 }
 
