@@ -17,15 +17,15 @@ export async function addonsImageKey(): Promise<string> {
 export async function buildAddonsImage(): Promise<{ readonly file: string; readonly reference: string }> {
   const key = await addonsImageKey();
   const reference = `${REGISTRY}/cluster-os/addons:${key.slice(0, 12)}`;
-  const folder = await kept(join(CACHE, "addons-image"), key, async (draft) => {
+  const directory = await kept(join(CACHE, "addons-image"), key, async (draft) => {
     await writeImage(await addonsImage(await addonsProgram(), await layeredDebianTree(), reference), draft);
   });
-  return { file: join(folder, "system-addons.tar"), reference };
+  return { file: join(directory, "system-addons.tar"), reference };
 }
 
 async function addonsProgram(): Promise<string> {
-  const folder = await kept(join(CACHE, "addons"), await keyOfFiles(SOURCES), async (draft) => {
+  const directory = await kept(join(CACHE, "addons"), await keyOfFiles(SOURCES), async (draft) => {
     await execa(join(SOURCES, "build.sh"), [join(draft, "addons")]);
   });
-  return join(folder, "addons");
+  return join(directory, "addons");
 }

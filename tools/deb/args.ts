@@ -5,25 +5,25 @@ import { ALL_PACKAGES, PACKAGE_NAMES, type PackageName } from "./packages.ts";
 
 export const REPOSITORY = resolve(import.meta.dirname, "../..");
 
-/** Every build of this repository keeps its results by content below this folder. */
+/** The content-addressed cache of all builds of this repository. */
 export const CACHE =
   process.env["CLUSTER_OS_CACHE"] ??
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
 
 export interface Args {
-  /** Where the packages go. */
+  /** The output directory. */
   readonly out: string;
-  /** The folder of the apps, each with src/main.ts. */
+  /** The directory of the apps, each with src/main.ts. */
   readonly apps: string;
   readonly packages: readonly PackageName[];
-  /** Another minor version of Kubernetes than the usual one, for example "v1.35"; undefined: the usual one. */
+  /** A Kubernetes minor version other than the default, for example "v1.35". */
   readonly kubernetes: string | undefined;
 }
 
-export const USAGE = `usage: node tools/deb/build.ts [--out FOLDER] [--apps FOLDER] [--kubernetes vX.Y] [PACKAGE...]
+export const USAGE = `usage: node tools/deb/build.ts [--out DIR] [--apps DIR] [--kubernetes vX.Y] [PACKAGE...]
 packages: ${ALL_PACKAGES.join(" ")} (default: ${PACKAGE_NAMES.join(", ")})`;
 
-/** Throws a TypeError for anything that is not in the usage. */
+/** Parses the command line. Throws a TypeError if it does not match {@link USAGE}. */
 export function parse(argv: readonly string[]): Args {
   const { values, positionals } = parseArgs({
     args: [...argv],

@@ -3,16 +3,16 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { PACKAGES } from "./packages.ts";
 
-/** The programs that the package brings to each machine, each the app of that name. */
+/** The programs that the package installs on each node. Each is the app of that name. */
 export const HOST_PROGRAMS = PACKAGES["cluster-os"].programs;
 
-/** Programs that run in pods, together in one image: Node is most of it, and what they share is there once. */
+/** The programs that run in pods. They share one image, which is mostly Node, so that common code is stored once. */
 export const POD_PROGRAMS = ["clusternode-operator", "slurm-operator", "workspace-operator"] as const;
 
 /**
- * Bundles the apps into `out`: one small file each, and shared chunks. What an app imports lazily (the Kubernetes
- * client costs 40 MB of memory) stays a chunk of its own that only those load who use it. Two Debian packages cannot
- * contain the same file, so each has its own `chunks` directory.
+ * Bundles the apps into `out`: one small file each, and shared chunks. A lazy import stays a separate chunk that only its users
+ * load, because the Kubernetes client costs 40 MB of memory. Two Debian packages cannot contain the same file, so each has its
+ * own `chunks` directory.
  */
 export async function bundle(
   apps: string,
@@ -32,7 +32,7 @@ export async function bundle(
   await bundleEntries(entryPoints, out, chunks);
 }
 
-/** The same of any programs: each source `in` becomes the file `out`.js in the folder. */
+/** Like {@link bundle}, for any entry points. Each source `in` becomes the file `out`.js in the output directory. */
 export async function bundleEntries(
   entryPoints: readonly { readonly in: string; readonly out: string }[],
   out: string,
@@ -51,7 +51,7 @@ export async function bundleEntries(
     // Stack traces in a cluster's logs are worth more than a megabyte.
     minify: false,
     keepNames: true,
-    // Development helpers of libraries cost a tenth of the time to start.
+    // The libraries' development-mode code adds a tenth to the startup time.
     define: { "process.env.NODE_ENV": '"production"' },
     legalComments: "linked",
     // Bundled CommonJS packages call require() for Node's own modules.

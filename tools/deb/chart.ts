@@ -5,7 +5,7 @@ import { REPOSITORY } from "./args.ts";
 import { helm } from "./helm.ts";
 import { keyOf, keyOfFiles } from "./kept.ts";
 
-/** The Helm chart of what runs in the cluster. */
+/** The Helm chart of the in-cluster components. */
 export const CHART = join(REPOSITORY, "infra/charts/cluster-os");
 const NAMESPACE = "cluster-os";
 
@@ -14,19 +14,19 @@ export interface RenderOptions {
   readonly image: string;
   /** Full reference of the add-ons' image. */
   readonly addonsImage?: string;
-  /** Files of values that are laid over the chart's own. */
+  /** Values files that override the chart's defaults. */
   readonly values?: readonly string[];
 }
 
-/** What bootstrap applies: which version it is, and the objects in the order in which to apply them. */
+/** What bootstrap applies: the version, and the objects in the order of application. */
 export interface Manifests {
   readonly version: string;
-  /** Of the objects: tells two builds of one version apart. */
+  /** A digest of the objects, which distinguishes two builds of one version. */
   readonly digest: string;
   readonly objects: readonly unknown[];
 }
 
-/** The chart as text, as `helm template` renders it: in the order of an installation, without its tests. */
+/** Renders the chart with `helm template`, in installation order and without its tests. */
 export function renderChart(options: RenderOptions): Promise<string> {
   return template(options, ["--skip-tests"]);
 }

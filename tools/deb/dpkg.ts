@@ -6,21 +6,21 @@ import { REPOSITORY } from "./args.ts";
 import type { PackageName } from "./packages.ts";
 import { isDropIn, type Units } from "./units.ts";
 
-/** 2026-01-01: every file of a package has this date, so that two builds of one source are the same bytes. */
+/** 2026-01-01. Every file of a package has this date, so that builds are reproducible. */
 const DEFAULT_EPOCH = "1767225600";
 
 export interface PackOptions {
   readonly name: PackageName;
   readonly version: string;
-  /** Of a package that brings Kubernetes: which. */
+  /** The Kubernetes version, for a package that contains Kubernetes. */
   readonly kubernetes: string | undefined;
   readonly units: Units;
-  /** The laid out files. */
+  /** The directory with the staged files. */
   readonly root: string;
   readonly file: string;
 }
 
-/** Makes a package of the files below `root` and the packaging scripts in infra/deb. */
+/** Builds a package from the files below `root` and the packaging scripts in infra/deb. */
 export async function pack({ name, version, kubernetes, units, root, file }: PackOptions): Promise<void> {
   const sources = join(REPOSITORY, "infra/deb", name);
   const control = join(root, "DEBIAN");
@@ -30,7 +30,7 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
     ...(kubernetes !== undefined && { KUBERNETES_VERSION: kubernetes }),
     INSTALLED_SIZE: String(await installedKib(root)),
     UNITS: units.enabled.join(" "),
-    // systemctl refuses to stop a template, such as name@.service.
+    // systemctl cannot stop a template, such as name@.service.
     ALL_UNITS: units.entries.filter((entry) => !isDropIn(entry) && !entry.includes("@.")).join(" "),
     RESTARTED_UNITS: units.restarted.join(" "),
   };
@@ -40,7 +40,7 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
   }
   const conffiles = await conffilesOf(root);
   if (conffiles.length > 0) await writeFile(join(control, "conffiles"), `${conffiles.join("\n")}\n`);
-  // Level 1: four times faster than the default, and packages are unpacked far more often than they travel.
+  // Level 1 is four times faster than the default, and packages are unpacked far more often than they are transferred.
   const args = ["--root-owner-group", "-Zzstd", "-z1", "--build", root, file];
   await execa("dpkg-deb", args, {
     env: { SOURCE_DATE_EPOCH: process.env["SOURCE_DATE_EPOCH"] ?? DEFAULT_EPOCH },
@@ -74,7 +74,7 @@ export async function deliver(content: Buffer, destination: string): Promise<str
   return destination;
 }
 
-/** Replaces @NAME@ by its value. A name without one is a mistake in the template. */
+/** Replaces each @NAME@ with its value. Throws if a name has no value. */
 export function fill(template: string, values: Readonly<Record<string, string>>): string {
   return template.replace(/@([A-Z_]+)@/g, (_, name: string) => {
     const value = values[name];

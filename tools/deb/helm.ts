@@ -3,11 +3,11 @@ import { execa } from "execa";
 import { CACHE, REPOSITORY } from "./args.ts";
 import { kept, keyOfFiles } from "./kept.ts";
 
-/** The program helm, built once from the source that tools/helm names. */
+/** Returns the path of helm, which is built from the source that tools/helm pins, and cached. */
 export async function helm(): Promise<string> {
   const sources = join(REPOSITORY, "tools/helm");
-  const folder = await kept(join(CACHE, "helm"), await keyOfFiles(sources), async (draft) => {
+  const directory = await kept(join(CACHE, "helm"), await keyOfFiles(sources), async (draft) => {
     await execa(join(sources, "build.sh"), [join(draft, "program")]);
   });
-  return join(folder, "program");
+  return join(directory, "program");
 }

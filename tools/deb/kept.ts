@@ -2,52 +2,52 @@ import { createHash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-/** The hash of some texts, in order. */
+/** Hashes a sequence of strings. */
 export function keyOf(...parts: readonly string[]): string {
   const hash = createHash("sha256");
   for (const part of parts) hash.update(`${Buffer.byteLength(part)}:`).update(part);
   return hash.digest("hex");
 }
 
-/** The hash of files and folders: names below the folder, permissions and content. */
+/** Hashes files and directories: their relative names, permissions and content. */
 export async function keyOfFiles(...paths: readonly string[]): Promise<string> {
   const parts: string[] = [];
   const visit = async (path: string, name: string): Promise<void> => {
-    const facts = await stat(path);
-    if (facts.isDirectory()) {
+    const stats = await stat(path);
+    if (stats.isDirectory()) {
       for (const entry of (await readdir(path)).sort()) await visit(join(path, entry), `${name}/${entry}`);
     } else {
-      parts.push(name, String(facts.mode & 0o777), (await readFile(path)).toString("latin1"));
+      parts.push(name, String(stats.mode & 0o777), (await readFile(path)).toString("latin1"));
     }
   };
   for (const path of paths) await visit(path, "");
   return keyOf(...parts);
 }
 
-/** How many results of one kind stay; the least recently used go. */
-const KEPT = 5;
+/** How many entries of one kind the cache retains. The least recently used are removed. */
+const MAX_ENTRIES = 5;
 
 /**
- * The folder that `make` filled for this key, now or in an earlier build. It appears whole or not at all, so a build that
- * is killed, or two at once, do no harm.
+ * Returns the cache directory for this key, and calls `build` to fill it if it does not exist. It appears atomically, so killed
+ * and concurrent builds are safe.
  */
 export async function kept(
-  folder: string,
+  directory: string,
   key: string,
-  make: (draft: string) => Promise<void>,
+  build: (draft: string) => Promise<void>,
 ): Promise<string> {
-  const place = join(folder, key);
-  const isThere = await stat(place).then(
+  const entry = join(directory, key);
+  const exists = await stat(entry).then(
     () => true,
     () => false,
   );
-  if (!isThere) {
-    await mkdir(folder, { recursive: true });
-    const draft = await mkdtemp(join(folder, "draft."));
+  if (!exists) {
+    await mkdir(directory, { recursive: true });
+    const draft = await mkdtemp(join(directory, "draft."));
     try {
-      await make(draft);
-      await rename(draft, place).catch((error: NodeJS.ErrnoException) => {
-        // Another build of the same was faster.
+      await build(draft);
+      await rename(draft, entry).catch((error: NodeJS.ErrnoException) => {
+        // A concurrent build of the same key finished first.
         if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;
       });
     } finally {
@@ -55,19 +55,19 @@ export async function kept(
     }
   }
   const now = new Date();
-  await utimes(place, now, now);
-  await prune(dirname(place), place);
-  return place;
+  await utimes(entry, now, now);
+  await prune(dirname(entry), entry);
+  return entry;
 }
 
-async function prune(folder: string, used: string): Promise<void> {
-  const names = (await readdir(folder)).filter((name) => /^[0-9a-f]{64}$/.test(name));
+async function prune(directory: string, used: string): Promise<void> {
+  const names = (await readdir(directory)).filter((name) => /^[0-9a-f]{64}$/.test(name));
   const aged = await Promise.all(
     names.map(async (name) => ({
-      path: join(folder, name),
-      usedMs: (await stat(join(folder, name))).mtimeMs,
+      path: join(directory, name),
+      usedMs: (await stat(join(directory, name))).mtimeMs,
     })),
   );
-  const old = aged.sort((left, right) => right.usedMs - left.usedMs).slice(KEPT);
+  const old = aged.sort((left, right) => right.usedMs - left.usedMs).slice(MAX_ENTRIES);
   for (const { path } of old) if (path !== used) await rm(path, { recursive: true, force: true });
 }

@@ -7,23 +7,23 @@ const SOURCES = join(REPOSITORY, "infra/deb/cluster-os-slurm");
 const PROGRAM = join(SOURCES, "network-defaults");
 const MESH_INTERFACE = "cos0";
 
-/** Lays out below `root` SLURM's job plugins, and the settings that point communication libraries at the mesh. */
+/** Stages SLURM's job plugins below `root`, and the settings that point communication libraries at the mesh. */
 export async function stageNetworkDefaults(root: string): Promise<void> {
-  const place = async (path: string, mode: number, create: (file: string) => Promise<unknown>) => {
+  const install = async (path: string, mode: number, create: (file: string) => Promise<unknown>) => {
     const file = join(root, path);
     await mkdir(dirname(file), { recursive: true });
     await create(file);
     await chmod(file, mode);
   };
   const copyOf = (name: string) => (file: string) => copyFile(join(SOURCES, name), file);
-  await place("usr/lib/cluster-os/libexec/network-defaults", 0o755, copyOf("network-defaults"));
-  await place("usr/lib/cluster-os/plugstack-network.conf", 0o644, copyOf("plugstack.conf"));
-  await place("usr/lib/cluster-os/spank/task-environment.so", 0o644, compiled("task-environment.c"));
-  await place("usr/lib/cluster-os/spank/job-setup.so", 0o644, compiled("job-setup.c"));
-  await place("usr/lib/cluster-os/plugstack-jobs.conf", 0o644, copyOf("plugstack-jobs.conf"));
-  await place("usr/lib/cluster-os/libexec/wait-for-homes", 0o755, copyOf("wait-for-homes"));
-  await place("etc/profile.d/cluster-os-network.sh", 0o644, copyOf("profile.sh"));
-  await place("etc/ssh/sshd_config.d/90-cluster-os-network.conf", 0o644, async (file) =>
+  await install("usr/lib/cluster-os/libexec/network-defaults", 0o755, copyOf("network-defaults"));
+  await install("usr/lib/cluster-os/plugstack-network.conf", 0o644, copyOf("plugstack.conf"));
+  await install("usr/lib/cluster-os/spank/task-environment.so", 0o644, compiled("task-environment.c"));
+  await install("usr/lib/cluster-os/spank/job-setup.so", 0o644, compiled("job-setup.c"));
+  await install("usr/lib/cluster-os/plugstack-jobs.conf", 0o644, copyOf("plugstack-jobs.conf"));
+  await install("usr/lib/cluster-os/libexec/wait-for-homes", 0o755, copyOf("wait-for-homes"));
+  await install("etc/profile.d/cluster-os-network.sh", 0o644, copyOf("profile.sh"));
+  await install("etc/ssh/sshd_config.d/90-cluster-os-network.conf", 0o644, async (file) =>
     writeFile(file, await sshdConfig()),
   );
 }

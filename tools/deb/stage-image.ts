@@ -12,7 +12,7 @@ export function bundleImagePrograms(apps: string, out: string): Promise<void> {
   );
 }
 
-/** Lays out cluster-os-image below `root`. Its programs run on the Node runtime of cluster-os. */
+/** Stages cluster-os-image below `root`. Its programs run on the Node runtime of cluster-os. */
 export async function stageImage(root: string, bundled: string): Promise<void> {
   await cp(bundled, join(root, "usr/lib/cluster-os/image"), { recursive: true });
 }

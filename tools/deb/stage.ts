@@ -14,7 +14,7 @@ import { stageStaticFiles } from "./static-files.ts";
 import { isDropIn, programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
 
 const LIB = "usr/lib/cluster-os";
-/** What cluster-os-kubernetes brings, by the names by which it is called. */
+/** The command names that cluster-os-kubernetes installs. */
 export const KUBERNETES_PROGRAMS: readonly string[] = [
   "kubelet",
   "kubeadm",
@@ -29,86 +29,90 @@ export const KUBERNETES_PROGRAMS: readonly string[] = [
 
 const K3S_IMAGES = ["pause.tar", "coredns.tar", "probe.tar"];
 
-/** Folders of bundled programs: those of the machine, and those of pods. */
+/** The directories of the bundled programs that run on the host and in pods. */
 export interface Bundled {
   readonly host: string;
   readonly pod: string;
 }
 
-/** Lays out cluster-os below `root`. */
+/** Stages cluster-os below `root`. */
 export async function stageClusterOs(root: string, bundled: Bundled, version: string): Promise<void> {
   await write(join(root, LIB, "package.json"), '{ "type": "module" }\n', 0o644);
-  await place(await parts.nodeRuntime(), join(root, LIB, "bin/node"), 0o755);
-  await place(await parts.wireguardGo(), join(root, LIB, "bin/wireguard-go"), 0o755);
-  await place(await parts.nodeWireguard(), join(root, LIB, "native/netlink.node"), 0o644);
-  await place(join(REPOSITORY, "infra/deb/cluster-os/cluster-os"), join(root, "usr/bin/cluster-os"), 0o755);
+  await install(await parts.nodeRuntime(), join(root, LIB, "bin/node"), 0o755);
+  await install(await parts.wireguardGo(), join(root, LIB, "bin/wireguard-go"), 0o755);
+  await install(await parts.nodeWireguard(), join(root, LIB, "native/netlink.node"), 0o644);
+  await install(join(REPOSITORY, "infra/deb/cluster-os/cluster-os"), join(root, "usr/bin/cluster-os"), 0o755);
   // kubectl finds plugins by name; an underscore stands for a hyphen: kubectl cluster-os.
   await symlink("cluster-os", join(root, "usr/bin/kubectl-cluster_os"));
   await stageCompletions(root, join(root, LIB, "cli.js"));
   for (const kind of ["sysusers", "tmpfiles"]) {
     const source = join(REPOSITORY, `infra/deb/cluster-os/${kind}.conf`);
-    await place(source, join(root, `usr/lib/${kind}.d/cluster-os.conf`), 0o644);
+    await install(source, join(root, `usr/lib/${kind}.d/cluster-os.conf`), 0o644);
   }
   const monitoring = join(REPOSITORY, "infra/monitoring");
   const dashboards = (await readdir(join(monitoring, "dashboards"))).map((name) => `dashboards/${name}`);
   for (const file of ["alerts.yaml", ...dashboards])
-    await place(join(monitoring, file), join(root, "usr/share/cluster-os/monitoring", file), 0o644);
+    await install(join(monitoring, file), join(root, "usr/share/cluster-os/monitoring", file), 0o644);
   await mkdir(join(root, "etc/cluster-os"), { recursive: true });
   const image = await parts.operatorsImage(bundled.pod, version);
-  await place(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);
+  await install(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);
   const addons = await buildAddonsImage();
-  await place(addons.file, join(root, LIB, "pod-images", basename(addons.file)), 0o644);
+  await install(addons.file, join(root, LIB, "pod-images", basename(addons.file)), 0o644);
   const manifests = await renderManifests({ version, addonsImage: addons.reference, image: image.reference });
   await write(join(root, LIB, "manifests.json"), `${JSON.stringify(manifests)}\n`, 0o644);
 }
 
-/** Lays out cluster-os-kubernetes below `root`. */
+/** Stages cluster-os-kubernetes below `root`. */
 export async function stageKubernetes(root: string, minor: parts.Minor): Promise<void> {
   const hyperkube = await parts.hyperkube(minor);
-  await place(hyperkube, join(root, LIB, "kubernetes/hyperkube"), 0o755);
-  // So that nobody has to run the program to know.
+  await install(hyperkube, join(root, LIB, "kubernetes/hyperkube"), 0o755);
+  // Lets the version be read without running the binary.
   await write(join(root, LIB, "kubernetes/version"), `${await kubernetesVersion(hyperkube)}\n`, 0o644);
   await mkdir(join(root, "usr/bin"), { recursive: true });
   for (const name of KUBERNETES_PROGRAMS)
     await symlink("../lib/cluster-os/kubernetes/hyperkube", join(root, "usr/bin", name));
   const images = await parts.images(minor);
   for (const name of (await readdir(images)).filter((one) => one.endsWith(".tar"))) {
-    await place(join(images, name), join(root, LIB, "images", name), 0o644);
+    await install(join(images, name), join(root, LIB, "images", name), 0o644);
   }
   const sysctl = join(REPOSITORY, "infra/deb/cluster-os-kubernetes/sysctl.conf");
-  await place(sysctl, join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
-  // The kubelet complains at every start if its folder of static pods is missing.
+  await install(sysctl, join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
+  // The kubelet logs an error at every start if its static pod directory is missing.
   await mkdir(join(root, "etc/kubernetes/manifests"), { recursive: true });
 }
 
-/** Lays out cluster-os-k3s below `root`. k3s has everything in it but DNS and the container that holds a pod together. */
+/** Stages cluster-os-k3s below `root`. k3s includes everything except DNS and the pause container. */
 export async function stageK3s(root: string, program: string): Promise<void> {
-  await place(program, join(root, "usr/bin/k3s"), 0o755);
+  await install(program, join(root, "usr/bin/k3s"), 0o755);
   await write(join(root, LIB, "k3s/version"), `${K3S_VERSION}\n`, 0o644);
-  // Called by these names it is these programs.
+  // k3s is a multi-call binary.
   for (const name of ["kubectl", "crictl"]) await symlink("k3s", join(root, "usr/bin", name));
   const images = await parts.images(undefined);
-  for (const name of K3S_IMAGES) await place(join(images, name), join(root, LIB, "images", name), 0o644);
+  for (const name of K3S_IMAGES) await install(join(images, name), join(root, LIB, "images", name), 0o644);
   const sources = join(REPOSITORY, "infra/deb/cluster-os-k3s");
-  await place(join(sources, "sysctl.conf"), join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
-  await place(join(sources, "tmpfiles.conf"), join(root, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"), 0o644);
+  await install(join(sources, "sysctl.conf"), join(root, "usr/lib/sysctl.d/60-cluster-os.conf"), 0o644);
+  await install(join(sources, "tmpfiles.conf"), join(root, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"), 0o644);
 }
 
-/** Lays out cluster-os-slurm below `root`. SLURM itself is Debian's. */
+/** Stages cluster-os-slurm below `root`. SLURM itself is Debian's. */
 export async function stageSlurm(root: string): Promise<void> {
-  await place(await parts.fencer(), join(root, LIB, "bin/fencer"), 0o755);
+  await install(await parts.fencer(), join(root, LIB, "bin/fencer"), 0o755);
   const sources = join(REPOSITORY, "infra/deb/cluster-os-slurm");
-  await place(join(sources, "slurm-completions"), join(root, "usr/bin/slurm-completions"), 0o755);
-  await place(join(sources, "tmpfiles.conf"), join(root, "usr/lib/tmpfiles.d/cluster-os-slurm.conf"), 0o644);
-  await place(join(sources, "sackd.conf"), join(root, LIB, "sackd.conf"), 0o644);
+  await install(join(sources, "slurm-completions"), join(root, "usr/bin/slurm-completions"), 0o755);
+  await install(
+    join(sources, "tmpfiles.conf"),
+    join(root, "usr/lib/tmpfiles.d/cluster-os-slurm.conf"),
+    0o644,
+  );
+  await install(join(sources, "sackd.conf"), join(root, LIB, "sackd.conf"), 0o644);
   const preset = join(root, "usr/lib/systemd/system-preset/20-cluster-os-slurm.preset");
-  await place(join(sources, "preset.conf"), preset, 0o644);
+  await install(join(sources, "preset.conf"), preset, 0o644);
   const sshd = join(root, "etc/ssh/sshd_config.d/60-cluster-os-slurm.conf");
-  await place(join(sources, "sshd.conf"), sshd, 0o644);
+  await install(join(sources, "sshd.conf"), sshd, 0o644);
   await stageNetworkDefaults(root);
 }
 
-/** Lays out what any package can have: its apps, its files in infra/deb/NAME/root, its units and the license. */
+/** Stages what any package can have: its apps, its files in infra/deb/NAME/root, its units and the license. */
 export async function stageCommon(root: string, name: PackageName, bundled: Bundled): Promise<void> {
   const units = await unitsOf(name);
   if (entryOf(name).programs) await cp(bundled.host, join(root, LIB), { recursive: true });
@@ -119,13 +123,14 @@ export async function stageCommon(root: string, name: PackageName, bundled: Bund
 
 async function stageUnits(root: string, units: Units): Promise<void> {
   for (const entry of units.entries)
-    await place(join(UNIT_FOLDER, entry), join(root, "usr/lib/systemd/system", entry), 0o644);
+    await install(join(UNIT_FOLDER, entry), join(root, "usr/lib/systemd/system", entry), 0o644);
   for (const name of units.libexec)
-    await place(join(UNIT_FOLDER, "libexec", name), join(root, LIB, "libexec", name), 0o755);
+    await install(join(UNIT_FOLDER, "libexec", name), join(root, LIB, "libexec", name), 0o755);
 }
 
 /**
- * A unit that calls a missing program would fail on every node; here it fails once. Programs of the core packages count as present.
+ * Throws if a unit calls a missing program, so that the build fails instead of every node. The core packages' programs count as
+ * present.
  */
 export async function requireCalledPrograms(root: string, units: Units): Promise<void> {
   const core = await Promise.all(packagesOfKind("core").map(unitsOf));
@@ -135,10 +140,10 @@ export async function requireCalledPrograms(root: string, units: Units): Promise
     ...core.flatMap(({ libexec }) => libexec.map((name) => `libexec/${name}`)),
   ].map((path) => `${LIB}/${path}`);
   const own = await readdir(root, { recursive: true });
-  const there = new Set([...own, ...ofCore].map((path) => `/${path}`));
+  const available = new Set([...own, ...ofCore].map((path) => `/${path}`));
   for (const entry of units.entries.filter((name) => !isDropIn(name))) {
     for (const program of programsCalled(await readFile(join(UNIT_FOLDER, entry), "utf8"))) {
-      if (!there.has(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
+      if (!available.has(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
     }
   }
 }
@@ -150,7 +155,7 @@ async function stageDocumentation(root: string, packageName: PackageName): Promi
   await write(join(root, "usr/share/doc", packageName, "copyright"), note + license, 0o644);
 }
 
-async function place(source: string, destination: string, mode: number): Promise<void> {
+async function install(source: string, destination: string, mode: number): Promise<void> {
   await mkdir(dirname(destination), { recursive: true });
   await copyFile(source, destination);
   await chmod(destination, mode);

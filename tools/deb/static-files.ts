@@ -21,7 +21,7 @@ export async function stageStaticFiles(root: string, name: PackageName): Promise
   }
 }
 
-/** The modes in a checkout depend on the umask of whoever cloned it. */
+/** Normalizes a file's mode, which in a checkout depends on the user's umask. */
 function modeOf(path: string, checkedOut: number): number {
   if (path.startsWith("etc/sudoers.d/")) return 0o440;
   return checkedOut & 0o100 ? 0o755 : 0o644;

@@ -1,5 +1,5 @@
 /**
- * The versions of the Debian packages. package.json names the next release, and Git says where this build stands:
+ * The versions of the Debian packages. package.json names the next release, and Git determines this build's position:
  *
  *     0.2.0~dev.20260314093000.612   before the release: the time of the last change, and the number of commits
  *     0.2.0                          the commit with the tag v0.2.0
@@ -83,8 +83,8 @@ async function versionOf(repository: string, release: string, sources: readonly 
 
 /** In seconds. For a deleted file, it is the time of the directory that it was in. */
 function changedAt(path: string): number {
-  const facts = lstatSync(path, { throwIfNoEntry: false });
-  return facts ? Math.floor(facts.mtimeMs / 1000) : changedAt(dirname(path));
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  return stats ? Math.floor(stats.mtimeMs / 1000) : changedAt(dirname(path));
 }
 
 function timestamp(seconds: number): string {

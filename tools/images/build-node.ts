@@ -3,7 +3,7 @@
  *
  *     node tools/images/build-node.ts [--out FILE]
  *
- * Needs root and buildah. Kept by content: a second call with the same packages takes no time.
+ * Needs root and buildah. The result is cached, so a second call with the same packages is instant.
  */
 import { copyFile, mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -22,8 +22,8 @@ const { version } = JSON.parse(await readFile(join(REPOSITORY, "package.json"), 
 
 const dist = join(REPOSITORY, "dist");
 const packages = PACKAGE_NAMES.map((name) => `${name}_${version}_amd64.deb`);
-const there = await readdir(dist).catch((): string[] => []);
-const missing = packages.filter((name) => !there.includes(name));
+const available = await readdir(dist).catch((): string[] => []);
+const missing = packages.filter((name) => !available.includes(name));
 if (missing.length > 0) {
   console.error(`there is no ${missing.join(", no ")} in dist/: build the packages first (make node)`);
   process.exit(1);
@@ -32,7 +32,7 @@ const paths = packages.map((name) => join(dist, name));
 const tree = (await execa(join(REPOSITORY, "tools/root-tree/build.sh"), { stderr: "inherit" })).stdout;
 const own = [NODE_CONTEXT, join(import.meta.dirname, "node.ts")];
 const key = keyOf(tree, version, await keyOfFiles(...paths, ...own));
-const folder = await kept(join(CACHE, "node-image"), key, (draft) =>
+const directory = await kept(join(CACHE, "node-image"), key, (draft) =>
   buildNodeImage({
     tree,
     packages: paths,
@@ -41,5 +41,5 @@ const folder = await kept(join(CACHE, "node-image"), key, (draft) =>
   }),
 );
 await mkdir(dirname(out), { recursive: true });
-await copyFile(join(folder, "node.tar"), out);
+await copyFile(join(directory, "node.tar"), out);
 console.log(out);

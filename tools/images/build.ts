@@ -1,9 +1,9 @@
 /**
- * Builds the container images that every machine brings along, as tarballs for `ctr images import`:
+ * Builds the container images that every node has preinstalled, as tarballs for `ctr images import`:
  *
  *     node tools/images/build.ts --hyperkube PATH --root DEBIAN_TREE --coredns PATH --out DIR
  *
- * Same inputs, same bytes. Needs gcc (pause), Go (probe) and GNU tar.
+ * The build is reproducible. It needs gcc (pause), Go (probe) and GNU tar.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { corednsImage, kubeImage, kubeReferences, pauseImage, probeImage, REGIST
 import { kubernetesVersion } from "./kubernetes-version.ts";
 import { writeImage } from "./oci.ts";
 
-// Folders that only exist to hold files get their mode from the umask, and with it the same bytes everywhere.
+// Implicitly created directories get their mode from the umask, so it must be fixed for reproducible builds.
 process.umask(0o022);
 
 const { values } = parseArgs({
@@ -49,7 +49,7 @@ try {
   await rm(work, { recursive: true, force: true });
 }
 
-/** The names that this version of Kubernetes gives its images. */
+/** Returns the image references that this Kubernetes version's kubeadm expects. */
 async function referencesOf(program: string): Promise<readonly string[]> {
   const version = await kubernetesVersion(program);
   const options = [`--image-repository=${REGISTRY}`, `--kubernetes-version=${version}`];

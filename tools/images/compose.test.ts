@@ -9,7 +9,7 @@ describe("the compose file of three nodes", () => {
   let compose: Compose;
   before(async () => void (compose = await readCompose()));
 
-  it("has three machines that differ in nothing but their volumes and ports", () => {
+  it("has three services that differ only in their volumes and ports", () => {
     const services = Object.values(compose.services);
     expect(services).to.have.length(3);
     const alike = services.map(({ volumes: _, ports: __, ...rest }) => rest);
@@ -19,7 +19,7 @@ describe("the compose file of three nodes", () => {
     expect(Object.keys(compose.volumes)).to.have.members(named);
   });
 
-  it("gives each volume of the image a place", async () => {
+  it("mounts a volume at each of the image's volume paths", async () => {
     const containerfile = await readFile(join(NODE_CONTEXT, "Containerfile"), "utf8");
     const declared = JSON.parse(/^VOLUME (.*)$/m.exec(containerfile)?.[1] ?? "[]") as string[];
     for (const { volumes } of Object.values(compose.services))
@@ -51,7 +51,7 @@ describe("the compose file of three nodes", () => {
     ]);
   });
 
-  it("brings the join key as a secret, and no other way", () => {
+  it("passes the join key only as a secret", () => {
     for (const { secrets, environment } of Object.values(compose.services)) {
       expect(secrets.map(({ target }) => target)).to.deep.equal(["/etc/cluster-os/cluster-os.yaml"]);
       expect(environment).to.equal(undefined);

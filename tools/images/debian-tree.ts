@@ -3,11 +3,11 @@ import { basename, join, relative, resolve } from "node:path";
 import { execa } from "execa";
 import type { ImageEntry } from "./image.ts";
 
-/** Debian's folder of libraries on this architecture (a tree has merged /usr: /lib is usr/lib). */
-const LIBRARY_FOLDER = "usr/lib/x86_64-linux-gnu";
-const LOADER = `${LIBRARY_FOLDER}/ld-linux-x86-64.so.2`;
+/** Debian's library directory on this architecture. The tree has a merged /usr, so /lib is usr/lib. */
+const LIBRARY_DIRECTORY = "usr/lib/x86_64-linux-gnu";
+const LOADER = `${LIBRARY_DIRECTORY}/ld-linux-x86-64.so.2`;
 
-/** A merged /usr as Debian has it, and the name under which programs look for their loader. */
+/** The links of Debian's merged /usr, and the path at which programs expect their loader. */
 const LOADER_LINKS: readonly ImageEntry[] = [
   { kind: "link", destination: "lib", target: "usr/lib" },
   { kind: "link", destination: "lib64", target: "usr/lib64" },
@@ -19,17 +19,17 @@ const LOADER_LINKS: readonly ImageEntry[] = [
 ];
 
 /**
- * Everything iptables needs to run in an image, out of a Debian tree: the program, its plugins, and the libraries of
- * both. The plugins are opened at run time, so the program's own libraries are not enough: libxt_statistic, without
- * which no Service has more than one endpoint, needs libm, and its absence shows in no health check.
+ * Returns everything from a Debian tree that iptables needs in an image: the binary, its plugins, and the libraries of both. The
+ * plugins are loaded at run time, so the binary's own libraries are not enough. For example, libxt_statistic needs libm. Without
+ * that plugin no Service can have more than one endpoint, and no health check shows it.
  */
 export async function iptablesEntries(tree: string): Promise<readonly ImageEntry[]> {
   const program = "usr/sbin/xtables-nft-multi";
-  const pluginFolder = `${LIBRARY_FOLDER}/xtables`;
-  const plugins = (await readdir(join(tree, pluginFolder)))
+  const pluginDirectory = `${LIBRARY_DIRECTORY}/xtables`;
+  const plugins = (await readdir(join(tree, pluginDirectory)))
     .filter((name) => name.endsWith(".so"))
     .sort()
-    .map((name) => `${pluginFolder}/${name}`);
+    .map((name) => `${pluginDirectory}/${name}`);
   const libraries = await librariesOf(tree, [program, ...plugins]);
   const names = ["iptables", "iptables-save", "iptables-restore"].flatMap((name) => [
     name,
@@ -37,7 +37,7 @@ export async function iptablesEntries(tree: string): Promise<readonly ImageEntry
   ]);
   return [
     ...[program, ...plugins].map((path) => file(tree, path, path)),
-    ...libraries.map((name) => file(tree, `${LIBRARY_FOLDER}/${name}`, `${LIBRARY_FOLDER}/${name}`)),
+    ...libraries.map((name) => file(tree, `${LIBRARY_DIRECTORY}/${name}`, `${LIBRARY_DIRECTORY}/${name}`)),
     file(tree, LOADER, LOADER),
     ...LOADER_LINKS,
     ...names.map(
@@ -47,13 +47,13 @@ export async function iptablesEntries(tree: string): Promise<readonly ImageEntry
 }
 
 /**
- * What a program from elsewhere needs to run in an image: its libraries and their loader, out of a Debian tree. The
- * program must have been built for a Debian that is no newer.
+ * Returns the libraries and the loader from a Debian tree that an external binary needs in an image. The binary must not have
+ * been built for a newer Debian.
  */
 export async function runtimeEntries(tree: string, program: string): Promise<readonly ImageEntry[]> {
   const libraries = await librariesOf(tree, [program]);
   return [
-    ...libraries.map((name) => file(tree, `${LIBRARY_FOLDER}/${name}`, `${LIBRARY_FOLDER}/${name}`)),
+    ...libraries.map((name) => file(tree, `${LIBRARY_DIRECTORY}/${name}`, `${LIBRARY_DIRECTORY}/${name}`)),
     file(tree, LOADER, LOADER),
     ...LOADER_LINKS,
   ];
@@ -64,21 +64,21 @@ export async function runtimeEntries(tree: string, program: string): Promise<rea
  * are below the tree, or absolute. Throws if one is missing.
  */
 async function librariesOf(tree: string, paths: readonly string[]): Promise<readonly string[]> {
-  const folder = join(tree, LIBRARY_FOLDER);
+  const directory = join(tree, LIBRARY_DIRECTORY);
   const found = new Set<string>();
   for (const path of paths) {
     const { stdout } = await execa(join(tree, LOADER), [
       "--inhibit-cache",
       "--library-path",
-      folder,
+      directory,
       "--list",
       resolve(tree, path),
     ]);
     for (const line of stdout.split("\n")) {
       const [, name, location] = /^\s*(\S+) => (\S+)/.exec(line) ?? [];
       if (name === undefined || location === undefined) continue;
-      if (!location.startsWith(`${resolve(folder)}/`))
-        throw new Error(`${path} needs ${name}, which is not in ${folder}`);
+      if (!location.startsWith(`${resolve(directory)}/`))
+        throw new Error(`${path} needs ${name}, which is not in ${directory}`);
       found.add(basename(name));
     }
   }
@@ -89,12 +89,12 @@ function file(tree: string, path: string, destination: string): ImageEntry {
   return { kind: "file", source: join(tree, path), destination, mode: 0o755 };
 }
 
-/** Refuses a tree that is not Debian's layout, with what is missing. */
+/** Throws, naming the missing path, unless the tree has Debian's layout and iptables. */
 export async function assertDebianTree(tree: string): Promise<void> {
-  for (const path of [LOADER, "usr/sbin/xtables-nft-multi", `${LIBRARY_FOLDER}/xtables`]) {
+  for (const path of [LOADER, "usr/sbin/xtables-nft-multi", `${LIBRARY_DIRECTORY}/xtables`]) {
     await realpath(join(tree, path)).catch((cause: unknown) => {
       throw new Error(
-        `${tree} is no Debian tree with iptables in it: ${relative(tree, join(tree, path))} is missing`,
+        `${tree} is not a Debian tree with iptables: ${relative(tree, join(tree, path))} is missing`,
         { cause },
       );
     });

@@ -1,11 +1,11 @@
-/** A container image of one layer, described by what lies where in it. */
+/** Describes a single-layer container image by its entries. */
 export interface ImageDescription {
   /** Name of its tarball, without extension. */
   readonly name: string;
-  /** Full references under which it is imported, all to the same content. */
+  /** The full references under which it is imported. All point to the same content. */
   readonly references: readonly string[];
   readonly entries: readonly ImageEntry[];
-  /** Absent where whoever runs the image always names the program. */
+  /** Absent if every user of the image specifies the command. */
   readonly entrypoint?: readonly string[];
 }
 

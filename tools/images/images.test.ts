@@ -16,11 +16,11 @@ interface Index {
 }
 
 describe("an image's tarball", () => {
-  let folder = "";
+  let directory = "";
   let image: ImageDescription;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "cluster-os-images-"));
-    const source = join(folder, "program");
+    directory = await mkdtemp(join(tmpdir(), "cluster-os-images-"));
+    const source = join(directory, "program");
     await writeFile(source, "#!/bin/sh\n");
     await chmod(source, 0o600);
     image = {
@@ -34,7 +34,7 @@ describe("an image's tarball", () => {
       entrypoint: ["/usr/bin/program"],
     };
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   const read = async (tarball: string, member: string): Promise<Uint8Array> =>
     (await execa("tar", ["-xOf", tarball, member], { encoding: "buffer" })).stdout;
@@ -42,8 +42,8 @@ describe("an image's tarball", () => {
     JSON.parse(Buffer.from(await read(tarball, member)).toString("utf8"));
   const blob = (digest: string): string => `blobs/sha256/${digest.slice("sha256:".length)}`;
 
-  it("names every reference, all to one manifest whose digests hold", async () => {
-    const path = await writeImage(image, join(folder, "out"));
+  it("maps every reference to one manifest with correct digests", async () => {
+    const path = await writeImage(image, join(directory, "out"));
     const { manifests } = (await readJson(path, "index.json")) as Index;
     expect(manifests.map(({ annotations }) => annotations["io.containerd.image.name"])).to.deep.equal(
       image.references,
@@ -65,8 +65,8 @@ describe("an image's tarball", () => {
     expect(config["config"]?.["Entrypoint"]).to.deep.equal(["/usr/bin/program"]);
   });
 
-  it("holds files of root with the wished modes", async () => {
-    const path = await writeImage(image, join(folder, "out"));
+  it("contains root-owned files with the specified modes", async () => {
+    const path = await writeImage(image, join(directory, "out"));
     const { manifests } = (await readJson(path, "index.json")) as Index;
     const manifest = (await readJson(path, blob(manifests[0]?.digest as string))) as {
       readonly layers: readonly [{ readonly digest: string }];
@@ -81,10 +81,10 @@ describe("an image's tarball", () => {
     expect(has("drwxrwxrwt 0/0", "./tmp/"), stdout).to.equal(true);
   });
 
-  it("has the same bytes each time, with its index ahead of everything large", async () => {
+  it("is reproducible, and has its index before the blobs", async () => {
     const [first, second] = [
-      await writeImage(image, join(folder, "a")),
-      await writeImage(image, join(folder, "b")),
+      await writeImage(image, join(directory, "a")),
+      await writeImage(image, join(directory, "b")),
     ];
     expect(Buffer.compare(await readFile(first), await readFile(second))).to.equal(0);
     const { stdout } = await execa("tar", ["-tf", first]);
@@ -110,7 +110,7 @@ describe("the package's images", () => {
     probeImage("probe"),
   ];
 
-  it("are the versions that libs/kubernetes asks for", async () => {
+  it("have the versions that libs/kubernetes expects", async () => {
     const settings = await readFile(
       join(import.meta.dirname, "../../libs/kubernetes/src/settings.ts"),
       "utf8",
@@ -120,7 +120,7 @@ describe("the package's images", () => {
       expect(settings).to.include((reference as string).replace("registry.local", ""));
   });
 
-  it("are called what kubeadm calls them, but for those that are not its own", () => {
+  it("have kubeadm's names, except for pause and CoreDNS", () => {
     expect(images[0]?.references).to.deep.equal([
       "registry.local/kube-apiserver:v1.34.4",
       "registry.local/kube-controller-manager:v1.34.4",
@@ -132,7 +132,7 @@ describe("the package's images", () => {
     expect(() => kubeReferences(without)).to.throw("kubeadm lists no image of etcd");
   });
 
-  it("bring every program that a manifest of kubeadm starts", () => {
+  it("contain every program that a kubeadm manifest starts", () => {
     const links = images[0]?.entries.flatMap((entry) => (entry.kind === "link" ? [entry.destination] : []));
     for (const name of [
       "kube-apiserver",

@@ -1,6 +1,6 @@
 import type { ImageDescription, ImageEntry } from "./image.ts";
 
-/** Nodes pull nothing: the registry's name only has to be one that no resolver knows. */
+/** Nodes never pull these images, so the registry's name only has to be unresolvable. */
 export const REGISTRY = "registry.local";
 
 /** Programs that kubeadm's manifests and kube-proxy's DaemonSet name as the first word of their command. */
@@ -14,8 +14,8 @@ const PROGRAMS = [
 ];
 
 /**
- * What of the images that `kubeadm config images list` prints is the one program. etcd's tag is the one kubeadm expects; the
- * program is the version of Kubernetes' own module graph. Throws if one is missing.
+ * Selects the references that hyperkube provides from the output of `kubeadm config images list`. etcd's tag is the one that
+ * kubeadm expects, while the binary has the version in Kubernetes' own module graph. Throws if one is missing.
  */
 export function kubeReferences(listed: string): readonly string[] {
   const references = listed.trim().split("\n");
@@ -26,7 +26,7 @@ export function kubeReferences(listed: string): readonly string[] {
   });
 }
 
-/** All of Kubernetes in one image, under the five names that kubeadm asks for. */
+/** All of Kubernetes in one image, under the five names that kubeadm expects. */
 export function kubeImage(
   hyperkube: string,
   references: readonly string[],

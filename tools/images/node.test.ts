@@ -8,9 +8,9 @@ import { PACKAGE_NAMES } from "../deb/packages.ts";
 import { readNodeImage, type ListedFile, type NodeImageConfig } from "./node.ts";
 
 describe("the image of a node", function () {
-  // Packages, tree and image are kept by content: only the first time takes minutes.
+  // The packages, the tree and the image are cached, so only the first run takes minutes.
   this.timeout(3_600_000);
-  let folder: string;
+  let directory: string;
   let config: NodeImageConfig;
   let files: readonly ListedFile[];
   let layer: string;
@@ -18,24 +18,25 @@ describe("the image of a node", function () {
   before(async function () {
     const { exitCode } = await execa("buildah", ["--version"], { reject: false });
     if (exitCode !== 0 || process.getuid?.() !== 0) {
-      console.log("      skipped: it takes root and buildah; tools/deps/install.sh installs it");
+      console.log("      skipped: it needs root and buildah; tools/deps/install.sh installs it");
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "node-image-"));
+    directory = await mkdtemp(join(tmpdir(), "node-image-"));
     await execa(process.execPath, [join(REPOSITORY, "tools/deb/build.ts")]);
-    const file = join(folder, "node.tar");
+    const file = join(directory, "node.tar");
     await execa(process.execPath, [join(REPOSITORY, "tools/images/build-node.ts"), "--out", file]);
-    ({ config, files, layer } = await readNodeImage(file, folder));
+    ({ config, files, layer } = await readNodeImage(file, directory));
   });
-  after(() => folder && rm(folder, { recursive: true }));
+  after(() => directory && rm(directory, { recursive: true }));
 
   const paths = (): readonly string[] => files.map(({ path }) => path);
   const find = (path: string): ListedFile | undefined => files.find((one) => one.path === path);
-  const below = (place: string): readonly string[] => paths().filter((path) => path.startsWith(`${place}/`));
+  const below = (parent: string): readonly string[] =>
+    paths().filter((path) => path.startsWith(`${parent}/`));
   const read = async (path: string): Promise<string> =>
     (await execa("tar", ["-xOf", layer, path], { stripFinalNewline: false })).stdout;
 
-  it("starts systemd, and is stopped as systemd expects it", () => {
+  it("starts systemd, and uses systemd's stop signal", () => {
     expect(config.Entrypoint).to.deep.equal(["/usr/lib/systemd/systemd"]);
     expect(paths()).to.include("usr/lib/systemd/systemd");
     expect(config.StopSignal).to.equal("SIGRTMIN+3");
@@ -52,7 +53,7 @@ describe("the image of a node", function () {
     expect(wanted).to.not.include("kubelet.service");
   });
 
-  it("holds the packages' programs", () => {
+  it("contains the packages' programs", () => {
     expect(paths()).to.include.members([
       "usr/bin/cluster-os",
       "usr/bin/kubeadm",
@@ -75,7 +76,7 @@ describe("the image of a node", function () {
     expect(paths()).to.not.include(`${units}/multi-user.target.wants/ssh.service`);
   });
 
-  it("holds no identity: each container makes its own", () => {
+  it("contains no identity, so each container generates its own", () => {
     expect(below("var/lib/cluster-os")).to.deep.equal([]);
     expect(below("etc/cluster-os")).to.deep.equal([]);
     expect(below("etc/kubernetes").filter((path) => !path.endsWith("/manifests"))).to.deep.equal([]);

@@ -16,15 +16,15 @@ export interface NodeImageOptions {
 }
 
 /**
- * Builds the image of a whole node with buildah from its Containerfile: without a daemon and without a registry, in a
- * storage of its own that goes away. Needs root, since packages are installed.
+ * Builds the image of a whole node from its Containerfile with buildah, in temporary storage and without a daemon or a registry.
+ * Needs root, because it installs packages.
  */
 export async function buildNodeImage({ tree, packages, reference, file }: NodeImageOptions): Promise<void> {
   const work = await mkdtemp(join(tmpdir(), "cluster-os-node-"));
   try {
     const context = join(work, "context");
     await mkdir(join(context, "packages"), { recursive: true });
-    // Hard links where the tree lies on the same file system: the build only reads them.
+    // Use hard links if the tree is on the same file system. The build only reads them.
     const tried = await execa("cp", ["--archive", "--link", tree, join(context, "tree")], { reject: false });
     if (tried.failed) {
       await rm(join(context, "tree"), { recursive: true, force: true });
@@ -39,7 +39,7 @@ export async function buildNodeImage({ tree, packages, reference, file }: NodeIm
 }
 
 async function buildah(work: string, context: string, reference: string, file: string): Promise<void> {
-  // One layer: what is copied in and removed again is not carried along.
+  // Use one layer, so that files that are copied in and removed again take no space.
   const store = ["--root", join(work, "store"), "--runroot", join(work, "run"), "--storage-driver", "vfs"];
   const how = ["--format", "docker", "--isolation", "chroot", "--layers=false", "--timestamp", "0"];
   const what = ["--tag", reference, "--file", join(NODE_CONTEXT, "Containerfile"), context];
@@ -54,7 +54,7 @@ async function buildah(work: string, context: string, reference: string, file: s
   ]);
 }
 
-/** What `docker inspect` would say of an image in a tarball, as far as it is of interest here. */
+/** The relevant part of what `docker inspect` would show for an image in a tarball. */
 export interface NodeImageConfig {
   readonly Entrypoint: readonly string[];
   readonly Env: readonly string[];
@@ -67,29 +67,30 @@ export interface ListedFile {
   /** As `ls` writes it, for example "-rw-------". */
   readonly mode: string;
   readonly bytes: number;
-  /** Without the slash in front. */
+  /** Without the leading slash. */
   readonly path: string;
 }
 
 /** Reads a tarball from {@link buildNodeImage}. */
 export async function readNodeImage(
   file: string,
-  folder: string,
+  directory: string,
 ): Promise<{
   readonly config: NodeImageConfig;
   readonly files: readonly ListedFile[];
   readonly layer: string;
 }> {
-  await execa("tar", ["-xf", file, "-C", folder]);
-  const [manifest] = JSON.parse(await readFile(join(folder, "manifest.json"), "utf8")) as {
+  await execa("tar", ["-xf", file, "-C", directory]);
+  const [manifest] = JSON.parse(await readFile(join(directory, "manifest.json"), "utf8")) as {
     readonly Config: string;
     readonly Layers: readonly string[];
   }[];
-  if (manifest?.Layers.length !== 1) throw new Error(`${file} does not hold one image of one layer`);
-  const { config } = JSON.parse(await readFile(join(folder, manifest.Config), "utf8")) as {
+  if (manifest?.Layers.length !== 1)
+    throw new Error(`${file} does not contain exactly one single-layer image`);
+  const { config } = JSON.parse(await readFile(join(directory, manifest.Config), "utf8")) as {
     readonly config: NodeImageConfig;
   };
-  const layer = join(folder, manifest.Layers[0] as string);
+  const layer = join(directory, manifest.Layers[0] as string);
   const { stdout } = await execa("tar", ["-tvf", layer, "--numeric-owner"], { maxBuffer: 64 * 2 ** 20 });
   const files = stdout.split("\n").map((line): ListedFile => {
     const [mode = "", , bytes = "0", , , ...rest] = line.split(/\s+/);

@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
 import type { ImageDescription, ImageEntry } from "./image.ts";
 
-/** What makes two runs give the same bytes: order, time, owner and format are all fixed. */
+/** Fixes order, time, owner and format, so that the output is reproducible. */
 const REPRODUCIBLE = [
   "--sort=name",
   "--mtime=@0",
@@ -17,13 +17,13 @@ const REPRODUCIBLE = [
 ];
 
 /**
- * Writes an image as an OCI image layout (image-spec v1.1) in a tarball, `FOLDER/NAME.tar`, which `ctr images import`
- * takes. Layers are not compressed: the package that carries the tarball is, and an import spares the unpacking. The
- * index comes early in the tarball, so that it can be read without reading the layers. Returns the path.
+ * Writes an image as an OCI image layout (image-spec v1.1) to `DIRECTORY/NAME.tar` for `ctr images import`, and returns the path.
+ * Layers are not compressed, because the Debian package is, and the import is faster without it. The index comes early in the
+ * tarball, so that it can be read without reading the layers.
  */
-export async function writeImage(image: ImageDescription, folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  const work = await mkdtemp(join(folder, `.${image.name}-`));
+export async function writeImage(image: ImageDescription, directory: string): Promise<string> {
+  await mkdir(directory, { recursive: true });
+  const work = await mkdtemp(join(directory, `.${image.name}-`));
   try {
     const layout = join(work, "layout");
     await mkdir(join(layout, "blobs/sha256"), { recursive: true });
@@ -44,7 +44,7 @@ export async function writeImage(image: ImageDescription, folder: string): Promi
       config: { mediaType: "application/vnd.oci.image.config.v1+json", ...config },
       layers: [{ mediaType: "application/vnd.oci.image.layer.v1.tar", ...layer }],
     });
-    return await packLayout(layout, manifest, image.references, join(folder, `${image.name}.tar`));
+    return await packLayout(layout, manifest, image.references, join(directory, `${image.name}.tar`));
   } finally {
     await rm(work, { recursive: true, force: true });
   }
@@ -65,7 +65,7 @@ export async function packLayout(
   return file;
 }
 
-/** A piece of a layout by its content. */
+/** A content-addressed blob of a layout. */
 export interface Blob {
   readonly digest: string;
   readonly size: number;
@@ -106,7 +106,7 @@ async function addLayer(entries: readonly ImageEntry[], work: string, layout: st
   return { digest: `sha256:${hex}`, size };
 }
 
-/** Lays out entries below the folder `root`, which is made. */
+/** Creates the directory `root`, and stages the entries below it. */
 export async function stageEntries(entries: readonly ImageEntry[], root: string): Promise<void> {
   await mkdir(root, { recursive: true, mode: 0o755 });
   for (const entry of entries) await stage(entry, root);
@@ -129,6 +129,6 @@ async function stage(entry: ImageEntry, root: string): Promise<void> {
   }
 }
 
-async function tar(file: string, folder: string, members: readonly string[]): Promise<void> {
-  await execa("tar", [...REPRODUCIBLE, "-cf", file, "-C", folder, ...members]);
+async function tar(file: string, directory: string, members: readonly string[]): Promise<void> {
+  await execa("tar", [...REPRODUCIBLE, "-cf", file, "-C", directory, ...members]);
 }

@@ -15,7 +15,7 @@ interface ImageConfig {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
-/** The instructions of the Containerfile with their arguments, lines that go on joined. */
+/** Returns the Containerfile's instructions and their arguments, with continuation lines joined. */
 async function instructions(): Promise<readonly (readonly [string, string])[]> {
   const text = (await readFile(CONTAINERFILE, "utf8")).replaceAll(/\\\n\s*/g, "");
   return text
@@ -26,7 +26,7 @@ async function instructions(): Promise<readonly (readonly [string, string])[]> {
 
 describe("the operators' image", function () {
   this.timeout(300_000);
-  let folder: string;
+  let directory: string;
   let files: readonly string[];
   let owners: readonly string[];
   let config: ImageConfig;
@@ -35,28 +35,26 @@ describe("the operators' image", function () {
   before(async function () {
     const { exitCode } = await execa("buildah", ["--version"], { reject: false });
     if (exitCode !== 0) {
-      console.log("      skipped: there is no buildah; tools/deps/install.sh installs it");
+      console.log("      skipped: buildah is missing; tools/deps/install.sh installs it");
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "operators-image-"));
+    directory = await mkdtemp(join(tmpdir(), "operators-image-"));
     wanted = await instructions();
     const tree = await debianTree();
-    const bundle = join(folder, "bundle");
+    const bundle = join(directory, "bundle");
     await mkdir(bundle);
     for (const program of POD_PROGRAMS) await writeFile(join(bundle, `${program}.js`), "// an operator\n");
-    // Any program with libraries stands for Node here, which takes ten seconds to pack.
+    // Any dynamically linked binary can stand in for Node, which takes ten seconds to pack.
     const image = {
       bundle,
       node: join(tree, "usr/bin/env"),
       tree,
       reference: "registry.local/x/operators:1",
     };
-    const first = await buildOperatorsImage({ ...image, file: join(folder, "first.tar") });
-    const second = await buildOperatorsImage({ ...image, file: join(folder, "second.tar") });
-    expect((await readFile(first)).equals(await readFile(second)), "two builds are the same bytes").to.equal(
-      true,
-    );
-    const layout = join(folder, "layout");
+    const first = await buildOperatorsImage({ ...image, file: join(directory, "first.tar") });
+    const second = await buildOperatorsImage({ ...image, file: join(directory, "second.tar") });
+    expect((await readFile(first)).equals(await readFile(second)), "two builds are identical").to.equal(true);
+    const layout = join(directory, "layout");
     await mkdir(layout);
     await execa("tar", ["-xf", first, "-C", layout]);
     const blob = (digest: string): string => join(layout, "blobs/sha256", digest.slice("sha256:".length));
@@ -77,11 +75,11 @@ describe("the operators' image", function () {
     files = lines.map((line) => (line.split(/\s+/)[5] as string).replace(/^\.?\/?/, "").replace(/\/$/, ""));
     owners = lines.map((line) => line.split(/\s+/)[1] as string);
   });
-  after(() => folder && rm(folder, { recursive: true }));
+  after(() => directory && rm(directory, { recursive: true }));
 
   const argument = (name: string): string => wanted.find(([word]) => word === name)?.[1] ?? "";
 
-  it("is what its Containerfile says", () => {
+  it("matches its Containerfile", () => {
     expect(argument("FROM")).to.equal("scratch");
     expect(config.User).to.equal(argument("USER"));
     expect(config.WorkingDir).to.equal(argument("WORKDIR"));
@@ -102,11 +100,11 @@ describe("the operators' image", function () {
     expect(wanted.map(([word]) => word)).to.not.include.oneOf(["RUN", "ADD", "ONBUILD"]);
   });
 
-  it("starts as a user that is not root, by number", () => {
+  it("starts as a numeric non-root user", () => {
     expect(config.User).to.match(/^[1-9][0-9]*:[1-9][0-9]*$/);
   });
 
-  it("holds the program, its libraries and the bundle, all of them root's, and no shell", () => {
+  it("contains the binary, its libraries and the bundle, all owned by root, and no shell", () => {
     const scripts = POD_PROGRAMS.map((program) => join(config.WorkingDir, `${program}.js`));
     for (const path of [...config.Entrypoint, ...scripts, "/usr/lib/x86_64-linux-gnu/libc.so.6"]) {
       expect(files).to.include(path.slice(1));

@@ -8,9 +8,9 @@ import { packLayout, stageEntries, type Blob } from "./oci.ts";
 export const CONTAINERFILE = join(import.meta.dirname, "../../infra/containers/operators/Containerfile");
 
 export interface OperatorsImageOptions {
-  /** The bundled operators: a folder with a file of each, and what they share. */
+  /** The directory of the bundled operators: one file each, and their shared chunks. */
   readonly bundle: string;
-  /** The program of Node. */
+  /** The Node binary. */
   readonly node: string;
   /** The Debian tree whose libraries the image takes. */
   readonly tree: string;
@@ -20,9 +20,8 @@ export interface OperatorsImageOptions {
 }
 
 /**
- * Builds the operators' image with buildah from its Containerfile: without a daemon, without a registry, and without
- * running anything in it. Its storage is a folder of its own that goes away, so that nothing of the host's is used.
- * Same inputs, same bytes.
+ * Builds the operators' image reproducibly from its Containerfile with buildah, without a daemon or a registry, and without
+ * running anything in it. It uses temporary storage, so that nothing from the host's is used.
  */
 export async function buildOperatorsImage(options: OperatorsImageOptions): Promise<string> {
   const { bundle, node, tree, reference, file } = options;
@@ -42,7 +41,7 @@ export async function buildOperatorsImage(options: OperatorsImageOptions): Promi
 }
 
 async function buildah(work: string, context: string, reference: string, layout: string): Promise<void> {
-  // vfs copies whole layers, and needs nothing of the kernel; there are only three.
+  // vfs copies whole layers, which is fine for three, and needs no kernel support.
   const store = ["--root", join(work, "store"), "--runroot", join(work, "run"), "--storage-driver", "vfs"];
   const how = ["--format", "oci", "--isolation", "chroot", "--layers", "--timestamp", "0"];
   const what = ["--tag", reference, "--file", CONTAINERFILE, context];
@@ -57,6 +56,7 @@ async function manifestOf(layout: string): Promise<Blob> {
     readonly manifests: readonly Blob[];
   };
   const [manifest] = manifests;
-  if (manifest === undefined || manifests.length !== 1) throw new Error(`${layout} does not hold one image`);
+  if (manifest === undefined || manifests.length !== 1)
+    throw new Error(`${layout} does not contain exactly one image`);
   return { digest: manifest.digest, size: manifest.size };
 }
