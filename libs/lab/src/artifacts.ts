@@ -5,40 +5,40 @@ import { LabError } from "./lab-error.ts";
 import type { LabOptions } from "./options.ts";
 import type { DriverName, QemuMake } from "./state.ts";
 
-/** What `up` needs from the builds. */
+/** The build outputs that `up` needs. */
 export type Artifacts = NspawnArtifacts | QemuArtifacts;
 
 interface CommonArtifacts {
-  /** The Debian tree below the packages, see tools/root-tree and tools/vm-image. */
+  /** The Debian tree that the packages are installed on. See tools/root-tree and tools/vm-image. */
   readonly baseTree: string;
-  /** The packages to install, in order; kept by content in `cacheFolder`. */
+  /** The packages to install, in order. The resulting layers are cached by content hash in `cacheFolder`. */
   readonly debs: readonly string[];
   readonly cacheFolder: string;
 }
 
 export interface NspawnArtifacts extends CommonArtifacts {
   readonly driver: "nspawn";
-  /** A folder of this host that all machines see at /mnt/shared, as they would see a file server's. None, if left out. */
+  /** An optional host directory that all machines see at /mnt/shared, like a file server's export. */
   readonly sharedFolder?: string;
   /** A script that imports the packages' container images once for all nodes. Without it, each node does so when it boots. */
   readonly importImages?: string;
 }
 
-/** Machines with a kernel of their own. */
+/** The artifacts for VMs, which have their own kernel. */
 export interface QemuArtifacts extends CommonArtifacts, MachineSize {
   readonly driver: "qemu";
   /** The Debian tree with QEMU. */
   readonly tools: string;
-  /** A script that does once, in the image, what each machine would do at its first boot. */
+  /** A script that runs the first-boot setup once, in the image, instead of on each machine. */
   readonly finish: string;
-  /** Where disks are kept by content. */
+  /** The directory in which disk images are cached by content hash. */
   readonly imageFolder: string;
 }
 
-/** How large an emulated machine is, and who is its processor. */
+/** The memory, CPUs and accelerator of a VM. */
 export type MachineSize = Pick<QemuMake, "memoryMib" | "processors" | "threads" | "accelerator">;
 
-/** The trees and the packages as this checkout builds them. Throws LabError with the command that makes what is missing. */
+/** Finds this checkout's Debian trees and packages. If one is missing, throws a LabError with the command that builds it. */
 export async function findArtifacts(
   repository: string,
   env: NodeJS.ProcessEnv,
@@ -81,7 +81,7 @@ export async function findArtifacts(
   };
 }
 
-/** The scripts of a checkout that make the Debian trees for a kind of machine, with their arguments; the tree below the packages first. */
+/** Returns the scripts, with arguments, that build the Debian trees for a driver. The base tree comes first. */
 export function treeBuilds(
   driver: DriverName,
   env: NodeJS.ProcessEnv,
@@ -100,30 +100,29 @@ function hasSlurm(env: NodeJS.ProcessEnv): boolean {
 }
 
 /**
- * How large the environment wants emulated machines: CLUSTER_OS_VM_MEMORY (MiB each), CLUSTER_OS_VM_CPUS and
- * CLUSTER_OS_VM_THREADS (per core). KVM only by
- * CLUSTER_OS_VM_ACCEL=kvm: that /dev/kvm opens does not say that it boots an ordinary kernel.
+ * Reads the VM size from CLUSTER_OS_VM_MEMORY (MiB each), CLUSTER_OS_VM_CPUS and CLUSTER_OS_VM_THREADS (per core). KVM is used
+ * only with CLUSTER_OS_VM_ACCEL=kvm, because on some hosts /dev/kvm opens but cannot boot a normal kernel.
  */
 export function machineSizeFrom(env: NodeJS.ProcessEnv): MachineSize {
   const accelerator = env["CLUSTER_OS_VM_ACCEL"] || "tcg";
   if (accelerator !== "tcg" && accelerator !== "kvm")
     throw new LabError(`CLUSTER_OS_VM_ACCEL is tcg or kvm, not "${accelerator}"`);
   return {
-    memoryMib: whole(env, "CLUSTER_OS_VM_MEMORY", 2048),
-    processors: whole(env, "CLUSTER_OS_VM_CPUS", 2),
-    ...("CLUSTER_OS_VM_THREADS" in env && { threads: whole(env, "CLUSTER_OS_VM_THREADS", 1) }),
+    memoryMib: positiveInteger(env, "CLUSTER_OS_VM_MEMORY", 2048),
+    processors: positiveInteger(env, "CLUSTER_OS_VM_CPUS", 2),
+    ...("CLUSTER_OS_VM_THREADS" in env && { threads: positiveInteger(env, "CLUSTER_OS_VM_THREADS", 1) }),
     accelerator,
   };
 }
 
-function whole(env: NodeJS.ProcessEnv, name: string, otherwise: number): number {
+function positiveInteger(env: NodeJS.ProcessEnv, name: string, fallback: number): number {
   const text = env[name];
-  if (text === undefined || text === "") return otherwise;
+  if (text === undefined || text === "") return fallback;
   if (!/^[1-9][0-9]{0,6}$/.test(text)) throw new LabError(`${name} is a whole number, not "${text}"`);
   return Number(text);
 }
 
-/** Name and place of the lab as the environment wants them: CLUSTER_OS_LAB and CLUSTER_OS_LAB_DIR. */
+/** Reads the lab's name and state directory from CLUSTER_OS_LAB and CLUSTER_OS_LAB_DIR. */
 export function labOptionsFrom(env: NodeJS.ProcessEnv): LabOptions {
   const name = env["CLUSTER_OS_LAB"];
   const stateFolder = env["CLUSTER_OS_LAB_DIR"];

@@ -2,26 +2,29 @@ import { execa } from "execa";
 import { z } from "zod";
 
 const BRIDGE = "br0";
-const ALONE = ["--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child=SIGKILL"];
+const UNSHARE_OPTIONS = ["--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child=SIGKILL"];
 
 /**
- * Runs a program in network, mount and process namespaces of its own, with this one's terminal: nothing that it lays or
- * mounts is seen outside, and however it ends the kernel ends all that it started (unshare(1)). Gives its exit status.
+ * Runs a program on this process's terminal, in new network, mount and PID namespaces, and returns its exit status. Its links and
+ * mounts are invisible outside. However it exits, the kernel kills all processes that it started (unshare(1)).
  */
 export async function runAlone(argv: readonly string[]): Promise<number> {
   if (process.geteuid?.() !== 0) throw new Error("creating network namespaces requires root; run it as root");
-  const { exitCode } = await execa("unshare", [...ALONE, ...argv], { stdio: "inherit", reject: false });
+  const { exitCode } = await execa("unshare", [...UNSHARE_OPTIONS, ...argv], {
+    stdio: "inherit",
+    reject: false,
+  });
   return exitCode ?? 1;
 }
 
 /**
- * A network namespace (ip-netns(8)) of each of these names, all on one bridge without a way out: eth0 inside, a cable of the
- * namespace's name outside. Only for a process that {@link runAlone} started: it takes /run for itself.
+ * Creates one network namespace (ip-netns(8)) per name, all on one bridge without an uplink. Each has a veth pair: eth0 inside,
+ * and an interface named after the namespace outside. Call this only under {@link runIsolated}, because it mounts over /run.
  */
 export async function layCable(names: readonly string[]): Promise<void> {
   await execa("mount", ["-t", "tmpfs", "none", "/run"]);
   await execa("mkdir", ["/run/netns"]);
-  // Without a querier on the cable, nobody's listening would be known for long.
+  // The link has no multicast querier, so snooped group memberships would soon expire.
   await ip("link", "add", BRIDGE, "type", "bridge", "mcast_snooping", "0");
   await ip("link", "set", BRIDGE, "up");
   for (const name of names) {
@@ -32,26 +35,26 @@ export async function layCable(names: readonly string[]): Promise<void> {
   }
 }
 
-/** Gives the namespace's eth0, or the bridge where none is named, an address such as 10.0.0.1/16. */
+/** Adds an address such as 10.0.0.1/16 to the namespace's eth0, or to the bridge if `name` is omitted. */
 export async function giveAddress(address: string, name?: string): Promise<void> {
   const [where, link] = name === undefined ? [[], BRIDGE] : [["-n", name], "eth0"];
   await ip(...where, "address", "add", address, "dev", link);
 }
 
 /**
- * Tells every namespace of the cable where the addresses (such as 10.0.0.1) of all others are, for ever. The kernel keeps one table of
- * neighbours for all namespaces together, 1,024 as a rule (arp(7), gc_thresh3): fifty that all speak to each other are more, and
- * then packets are lost. What was told so does not count.
+ * Adds permanent neighbor entries to each namespace for the addresses (such as 10.0.0.1) of all others. The kernel has one
+ * neighbor table for all namespaces, usually of 1,024 entries (arp(7), gc_thresh3). A full mesh of 50 namespaces overflows it,
+ * and packets are then lost. Permanent entries do not count toward the limit.
  */
 export async function introduce(members: readonly { readonly name: string; readonly address: string }[]) {
-  const seats = await Promise.all(
+  const endpoints = await Promise.all(
     members.map(async (member) => {
       const { stdout } = await execa("ip", ["-json", "-n", member.name, "link", "show", "dev", "eth0"]);
       return { ...member, hardware: z.tuple([Link]).parse(JSON.parse(stdout))[0].address };
     }),
   );
-  for (const { name } of seats) {
-    const others = seats.filter((other) => other.name !== name);
+  for (const { name } of endpoints) {
+    const others = endpoints.filter((other) => other.name !== name);
     const lines = others.map(
       ({ address, hardware }) => `neighbor add ${address} lladdr ${hardware} dev eth0`,
     );

@@ -1,20 +1,20 @@
 import type { CgroupMode } from "./state.ts";
 
-/** A mounted cgroup hierarchy and where in it this process is. */
+/** A mounted cgroup hierarchy and this process's position in it. */
 export interface CgroupHierarchy {
   readonly version: 1 | 2;
   /** "memory", "cpu", "name=systemd"...; empty for version 2. */
   readonly controllers: readonly string[];
   readonly mountPoint: string;
-  /** The folder of this process's own cgroup. */
+  /** The directory of this process's cgroup. */
   readonly own: string;
 }
 
-/** A cgroup to be made for a machine. */
+/** A cgroup to create for a machine. */
 export interface CgroupPlan {
   readonly path: string;
   readonly parent: string;
-  /** A new cpuset (version 1) has no processors and no memory nodes until they are copied from its parent. */
+  /** A new cpuset (version 1) has no CPUs and no memory nodes until they are copied from its parent. */
   readonly copyCpuset: boolean;
   /** Controllers to be enabled for the children of `parent` and of `path` (version 2). */
   readonly enable: readonly string[];
@@ -22,9 +22,9 @@ export interface CgroupPlan {
   readonly joined: boolean;
 }
 
-/** The hierarchies of /proc/self/mountinfo, with this process's place in each according to /proc/self/cgroup. */
+/** Parses the hierarchies in /proc/self/mountinfo, and this process's cgroup in each from /proc/self/cgroup. */
 export function parseHierarchies(selfCgroup: string, mountinfo: string): CgroupHierarchy[] {
-  const places = selfCgroup
+  const memberships = selfCgroup
     .trim()
     .split("\n")
     .map((line) => {
@@ -39,17 +39,20 @@ export function parseHierarchies(selfCgroup: string, mountinfo: string): CgroupH
       const [, , , root = "/", mountPoint = ""] = left.split(" ");
       const [type, , options = ""] = right.split(" ");
       if (type !== "cgroup" && type !== "cgroup2") return [];
-      const place = places.find(({ controllers }) =>
+      const membership = memberships.find(({ controllers }) =>
         type === "cgroup2"
           ? controllers.length === 0
           : controllers.length > 0 && controllers.every((one) => options.split(",").includes(one)),
       );
-      if (place === undefined) return [];
-      const below = root !== "/" && place.path.startsWith(root) ? place.path.slice(root.length) : place.path;
+      if (membership === undefined) return [];
+      const below =
+        root !== "/" && membership.path.startsWith(root)
+          ? membership.path.slice(root.length)
+          : membership.path;
       return [
         {
           version: type === "cgroup2" ? (2 as const) : (1 as const),
-          controllers: place.controllers,
+          controllers: membership.controllers,
           mountPoint,
           own: `${mountPoint}${below.replace(/\/$/, "")}`,
         },
@@ -57,26 +60,26 @@ export function parseHierarchies(selfCgroup: string, mountinfo: string): CgroupH
     });
 }
 
-/** What a machine needs for containers with limits. */
+/** The controllers that a machine needs to enforce container limits. */
 const NEEDED = ["cpu", "cpuset", "memory", "pids"] as const;
 
 /**
- * Version 1 where the host has the controllers there, else version 2 (`unifiedControllers` is the root's
- * cgroup.controllers); undefined if neither has them all.
+ * Chooses version 1 if the required controllers are mounted there, otherwise version 2. Returns undefined if neither has them
+ * all. `unifiedControllers` is the root's cgroup.controllers.
  */
 export function chooseCgroupMode(
   hierarchies: readonly CgroupHierarchy[],
   unifiedControllers: readonly string[],
 ): CgroupMode | undefined {
-  const first = hierarchies.filter((one) => one.version === 1).flatMap((one) => one.controllers);
-  if (NEEDED.every((controller) => first.includes(controller))) return "v1";
+  const v1Controllers = hierarchies.filter((one) => one.version === 1).flatMap((one) => one.controllers);
+  if (NEEDED.every((controller) => v1Controllers.includes(controller))) return "v1";
   return NEEDED.every((controller) => unifiedControllers.includes(controller)) ? "v2" : undefined;
 }
 
 /**
- * The cgroups of the machine called `name`: one in every hierarchy. In version 1 they are below the caller's own, so that
- * a limit on the caller holds for its machines. In version 2 that is impossible (a cgroup with processes cannot enable
- * controllers for its children, cgroups(7)), so the machine's is below the root.
+ * Plans one cgroup per hierarchy for the machine `name`. In version 1 they are below the caller's cgroup, so that the caller's
+ * limits apply to its machines. Version 2 does not allow that (a cgroup with processes cannot enable controllers for its
+ * children, cgroups(7)), so the machine's cgroup is below the root.
  */
 export function planCgroups(
   hierarchies: readonly CgroupHierarchy[],
@@ -92,7 +95,7 @@ export function planCgroups(
       parent,
       copyCpuset: version === 1 && controllers.includes("cpuset"),
       enable: delegated ? unifiedControllers : [],
-      // systemd manages what is in its own hierarchies and moves strangers out; limits are in the controllers.
+      // systemd manages its own hierarchies and moves foreign processes out. Only the controllers' hierarchies have limits.
       joined: version === 1 && !controllers.includes("name=systemd"),
     };
   });

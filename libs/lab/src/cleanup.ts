@@ -1,10 +1,10 @@
 import { compareText } from "@cluster-os/std";
 
-/** What of a lab, or of one machine, is still on the host. */
+/** The resources of a lab, or of one machine, that still exist on the host. */
 export interface Leftovers {
-  /** Every process: machines' first ones, those that supervise them, and whoever is in a cgroup of the lab. */
+  /** The machines' init processes, their supervisors, and every process in one of the lab's cgroups. */
   readonly processes: readonly number[];
-  /** Existing cgroups, without those below them. */
+  /** Existing cgroups, without their descendants. */
   readonly cgroups: readonly string[];
   readonly namespaces: readonly string[];
   readonly folders: readonly string[];
@@ -17,9 +17,9 @@ export type CleanupAction =
   | { readonly kind: "remove-folder"; readonly path: string };
 
 /**
- * The next thing to do so that nothing is left; to be asked again until there is nothing. While anybody lives, only
- * killing helps: a supervisor that was seen alone may have given birth to a machine meanwhile, so one has to look again
- * before removing what it holds. All are killed at once, since killing systemd-nspawn does not end its machine.
+ * Plans the next cleanup step. Call it repeatedly until the plan is empty. While any process is alive, the plan only kills: a
+ * supervisor may have started a machine since it was observed, so the caller must observe again before removing resources. All
+ * processes are killed at once, because killing systemd-nspawn does not stop its machine.
  */
 export function planCleanup(found: Leftovers): CleanupAction[] {
   const pids = [...new Set(found.processes)];
@@ -27,7 +27,7 @@ export function planCleanup(found: Leftovers): CleanupAction[] {
   return [
     ...sorted(found.cgroups).map((path) => ({ kind: "remove-cgroup", path }) as const),
     ...sorted(found.namespaces).map((namespace) => ({ kind: "remove-namespace", namespace }) as const),
-    // Last: the records in it say where all the rest is.
+    // The directory goes last, because its records locate everything else.
     ...sorted(found.folders).map((path) => ({ kind: "remove-folder", path }) as const),
   ];
 }

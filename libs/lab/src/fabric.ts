@@ -1,7 +1,7 @@
 import { compareText } from "@cluster-os/std";
 import { hardwareAddress, type LabNames } from "./names.ts";
 
-/** A machine's end of its cable in the fabric. */
+/** The fabric's end of a machine's veth pair. */
 export interface Port {
   readonly machine: number;
   /** The bridge it is attached to. */
@@ -9,7 +9,7 @@ export interface Port {
   readonly isUp: boolean;
 }
 
-/** What of a lab's network exists. */
+/** The observed state of a lab's network. */
 export interface FabricState {
   /** Network namespaces of this host. */
   readonly namespaces: readonly string[];
@@ -19,9 +19,9 @@ export interface FabricState {
 }
 
 export interface FabricWish {
-  /** Machines with a network, running or about to. */
+  /** The machines that need a network: those that are running or about to start. */
   readonly machines: readonly number[];
-  /** Machines that see each other; those in no group are together in one more. */
+  /** Partition groups. Machines can reach only their own group. Those in no group form one more group. */
   readonly groups: readonly (readonly number[])[];
   readonly unplugged: readonly number[];
 }
@@ -41,19 +41,19 @@ export type FabricAction =
   | { readonly kind: "remove-bridge"; readonly bridge: string }
   | { readonly kind: "remove-namespace"; readonly namespace: string };
 
-/** The bridge of those that are in no group; the groups' bridges count from 1. */
+/** The bridge for machines that are in no group. The groups' bridges are numbered from 1. */
 export const COMMON_BRIDGE = "br0";
 
 /**
- * What has to be done so that exactly the wished machines have a cable, on the bridge of their group. A fabric has no
- * address and no uplink. An empty plan means that it is so.
+ * Plans the actions that connect exactly the desired machines, each by a veth pair ("cable") to its group's bridge. A fabric has
+ * no address and no uplink. The plan is empty if the observed state already matches.
  */
-export function planFabric(names: LabNames, observed: FabricState, wish: FabricWish): FabricAction[] {
+export function planFabric(names: LabNames, observed: FabricState, desired: FabricWish): FabricAction[] {
   const bridgeOf = (machine: number): string => {
-    const group = wish.groups.findIndex((members) => members.includes(machine));
+    const group = desired.groups.findIndex((members) => members.includes(machine));
     return group < 0 ? COMMON_BRIDGE : `br${group + 1}`;
   };
-  const bridges = [...new Set([COMMON_BRIDGE, ...wish.machines.map(bridgeOf)])].sort(compareText);
+  const bridges = [...new Set([COMMON_BRIDGE, ...desired.machines.map(bridgeOf)])].sort(compareText);
   const hasFabric = observed.namespaces.includes(names.fabric);
   const actions: FabricAction[] = [];
 
@@ -61,12 +61,12 @@ export function planFabric(names: LabNames, observed: FabricState, wish: FabricW
   for (const bridge of bridges) {
     if (!hasFabric || !observed.bridges.includes(bridge)) actions.push({ kind: "add-bridge", bridge });
   }
-  for (const machine of wish.machines) {
+  for (const machine of desired.machines) {
     const namespace = names.machine(machine);
     const port = hasFabric ? observed.ports.find((one) => one.machine === machine) : undefined;
     const hasNamespace = observed.namespaces.includes(namespace);
     if (!hasNamespace) {
-      // The kernel takes a removed namespace apart in its own time: its cable may still be there.
+      // The kernel destroys a removed namespace asynchronously, so its veth pair may still exist.
       if (port !== undefined) actions.push({ kind: "remove-cable", machine });
       actions.push({ kind: "add-namespace", namespace });
     }
@@ -74,15 +74,15 @@ export function planFabric(names: LabNames, observed: FabricState, wish: FabricW
     if (isNew) actions.push({ kind: "add-cable", machine, namespace, address: hardwareAddress(namespace) });
     if (isNew || port.bridge !== bridgeOf(machine))
       actions.push({ kind: "attach", machine, bridge: bridgeOf(machine) });
-    const isUp = !wish.unplugged.includes(machine);
+    const isUp = !desired.unplugged.includes(machine);
     if (isNew || port.isUp !== isUp) actions.push({ kind: "switch", machine, isUp });
   }
   for (const { machine } of hasFabric ? observed.ports : []) {
-    if (!wish.machines.includes(machine)) actions.push({ kind: "remove-cable", machine });
+    if (!desired.machines.includes(machine)) actions.push({ kind: "remove-cable", machine });
   }
   for (const namespace of observed.namespaces) {
     const machine = names.numberOf(namespace);
-    if (machine !== undefined && !wish.machines.includes(machine))
+    if (machine !== undefined && !desired.machines.includes(machine))
       actions.push({ kind: "remove-namespace", namespace });
   }
   for (const bridge of hasFabric ? observed.bridges : []) {

@@ -7,7 +7,7 @@ const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   environments: ["storage"],
 };
 
-/** The features that `choice` selects: "all", "none", or names separated by commas. The default is all that the driver supports. */
+/** Returns the features that `choice` selects: "all", "none", or comma-separated names. Default: all that the driver supports. */
 export function chooseFeatures(
   choice: string | undefined,
   known: readonly string[],

@@ -1,17 +1,17 @@
-/** A kernel setting that a lab changes, and gives back when the last lab of the host goes down. */
+/** A sysctl that a lab changes. It is restored when the host's last lab goes down. */
 export interface HostSetting {
-  /** As below /proc/sys. */
+  /** The path below /proc/sys. */
   readonly name: string;
-  /** What the machines of a lab need it to be at least; undefined if it is only given back. */
+  /** The minimum that a lab's machines need. Undefined if the setting is only restored. */
   readonly least?: number;
 }
 
-/** Settings of the kernel that machines share with their host. */
+/** The sysctls that machines share with their host. */
 export const HOST_SETTINGS: readonly HostSetting[] = [
-  // Each machine's systemd, container runtime and kubelet take some 20 of these, all as one user. Where there are no
-  // more, units fail in other places every time. The kernel's default, 128, is used up by five machines.
+  // Each machine's systemd, container runtime and kubelet use about 20 instances, all as the same user. When none are left,
+  // different units fail on each run. Five machines exhaust the kernel's default of 128.
   { name: "fs/inotify/max_user_instances", least: 1024 },
-  // Machines' packages and kubelets set these to what they want, which a machine cannot keep to itself.
+  // The machines' packages and kubelets change these, and they are not namespaced.
   { name: "fs/inotify/max_user_watches" },
   { name: "kernel/keys/root_maxbytes" },
   { name: "kernel/keys/root_maxkeys" },
@@ -22,7 +22,7 @@ export const HOST_SETTINGS: readonly HostSetting[] = [
 
 export type SettingValues = Readonly<Record<string, string>>;
 
-/** What has to be written so that machines have enough. Nothing is ever made less. */
+/** Returns the values to write so that each setting reaches its minimum. Never lowers a value. */
 export function planRaise(settings: readonly HostSetting[], current: SettingValues): SettingValues {
   return Object.fromEntries(
     settings.flatMap(({ name, least }) => {
@@ -34,7 +34,7 @@ export function planRaise(settings: readonly HostSetting[], current: SettingValu
   );
 }
 
-/** What has to be written to give back what was `saved`, whoever changed it since: machines' packages do, too. */
+/** Returns the values to write to restore `saved`, including those that the machines' packages have changed. */
 export function planRestore(saved: SettingValues, current: SettingValues): SettingValues {
   return Object.fromEntries(
     Object.entries(saved).filter(([name, value]) => current[name] !== undefined && current[name] !== value),

@@ -1,6 +1,6 @@
 /**
- * Real machines on one host: boot, kill, start, partition, shell, logs, and nothing left behind. Knows nothing of what
- * the machines do with each other.
+ * Runs containers or VMs on one host: boot, kill, restart, partition, shell, logs and cleanup. Has no knowledge of the cluster
+ * that they form.
  */
 export { findArtifacts, labOptionsFrom, machineSizeFrom, treeBuilds, type Artifacts } from "./artifacts.ts";
 export { findFeatures } from "./drivers/artifact-files.ts";

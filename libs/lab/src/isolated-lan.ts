@@ -28,12 +28,12 @@ export interface LanPort {
 /** A lab's LAN without its machines: a switch, the router and the laptop, with no uplink. It outlives this process. */
 export class IsolatedLan {
   readonly #names: LabNames;
-  readonly #folder: string;
+  readonly #directory: string;
 
-  /** `name` must not be that of a lab. `folder` belongs to the LAN, and is removed with it. */
-  constructor(name: string, folder: string) {
+  /** `name` must not be that of a lab. `directory` belongs to the LAN, and is removed with it. */
+  constructor(name: string, directory: string) {
     this.#names = labNames(name);
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   async isUp(): Promise<boolean> {
@@ -44,18 +44,18 @@ export class IsolatedLan {
   async up(ports: number): Promise<void> {
     const names = this.#names;
     const machines = Array.from({ length: ports }, (_, index) => index + 1);
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     await changeFabric(
       names,
       planFabric(names, await readFabric(names), { machines, groups: [], unplugged: [] }),
     );
     for (const number of machines) await layTap(names.machine(number));
-    await layLan({ ...LAN, ...DEFAULT_LAN, names, folder: this.#folder });
+    await layLan({ ...LAN, ...DEFAULT_LAN, names, folder: this.#directory });
   }
 
-  /** Kills every process on the LAN, and removes the LAN and its folder. */
+  /** Kills every process on the LAN, and removes the LAN and its directory. */
   async down(): Promise<void> {
-    if (await cleanLab({ names: this.#names, store: new LabStore(this.#folder) }))
+    if (await cleanLab({ names: this.#names, store: new LabStore(this.#directory) }))
       await unmountNamespaceFolder();
   }
 
@@ -76,7 +76,7 @@ export class IsolatedLan {
 
   /** The address that the router has leased to a port. */
   async leaseOf(number: number): Promise<string | undefined> {
-    const leases = (await readFileIfExists(join(this.#folder, "router/leases")))?.toString() ?? "";
+    const leases = (await readFileIfExists(join(this.#directory, "router/leases")))?.toString() ?? "";
     const { mac } = this.port(number);
     return leases
       .split("\n")

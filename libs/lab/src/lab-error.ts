@@ -1,12 +1,12 @@
 export interface LabErrorOptions {
-  /** What the reader can do about it: a command, or a thing to install. */
+  /** How to fix the problem: a command to run, or something to install. */
   readonly hint?: string;
-  /** The file that tells more. */
+  /** The log file with details. */
   readonly log?: string;
   readonly cause?: unknown;
 }
 
-/** Something a lab was asked for and could not do: the message names the thing, the reason, the log and the way out. */
+/** A failed lab operation. The message states what failed and why, followed by the log file and a hint. */
 export class LabError extends Error {
   override readonly name = "LabError";
   readonly hint: string | undefined;

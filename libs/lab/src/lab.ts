@@ -27,7 +27,7 @@ import { ENTER_SCRIPT, LAUNCH_SCRIPT, TOOLS_SCRIPT } from "./scripts.ts";
 import type { CgroupMode, DriverName, LabState, LanSettings } from "./state.ts";
 import type { LabOptions } from "./options.ts";
 
-/** What to boot, and from what: @see {@link Artifacts}. */
+/** The machines to boot, and the {@link Artifacts} to boot them from. */
 export type UpOptions = Artifacts & {
   /** How many machines: m1 to mN. */
   readonly nodes: number;
@@ -37,31 +37,31 @@ export type UpOptions = Artifacts & {
   readonly lan?: LanSettings;
   /** The features that `debs` include. Some need much more disk space. */
   readonly features?: readonly string[];
-  /** Chosen by what the host has, if left out. Emulated machines have version 2. */
+  /** Default: the version that the host supports. VMs always use version 2. */
   readonly cgroupMode?: CgroupMode;
-  /** Hears of every step when it is done. */
+  /** Called after each completed step. */
   readonly onStep?: (step: LabStep) => void;
 };
 
-/** What is to run, as far as one has to know it to say whether it can. */
+/** The options that determine whether the host can run a lab. */
 export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode" | "lan" | "features"> & {
   readonly driver: DriverName;
   readonly memoryMib?: number;
 };
 
 export interface LabStep {
-  /** For people: "checked this host", "booted m1". */
+  /** A human-readable description, such as "checked this host" or "started m1". */
   readonly what: string;
   readonly tookMs: number;
 }
 
-/** A number of nodes that a laptop can still count. */
-const MOST_NODES = 50;
+/** An upper limit for labs, which are meant to fit on a laptop. */
+const MAX_NODES = 50;
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
 
 /**
- * Real machines on this one: each is a systemd with its own processes, disk and network, and they share a network
- * without any way out. A lab outlives the process that brought it up; whoever makes a Lab of the same name finds it.
+ * A set of machines on this host, each a systemd with its own processes, disk and network stack, on a shared network without an
+ * uplink. A lab outlives the process that started it. Any process can attach to it by constructing a Lab with the same name.
  */
 export class Lab {
   readonly name: string;
@@ -75,33 +75,33 @@ export class Lab {
   }
 
   /**
-   * Whether this host can run such machines; throws LabError with every reason why not. `up` does this first too;
-   * whoever has to build something for it asks before.
+   * Checks that this host can run the machines, and throws a LabError that lists every problem. `up` also does this. Call it
+   * earlier to fail before a long build.
    */
-  async check(wanted: Wanted): Promise<void> {
+  async check(requirements: Wanted): Promise<void> {
     // An earlier lab's machines hold space that `up` will free.
-    await this.#checkHost((await this.#store.isThere()) ? { ...wanted, features: [] } : wanted);
+    await this.#checkHost((await this.#store.isThere()) ? { ...requirements, features: [] } : requirements);
   }
 
   /**
-   * Boots the machines of a new lab. Resolves when each one's systemd runs; what they make of it is up to them. Throws
-   * LabError if the lab is up already or the host cannot; then nothing is left of the attempt but the log it names.
+   * Boots the machines of a new lab. Resolves when each one's systemd has started, without waiting for its units. Throws LabError
+   * if the lab is already up or the host cannot run it. A failed attempt leaves only the log that the error names.
    */
   async up(options: UpOptions): Promise<readonly Machine[]> {
-    if (!Number.isInteger(options.nodes) || options.nodes < 1 || options.nodes > MOST_NODES) {
-      throw new LabError(`a lab has 1 to ${MOST_NODES} machines, not ${options.nodes}`);
+    if (!Number.isInteger(options.nodes) || options.nodes < 1 || options.nodes > MAX_NODES) {
+      throw new LabError(`a lab has 1 to ${MAX_NODES} machines, not ${options.nodes}`);
     }
-    const step = stepper(options.onStep);
+    const step = stepReporter(options.onStep);
     const cgroupMode = await this.#checkHost({ ...options, features: [] });
     step("checked this host");
     await using _lock = await this.#lock();
-    await this.#refuseSecond();
+    await this.#requireNotUp();
     if (await this.#clean()) step("removed what an earlier attempt left");
-    const make = await this.#prepare(options, cgroupMode, step);
+    const spec = await this.#prepare(options, cgroupMode, step);
     // Only now is the free space known: earlier machines are removed, and the packages are installed.
-    if (make.driver === "nspawn") {
+    if (spec.driver === "nspawn") {
       const sharesImages =
-        make.images !== undefined && (await isSameFileSystem(make.images, this.#store.folder));
+        spec.images !== undefined && (await isSameFileSystem(spec.images, this.#store.folder));
       await this.#checkHost(options, !sharesImages);
     }
     await this.#store.create();
@@ -109,7 +109,7 @@ export class Lab {
       version: 2,
       phase: "starting",
       bootId: await readBootId(),
-      make,
+      make: spec,
       ...(options.lan && { lan: options.lan }),
       groups: [],
       unplugged: [],
@@ -117,7 +117,7 @@ export class Lab {
     };
     await this.#store.writeLab(lab);
     await this.#writeScripts();
-    if (make.driver === "qemu") await makeSshKey(this.#store, make.tools);
+    if (spec.driver === "qemu") await makeSshKey(this.#store, spec.tools);
     const numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
     await this.#boot(lab, numbers, options.config, step);
     await this.#store.writeLab({ ...lab, phase: "up" });
@@ -133,7 +133,7 @@ export class Lab {
     return this.machine(number);
   }
 
-  /** Ends everything of the lab and removes it, also what a killed `up` left. Says whether there was anything. */
+  /** Stops and removes the lab, including the leftovers of a killed `up`. Returns whether there was anything to remove. */
   async down(): Promise<boolean> {
     if (process.geteuid?.() !== 0)
       throw new LabError("stopping a lab's machines requires root", { hint: "run it with sudo" });
@@ -141,7 +141,7 @@ export class Lab {
     return this.#clean();
   }
 
-  /** The machines of the lab, running or not; none if it is down. */
+  /** Lists the lab's machines, running or not. The list is empty if the lab is down. */
   async machines(): Promise<readonly Machine[]> {
     const numbers = await this.#store.machineNumbers();
     if (numbers.length === 0) return [];
@@ -149,7 +149,7 @@ export class Lab {
     return numbers.map((number) => this.#machine(number, driver));
   }
 
-  /** The machine mN. Throws LabError if there is none. */
+  /** Returns machine mN. Throws LabError if it does not exist. */
   async machine(number: number): Promise<Machine> {
     const numbers = await this.#store.machineNumbers();
     if (numbers.includes(number)) return this.#machine(number, this.#driver(await this.#store.readLab()));
@@ -182,17 +182,17 @@ export class Lab {
     return new Laptop(() => this.#lanSite());
   }
 
-  /** Splits the network: machines see those of their group only. Machines in no group are together in one more. */
+  /** Partitions the network, so that machines can reach only their own group. Machines in no group form one more group. */
   async partition(groups: readonly (readonly number[])[]): Promise<void> {
     await this.#changeNetwork((lab) => ({ ...lab, groups: groups.map((group) => [...group]) }));
   }
 
-  /** Everybody sees everybody again, and every cable is plugged in. */
+  /** Removes all partitions and reconnects all unplugged machines. */
   async heal(): Promise<void> {
     await this.#changeNetwork((lab) => ({ ...lab, groups: [], unplugged: [] }));
   }
 
-  /** Pulls these machines' cables; {@link heal} plugs them in again. */
+  /** Sets these machines' links down until {@link heal} is called. */
   async unplug(...machines: readonly number[]): Promise<void> {
     await this.#changeNetwork((lab) => ({
       ...lab,
@@ -224,10 +224,10 @@ export class Lab {
   ): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
-    const facts = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
+    const host = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
     const problems = findProblems(
-      facts,
+      host,
       { driver, machines: nodes, features, copiesImages, ...memory },
       this.#store.folder,
     );
@@ -236,10 +236,10 @@ export class Lab {
         `this host cannot run a lab: ${problems.map(({ what, hint }) => `${what} (${hint})`).join("; ")}`,
       );
     }
-    return cgroupMode ?? facts.cgroupMode ?? "v2";
+    return cgroupMode ?? host.cgroupMode ?? "v2";
   }
 
-  /** Installs the packages into what machines begin with. */
+  /** Installs the packages into the machines' root layers or base disk image. */
   async #prepare(
     options: UpOptions,
     cgroupMode: CgroupMode,
@@ -284,7 +284,7 @@ export class Lab {
       await writeFileAtomic(this.#store.script(name), scripts[name], { mode: 0o700 });
   }
 
-  async #refuseSecond(): Promise<void> {
+  async #requireNotUp(): Promise<void> {
     const lab = await this.#store.readLab();
     if (lab?.phase !== "up" || lab.bootId !== (await readBootId())) return;
     const count = (await this.#store.machineNumbers()).length;
@@ -307,7 +307,7 @@ export class Lab {
       await connect(this.#names, lab, ...numbers);
       if (lab.phase === "starting" && lab.lan) await layLan(await this.#lanSite());
       step("laid the network");
-      // After the network, by which another lab's `down` sees that somebody still needs them.
+      // This must follow the network setup: another lab's `down` restores the settings unless it finds a fabric.
       await raiseHostSettings();
       await Promise.all(
         numbers.map(async (number) => {
@@ -340,7 +340,7 @@ export class Lab {
     return new Machine(number, this.#store, this.#names, driver);
   }
 
-  /** Of a lab whose record is missing, whoever ended first: nothing of its machines can run. */
+  /** Selects the driver. If the lab's record is missing, none of its machines can be running, so the default is enough. */
   #driver(lab: LabState | undefined): MachineDriver {
     return lab?.make.driver === "qemu"
       ? new QemuDriver(this.#names, this.#store, lab.make)
@@ -355,8 +355,8 @@ export class Lab {
   }
 }
 
-/** Tells of steps with the time since the one before. */
-function stepper(onStep: ((step: LabStep) => void) | undefined): (what: string) => void {
+/** Returns a function that reports each step with the time since the previous one. */
+function stepReporter(onStep: ((step: LabStep) => void) | undefined): (what: string) => void {
   let last = performance.now();
   return (what) => {
     const now = performance.now();

@@ -13,11 +13,11 @@ export interface Lan {
   readonly laptop: string;
   readonly firstLease: string;
   readonly lastLease: string;
-  /** Stands for a name on the internet. Only the router knows it, and resolves it to its own address. */
+  /** Represents a name on the internet. Only the router resolves it, to its own address. */
   readonly outsideName: string;
 }
 
-/** A running lab's LAN, with its names on the host and the folder for its files. */
+/** A running lab's LAN, with its names on the host and the directory for its files. */
 export type LanSite = Lan & LanSettings & { readonly names: LabNames; readonly folder: string };
 
 /** Leases arrive after bootstrap has started, as they do behind a real router. */
@@ -25,7 +25,7 @@ export const DEFAULT_LAN: LanSettings = { subnet: "192.168.77.0/24", leaseDelayS
 
 const PRIVATE_24 = /^(10\.\d+\.\d+|172\.(?:1[6-9]|2\d|3[01])\.\d+|192\.168\.\d+)\.0\/24$/;
 
-/** The addresses within `subnet`. Throws LabError unless it is a private /24. */
+/** Returns the LAN's addresses within `subnet`. Throws LabError unless it is a private /24. */
 export function lanOf(subnet: string): Lan {
   const prefix = PRIVATE_24.exec(subnet)?.[1];
   if (prefix === undefined || !isIPv4(`${prefix}.0`)) {
@@ -47,13 +47,13 @@ export function lanOf(subnet: string): Lan {
 /** The default LAN. */
 export const LAN: Lan = lanOf(DEFAULT_LAN.subnet);
 
-/** The router's programs by name. Without `nameServer`, leases carry no name server and none runs. */
+/** Returns the router's commands by name. Without `nameServer`, leases include no name server and none runs. */
 export function routerCommands(
   site: LanSite,
   nameServer: string | undefined,
 ): Readonly<Record<string, readonly string[]>> {
-  const folder = `${site.folder}/router`;
-  // Nothing of the host's configuration is read, and there is no upstream server.
+  const directory = `${site.folder}/router`;
+  // dnsmasq reads none of the host's configuration, and has no upstream server.
   const dnsmasq = [
     "dnsmasq",
     "--keep-in-foreground",
@@ -71,7 +71,7 @@ export function routerCommands(
       "--dhcp-authoritative",
       "--no-ping",
       `--dhcp-range=${site.firstLease},${site.lastLease},255.255.255.0,12h`,
-      `--dhcp-leasefile=${folder}/leases`,
+      `--dhcp-leasefile=${directory}/leases`,
       `--dhcp-reply-delay=${site.leaseDelaySeconds}`,
       `--dhcp-option=option:router,${site.router}`,
       `--dhcp-option=option:dns-server${nameServer === undefined ? "" : `,${nameServer}`}`,
@@ -82,7 +82,7 @@ export function routerCommands(
         "--bind-interfaces",
         `--listen-address=${nameServer}`,
         `--host-record=${site.outsideName},${site.router}`,
-        // Every other name does not exist, so resolvers go on to their next search domain at once.
+        // All other names get NXDOMAIN, so that resolvers try their next search domain at once.
         "--local=/#/",
       ],
     }),
@@ -95,7 +95,7 @@ export function routerCommands(
       "--bind",
       site.router,
       "--directory",
-      `${folder}/www`,
+      `${directory}/www`,
       "80",
     ],
   };

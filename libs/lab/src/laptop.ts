@@ -19,10 +19,10 @@ export class Laptop {
     return `${NAMESPACES}/${(await this.#site()).names.laptop}`;
   }
 
-  /** Runs a command and waits for it. Throws only if it could not be run; its own failure is the exit code. */
+  /** Runs a command and waits for it. Throws only if it cannot be started. A failure is reported in the exit code. */
   async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
     const site = await this.#site();
-    const folder = join(site.folder, "laptop");
+    const directory = join(site.folder, "laptop");
     const terminal = options.isInteractive === true ? process.env["TERM"] : undefined;
     const isolated = [
       `--net=${NAMESPACES}/${site.names.laptop}`,
@@ -33,13 +33,13 @@ export class Laptop {
     return runProgram(
       this.name,
       "nsenter",
-      [...isolated, "sh", "-c", LAPTOP_SCRIPT, "laptop", folder, ...argv],
+      [...isolated, "sh", "-c", LAPTOP_SCRIPT, "laptop", directory, ...argv],
       {
         ...options,
-        // Debian's prompt shows debian_chroot, which tells this shell from the host's.
+        // Debian's prompt shows debian_chroot, which distinguishes this shell from the host's.
         env: {
           ...machineEnvironment(terminal),
-          HOME: join(folder, "home"),
+          HOME: join(directory, "home"),
           debian_chroot: this.name,
           ...options.env,
         },

@@ -1,33 +1,33 @@
 import type { ExecOptions, ExecResult } from "./drivers/enter.ts";
 import type { LabState, ProcessRef } from "./state.ts";
 
-/** What differs between kinds of machines: how one is booted, entered and asked. Everything else is the lab's. */
+/** The operations that differ between containers and VMs: booting, running commands and reading status. */
 export interface MachineDriver {
-  /** How many times longer things take than in machines that run on this host's processor as it is. */
+  /** The slowdown factor relative to running natively on the host. */
   readonly slowness: number;
-  /** Boots a machine whose network exists; resolves when it runs. What is made is recorded first. */
+  /** Boots a machine whose network exists, and resolves when it runs. Resources are recorded before they are created. */
   boot(number: number, lab: LabState): Promise<void>;
-  /** The process that a machine lives by; undefined of one without power. */
+  /** Returns the machine's main process (its PID 1, or QEMU), or undefined if it is powered off. */
   life(number: number): Promise<ProcessRef | undefined>;
-  /** Why a machine that has power does nothing any more: its kernel's last words. */
+  /** Returns the kernel's panic message if the machine is powered on but has crashed. */
   fault(number: number): Promise<string | undefined>;
-  /** Runs a command in a machine that runs. */
+  /** Runs a command in a running machine. */
   exec(number: number, argv: readonly string[], options: ExecOptions): Promise<ExecResult>;
-  /** Asks a machine to shut down in order; its power is off when {@link life} is over. */
+  /** Requests a clean shutdown. The machine is off once {@link leader} returns undefined. */
   requestStop(number: number): Promise<void>;
-  /** What the disk of a machine without power holds of its journal; `args` are journalctl's. */
+  /** Reads the journal from the disk of a powered-off machine. `args` are passed to journalctl. */
   readJournal(number: number, args: readonly string[], options: ExecOptions): Promise<ExecResult>;
-  /** Puts a file into a machine before its first boot. */
+  /** Writes a file into a machine before its first boot. */
   place(number: number, inMachine: string, content: string, mode: number): Promise<void>;
-  /** A socket on this host that leads to the socket of that path in a machine that runs. */
+  /** Returns a host path that connects to the given socket in a running machine. */
   socket(number: number, inMachine: string): Promise<string>;
-  /** Where this host sees a path of a machine that runs. Throws where it sees none. */
+  /** Returns the host path of a file in a running machine. Throws if the host cannot access the machine's files. */
   path(number: number, inMachine: string): Promise<string>;
-  /** Where to look at a machine from this host, for people: names and values. */
+  /** Lists human-readable details for inspecting a machine from the host. */
   places(number: number): Promise<readonly Place[]>;
 }
 
-/** Something of a machine that is on this host: "console" and the path of its log. */
+/** A machine's resource on the host, such as "console" with the path of its log. */
 export interface Place {
   readonly name: string;
   readonly value: string;

@@ -13,9 +13,9 @@ import type { LabState } from "./state.ts";
 
 export interface MachineStatus {
   readonly isRunning: boolean;
-  /** The process that the machine lives by, as the host numbers it: its process 1, or its QEMU. */
+  /** The host PID of the machine's main process: its PID 1, or its QEMU. */
   readonly leader: number | undefined;
-  /** Why it does nothing any more although it has power: the last words of its kernel. */
+  /** The kernel's panic message, if the machine is powered on but has crashed. */
   readonly fault?: string;
 }
 
@@ -24,21 +24,21 @@ export interface LogOptions {
   readonly unit?: string;
   /** How many of the last lines; all of them if left out. */
   readonly lines?: number;
-  /** Goes on with new lines until the signal is aborted or the machine dies. */
+  /** Streams new lines until the signal is aborted or the machine stops. */
   readonly follow?: boolean;
   /** Where the lines go: standard output, or back in the result. Default "inherit". */
   readonly stdout?: "inherit" | "capture";
   readonly signal?: AbortSignal;
 }
 
-/** How long a machine may take to boot, and to shut down before it loses its power; slow ones take as much longer. */
+/** The timeouts for booting, and for shutting down before the power is cut. Both are multiplied by the driver's slowness. */
 const BOOT_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 15_000;
 
 /** One machine of a lab: a Debian system with its own processes, network and disk. */
 export class Machine {
   readonly number: number;
-  /** What people call it: "m1". The machine itself does not know. */
+  /** The display name, such as "m1". It is not visible inside the machine. */
   readonly name: string;
   readonly #store: LabStore;
   readonly #names: LabNames;
@@ -52,7 +52,7 @@ export class Machine {
     this.#driver = driver;
   }
 
-  /** How many times longer than on this host things may take in it. */
+  /** The slowdown factor relative to the host, for scaling timeouts. */
   get slowness(): number {
     return this.#driver.slowness;
   }
@@ -64,27 +64,27 @@ export class Machine {
     return { isRunning, leader: leader?.pid, ...(fault === undefined ? {} : { fault }) };
   }
 
-  /** Runs a command and waits for it. Throws only if it could not be run; its own failure is the exit code. */
+  /** Runs a command and waits for it. Throws only if it cannot be started. A failure is reported in the exit code. */
   async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
     await this.#requireRunning();
     return this.#driver.exec(this.number, argv, options);
   }
 
-  /** Runs a command that has to succeed, and gives what it wrote to standard output. */
+  /** Runs a command and returns its standard output. Throws if it fails. */
   async run(argv: readonly string[], options: ExecOptions = {}): Promise<string> {
     return requireSuccess(this.name, argv, await this.exec(argv, options));
   }
 
-  /** Its IPv4 address on the lab's LAN; undefined while it has no lease, and in a lab without a router. */
+  /** Returns the machine's IPv4 address on the LAN, or undefined if it has no lease or the lab has no router. */
   async lanAddress(): Promise<string | undefined> {
     const { lan } = await this.#lab();
     if (lan === undefined) return undefined;
     const addresses = await this.run(["ip", "-oneline", "-4", "address", "show", "to", lan.subnet]);
-    // The mesh may have been given an overlapping range; only a lease is dynamic.
+    // The mesh may be configured with an overlapping range. Only a DHCP address is marked dynamic.
     return /inet ([0-9.]+)\/.* dynamic /.exec(addresses)?.[1];
   }
 
-  /** A login shell on the terminal of this process, or `argv` on it. Gives the exit code. */
+  /** Runs a login shell, or `argv`, on this process's terminal. Returns the exit code. */
   async shell(argv: readonly string[] = ["/bin/bash", "--login"]): Promise<number> {
     const { exitCode } = await this.exec(argv, {
       stdin: "inherit",
@@ -95,7 +95,7 @@ export class Machine {
     return exitCode;
   }
 
-  /** The machine's journal; of a dead machine, what its disk holds. */
+  /** Reads the machine's journal, from its disk if it is not running. */
   async logs(options: LogOptions = {}): Promise<ExecResult> {
     const args = [
       "--no-pager",
@@ -111,13 +111,13 @@ export class Machine {
     return this.exec(["journalctl", ...args, ...(options.follow === true ? ["--follow"] : [])], execOptions);
   }
 
-  /** Waits until systemd has started what it was going to; gives "running", or "degraded" if a unit failed. */
+  /** Waits until systemd has finished booting. Returns "running", or "degraded" if a unit failed. */
   async waitBooted(
     options: { timeoutMs?: number; signal?: AbortSignal } = {},
   ): Promise<"running" | "degraded"> {
-    const ended = await waitFor(
+    const outcome = await waitFor(
       async () => {
-        // A wait for what cannot come any more ends at once.
+        // Stop waiting as soon as the kernel has panicked.
         if ((await this.status()).fault !== undefined) return "fault";
         const { stdout } = await this.exec(["systemctl", "is-system-running"]);
         const state = stdout.trim();
@@ -129,28 +129,28 @@ export class Machine {
         ...(options.signal === undefined ? {} : { signal: options.signal }),
       },
     );
-    if (ended === "fault") await this.#requireRunning();
-    return ended === "degraded" ? "degraded" : "running";
+    if (outcome === "fault") await this.#requireRunning();
+    return outcome === "degraded" ? "degraded" : "running";
   }
 
-  /** Where this host reaches the machine's local API (a socket of bootstrap's); changes at every start. */
+  /** Returns the host path of the machine's local API (bootstrap's socket). The path can change at every start. */
   async localApi(): Promise<string> {
     await this.#requireRunning();
     return this.#driver.socket(this.number, "/run/cluster-os/bootstrap.sock");
   }
 
-  /** Where this host sees a path of the running machine. Throws LabError if it sees none: a disk of its own. */
+  /** Returns the host path of a file in the running machine. Throws LabError for a VM, whose disk the host cannot access. */
   async path(inMachine: string): Promise<string> {
     await this.#requireRunning();
     return this.#driver.path(this.number, inMachine);
   }
 
-  /** What of it is on this host, and how to get at it by hand. */
+  /** Lists the machine's resources on the host, and how to access them manually. */
   places(): Promise<readonly Place[]> {
     return this.#driver.places(this.number);
   }
 
-  /** Boots it, with the disk that it has. Does nothing if it runs. */
+  /** Boots the machine with its existing disk. Does nothing if it is running. */
   async start(): Promise<void> {
     await using _lock = await this.#lock();
     if ((await this.#driver.life(this.number)) !== undefined) return;
@@ -160,20 +160,20 @@ export class Machine {
     await this.#driver.boot(this.number, lab);
   }
 
-  /** Cuts its power: every process dies at once, nothing is flushed, its cable goes dead. Does nothing if it is off. */
+  /** Cuts the power: kills every process at once, flushes nothing, and removes the link. Does nothing if the machine is off. */
   async kill(): Promise<void> {
-    // Before the lock: several machines that lose their power together lose it at the same moment.
+    // Kill before taking the lock, so that machines that are killed together lose power at the same moment.
     const leader = await this.#driver.life(this.number);
     if (leader !== undefined) signalProcess(leader.pid, "SIGKILL");
     await using _lock = await this.#lock();
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);
   }
 
-  /** Shuts it down in order, and cuts its power if that takes too long. */
+  /** Shuts the machine down cleanly, and cuts its power if that takes too long. */
   async stop(): Promise<void> {
     await using _lock = await this.#lock();
     const state = await this.#store.readMachine(this.number);
-    // What supervises a machine ends last: until then it may boot it again.
+    // Wait for the supervisor, which exits last and could otherwise boot the machine again.
     const last = state?.supervisor ?? state?.leader;
     if (last !== undefined && (await isAlive(last))) {
       await this.#driver.requestStop(this.number);
@@ -185,7 +185,7 @@ export class Machine {
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);
   }
 
-  /** Puts a file into the disk of a machine that is off, before its first boot. */
+  /** Writes a file to the disk of a powered-off machine, before its first boot. */
   async place(inMachine: string, content: string, mode: number): Promise<void> {
     if ((await this.#driver.life(this.number)) !== undefined)
       throw new LabError(`${this.name} is running: its disk cannot be changed from outside`);
@@ -215,7 +215,7 @@ export class Machine {
   }
 }
 
-/** Gives machines the network that the lab's state says, those in `also` included even if they are still off. */
+/** Reconciles the network with the lab's state. The machines in `also` are connected even if they are still off. */
 export async function connect(names: LabNames, lab: LabState, ...also: readonly number[]): Promise<void> {
   await using _lock = await acquireLock(`network ${names.fabric}`, {
     what: "the lab's network",
@@ -224,6 +224,6 @@ export async function connect(names: LabNames, lab: LabState, ...also: readonly 
   const observed = await readFabric(names);
   const present = observed.namespaces.flatMap((name) => names.numberOf(name) ?? []);
   const machines = [...new Set([...present, ...also])].sort((left, right) => left - right);
-  const wish = { machines, groups: lab.groups, unplugged: lab.unplugged };
-  await changeFabric(names, planFabric(names, observed, wish));
+  const desired = { machines, groups: lab.groups, unplugged: lab.unplugged };
+  await changeFabric(names, planFabric(names, observed, desired));
 }

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { LabError } from "./lab-error.ts";
 
-/** Everything of a lab that has a name on the host. Two labs with different names share nothing. */
+/** The names of a lab's resources on the host. Labs with different names share none of them. */
 export interface LabNames {
   /** The network namespace that holds the bridges. */
   readonly fabric: string;
@@ -10,11 +10,11 @@ export interface LabNames {
   readonly laptop: string;
   /** A machine's network namespace, cgroup and nspawn name. */
   machine(number: number): string;
-  /** The number of the machine that a name of this lab belongs to; undefined if it is no machine of this lab. */
+  /** Returns the machine number in `name`, or undefined if it does not name a machine of this lab. */
   numberOf(name: string): number | undefined;
 }
 
-/** Throws a LabError for a name that could be mistaken for another lab's, or not used as a file name. */
+/** Returns a lab's names. Throws LabError if `lab` could collide with another lab's names or is not a safe file name. */
 export function labNames(lab: string): LabNames {
   if (!/^[a-z][a-z0-9]{0,15}$/.test(lab)) {
     throw new LabError(`"${lab}" is not a valid lab name`, {
@@ -40,8 +40,8 @@ export function isFabric(namespace: string): boolean {
 }
 
 /**
- * A machine's Ethernet address: the same at every start, as a real card's is, and nobody else's on this host. Locally
- * administered (IEEE 802, bit 1 of the first byte); nothing about the machine's place in a cluster follows from it.
+ * Derives a machine's MAC address from its name, so that it is stable across restarts and unique on this host. The address is
+ * locally administered (IEEE 802, bit 1 of the first byte), and implies nothing about the machine's role in a cluster.
  */
 export function hardwareAddress(machineName: string): string {
   const digest = createHash("sha256").update(machineName).digest();

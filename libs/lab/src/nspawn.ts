@@ -3,9 +3,9 @@ import type { CgroupMode } from "./state.ts";
 export interface Launch {
   /** The machine's name on the host; the machine itself does not see it. */
   readonly name: string;
-  /** The folder where its root file system is mounted. */
+  /** The mount point of its root file system. */
   readonly root: string;
-  /** Folders of the host seen in the machine. */
+  /** Host directories to bind-mount into the machine. */
   readonly binds: readonly { readonly host: string; readonly machine: string }[];
   readonly cgroupMode: CgroupMode;
 }
@@ -16,7 +16,7 @@ export interface Command {
 }
 
 /**
- * Folders of a machine that have to lie on a real file system: overlayfs is refused as the upper side of an overlay, Ceph
+ * The directories of a machine that must be on a real file system: overlayfs cannot be the upper layer of another overlay, Ceph
  * needs direct I/O on a preallocated file, and environment images back loop devices.
  */
 export const REAL_FOLDERS = [
@@ -29,11 +29,11 @@ export const REAL_FOLDERS = [
   { name: "environments", machine: "/var/lib/cluster-os-environments", mode: 0o755 },
 ] as const;
 
-/** Where machines see the folder that they share, if they share one. */
+/** The mount point of the optional directory that machines share. */
 export const SHARED_FOLDER = "/mnt/shared";
 
 const INIT_ARGUMENTS: Record<CgroupMode, readonly string[]> = {
-  // systemd 256 and 257 want to be told twice; 258 has no version 1 any more.
+  // systemd 256 and 257 also need the force flag. systemd 258 drops version 1.
   v1: [
     "systemd.unified_cgroup_hierarchy=0",
     "systemd.legacy_systemd_cgroup_controller=1",
@@ -42,7 +42,7 @@ const INIT_ARGUMENTS: Record<CgroupMode, readonly string[]> = {
   v2: [],
 };
 
-/** How systemd-nspawn boots a machine. */
+/** Returns the systemd-nspawn command that boots a machine. */
 export function nspawnCommand(launch: Launch): Command {
   return {
     argv: [
@@ -50,20 +50,20 @@ export function nspawnCommand(launch: Launch): Command {
       "--quiet",
       `--directory=${launch.root}`,
       `--machine=${launch.name}`,
-      // A machine is told neither its name nor its place: who it is follows from the key it makes.
+      // A machine gets no name or role from the lab. Its identity derives from the key that it generates.
       "--hostname=localhost",
       "--register=no",
       "--keep-unit",
       "--boot",
-      // Containers, WireGuard and sysctls are the machine's own business, in its own namespaces.
+      // The machine manages containers, WireGuard and sysctls in its own namespaces.
       "--capability=all",
-      // All but the clock: machines share the host's, which is not theirs to set.
+      // Machines share the host's clock, and must not set it.
       "--drop-capability=CAP_SYS_TIME",
       "--system-call-filter=@keyring bpf @privileged @known",
       "--bind=/dev/net/tun",
       "--bind=/dev/fuse",
       "--bind=/dev/kmsg",
-      // "passive" would block process 1 at shutdown, writing to a terminal that nobody reads.
+      // With "passive", PID 1 would block at shutdown, writing to a terminal that has no reader.
       "--console=read-only",
       "--link-journal=no",
       "--resolv-conf=off",
@@ -80,7 +80,7 @@ export function nspawnCommand(launch: Launch): Command {
   };
 }
 
-/** How a command is run in a machine: in all the leader's namespaces, and killed with the one who asked for it. */
+/** Returns the command that runs `argv` in all of the leader's namespaces, and kills it when its parent dies. */
 export function enterCommand(leaderPid: number, argv: readonly string[]): readonly string[] {
   return [
     "nsenter",
@@ -95,14 +95,14 @@ export function enterCommand(leaderPid: number, argv: readonly string[]): readon
     "--wd",
     "setpriv",
     "--pdeathsig=KILL",
-    // As in the machine itself: nobody sets the host's clock from in there.
+    // Like the machine's own processes, the command must not set the host's clock.
     "--bounding-set=-sys_time",
     "--inh-caps=-sys_time",
     ...argv,
   ];
 }
 
-/** The environment of a command in a machine: a fresh login's, nothing of the host's. */
+/** Returns the environment for a command in a machine: that of a fresh login, with none of the host's variables. */
 export function machineEnvironment(term: string | undefined): Record<string, string> {
   return {
     PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -1,9 +1,9 @@
 import type { CgroupMode, DriverName } from "./state.ts";
 
-/** What was found out about the host. */
+/** The results of probing the host. */
 export interface HostFacts {
   readonly isRoot: boolean;
-  /** Programs that were looked for and not found. */
+  /** Required programs that are not on the PATH. */
   readonly missingPrograms: readonly string[];
   readonly hasOverlay: boolean;
   readonly hasTun: boolean;
@@ -16,15 +16,15 @@ export interface HostFacts {
   readonly nullMode: number;
   /** Free bytes where machines keep their disks. */
   readonly freeBytes: number;
-  /** Bytes of memory that nobody needs at the moment. */
+  /** MemAvailable, in bytes. */
   readonly availableBytes: number;
 }
 
-/** What is to run on the host. */
+/** The machines that the host must be able to run. */
 export interface Demand {
   readonly driver: DriverName;
   readonly machines: number;
-  /** What each machine takes of the memory from its first moment on: emulated ones only. */
+  /** The memory that each machine allocates at startup. VMs only. */
   readonly memoryBytes?: number;
   /** The feature packages on the machines, such as "storage". */
   readonly features?: readonly string[];
@@ -61,71 +61,71 @@ function diskBytes({ driver, machines, features = [], copiesImages = false }: De
   return machines * each + (driver === "nspawn" ? reserve : 0);
 }
 
-/** Why such machines cannot run on this host, and what to do about each reason. Empty: they can. */
-export function findProblems(facts: HostFacts, demand: Demand, stateFolder: string): Problem[] {
-  const { driver, machines, memoryBytes = 0, features = [] } = demand;
-  // Without root nothing else was worth finding out.
-  if (!facts.isRoot)
+/** Returns the reasons why this host cannot run the machines, each with a hint. The list is empty if it can. */
+export function findProblems(host: HostFacts, workload: Demand, stateDirectory: string): Problem[] {
+  const { driver, machines, memoryBytes = 0, features = [] } = workload;
+  // Without root, the other probes are meaningless.
+  if (!host.isRoot)
     return [
       { what: "a lab needs root: it creates namespaces, mounts and cgroups", hint: "run it with sudo" },
     ];
-  const problems: Problem[] = facts.missingPrograms.map((program) => ({
+  const problems: Problem[] = host.missingPrograms.map((program) => ({
     what: `there is no ${program}`,
     hint: `install it (Debian: apt-get install ${PACKAGE_OF[program] ?? program})`,
   }));
-  const refuse = (holds: boolean, what: string, hint: string): void => {
-    if (holds) problems.push({ what, hint });
+  const reportIf = (condition: boolean, what: string, hint: string): void => {
+    if (condition) problems.push({ what, hint });
   };
-  refuse(!facts.hasOverlay, "the kernel has no overlay file system", "load it: modprobe overlay");
-  refuse(
-    !facts.hasTun,
+  reportIf(!host.hasOverlay, "the kernel has no overlay file system", "load it: modprobe overlay");
+  reportIf(
+    !host.hasTun,
     driver === "qemu"
       ? "there is no /dev/net/tun, which an emulated network card needs"
       : "there is no /dev/net/tun, which WireGuard in user space needs",
     "load it: modprobe tun",
   );
-  if (facts.canUnshare) {
-    refuse(!facts.canAddVeth, "the kernel cannot create veth pairs", "load it: modprobe veth");
-    refuse(!facts.canAddBridge, "the kernel cannot create bridges", "load it: modprobe bridge");
+  if (host.canUnshare) {
+    reportIf(!host.canAddVeth, "the kernel cannot create veth pairs", "load it: modprobe veth");
+    reportIf(!host.canAddBridge, "the kernel cannot create bridges", "load it: modprobe bridge");
   } else {
-    refuse(
+    reportIf(
       true,
       "root is not permitted to create namespaces here",
       "run it outside of a container, or in a privileged one",
     );
   }
-  refuse(
-    !facts.hasIpv6,
+  reportIf(
+    !host.hasIpv6,
     "IPv6 is disabled, but nodes need it to discover each other",
     "boot without ipv6.disable=1 and set the sysctl net.ipv6.conf.all.disable_ipv6=0",
   );
-  // What an emulated machine has of its own.
-  refuse(
-    driver === "nspawn" && facts.cgroupMode === undefined,
+  // A VM has its own cgroups and its own /dev/null.
+  reportIf(
+    driver === "nspawn" && host.cgroupMode === undefined,
     "neither cgroup version has the controllers cpu, cpuset, memory and pids",
     "mount cgroup2 at /sys/fs/cgroup, or the version 1 controllers below it",
   );
-  refuse(
-    driver === "nspawn" && facts.nullMode !== 0o666,
-    `the host's /dev/null has mode 0${facts.nullMode.toString(8)}, which machines would inherit`,
+  reportIf(
+    driver === "nspawn" && host.nullMode !== 0o666,
+    `the host's /dev/null has mode 0${host.nullMode.toString(8)}, which machines would inherit`,
     "repair it: chmod 0666 /dev/null",
   );
-  const neededBytes = diskBytes(demand);
-  refuse(
-    facts.freeBytes < neededBytes,
-    `${stateFolder} has ${mebibytes(facts.freeBytes)} MiB free, and ${machines} machines need ${mebibytes(neededBytes)} MiB`,
+  const neededBytes = diskBytes(workload);
+  reportIf(
+    host.freeBytes < neededBytes,
+    `${stateDirectory} has ${mebibytes(host.freeBytes)} MiB free, and ${machines} machines need ${mebibytes(neededBytes)} MiB`,
     `free some space, ${features.length > 0 ? "use --features none, " : ""}or put the lab elsewhere with CLUSTER_OS_LAB_DIR`,
   );
   const neededMemory = machines * memoryBytes;
-  refuse(
-    facts.availableBytes < neededMemory,
-    `there are ${mebibytes(facts.availableBytes)} MiB of memory available, and ${machines} machines need ${mebibytes(neededMemory)} MiB`,
+  reportIf(
+    host.availableBytes < neededMemory,
+    `there are ${mebibytes(host.availableBytes)} MiB of memory available, and ${machines} machines need ${mebibytes(neededMemory)} MiB`,
     "boot fewer machines, or smaller ones with CLUSTER_OS_VM_MEMORY (MiB each)",
   );
   return problems;
 }
 
-/** Debian's packages of the programs a lab calls, where the names differ. */
+/** The Debian package of each required program, where the names differ. */
 const PACKAGE_OF: Readonly<Record<string, string>> = {
   "systemd-nspawn": "systemd-container",
   ip: "iproute2",
@@ -135,7 +135,7 @@ const PACKAGE_OF: Readonly<Record<string, string>> = {
   dnsmasq: "dnsmasq-base",
 };
 
-/** Every program a lab calls on the host. QEMU itself comes with a tree of its own. */
+/** The host programs that a lab runs. QEMU itself is in a separate Debian tree. */
 export const PROGRAMS: Record<DriverName, readonly string[]> = {
   nspawn: ["systemd-nspawn", "ip", "unshare", "nsenter", "mount"],
   qemu: ["ip", "unshare", "nsenter", "mount"],

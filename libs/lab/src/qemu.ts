@@ -1,7 +1,7 @@
 import { hardwareAddress } from "./names.ts";
 import type { QemuMake } from "./state.ts";
 
-/** One emulated machine, and where everything of it is on the host. */
+/** A VM and the host paths of its files. */
 export interface Emulation {
   readonly number: number;
   /** The machine's name on the host; the machine itself does not see it. */
@@ -16,10 +16,10 @@ export interface Emulation {
   readonly pidFile: string;
 }
 
-/** The one network card that leads to other machines ends here, in the machine's network namespace. */
+/** The tap device, in the machine's network namespace, behind the NIC that connects it to other machines. */
 export const TAP = "tap0";
 
-/** Where the host finds a machine, in its network namespace: SSH as 2223 for the first, its screen by VNC as 5900. */
+/** Returns a machine's SSH port in its network namespace: 2223 for m1. VNC ports start at 5900. */
 export function sshPort(number: number): number {
   return 2222 + number;
 }
@@ -28,7 +28,7 @@ export function vncPort(number: number): number {
   return 5899 + number;
 }
 
-/** Files of the folder that a machine's image is. */
+/** The files in an image directory. */
 export const IMAGE_FILES = { disk: "root.raw", kernel: "vmlinuz", initrd: "initrd.img" } as const;
 
 /** The label of the root file system. */
@@ -39,21 +39,20 @@ const KERNEL_ARGUMENTS = [
   "rw",
   "console=tty0",
   "console=ttyS0",
-  // Of processors that emulation has none of, at the price of many emulated instructions.
+  // Emulated CPUs lack the vulnerabilities, and the mitigations cost many emulated instructions.
   "mitigations=off",
-  // The emulated counter is the host's own and steady; the kernel would rather believe a timer that costs an exit for
-  // each look at the clock, and programs in Go look all the time.
+  // The emulated TSC is the host's, and is stable. By default the kernel prefers a timer that costs a VM exit on every clock
+  // read, and Go programs read the clock constantly.
   "tsc=reliable",
   "clocksource=tsc",
-  // A host with other work keeps a processor from running for longer than these forgive.
+  // A busy host can deschedule a virtual CPU for longer than these watchdogs tolerate.
   "nowatchdog",
   "rcupdate.rcu_cpu_stall_suppress=1",
 ];
 
 /**
- * Everything that QEMU can emulate, which OpenSSL and Go make good use of, but for promises that hold on silicon only: that
- * string instructions are the quickest way to copy, byte by byte, and a fifth level of page tables. A tenth of the time of a
- * start of the API server's program.
+ * All CPU features that QEMU can emulate, which benefits OpenSSL and Go, except those that pay off only on real hardware: fast
+ * bytewise string copies (ERMS, FSRM) and five-level page tables. This saves a tenth of kube-apiserver's startup time.
  */
 export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
 
@@ -63,49 +62,49 @@ export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
  */
 export const EMULATOR = "tcg,thread=multi,tb-size=2000";
 
-/** How QEMU runs a machine. */
-export function qemuCommand(emulation: Emulation): readonly string[] {
-  const { number, name, make, disk, seed, console, monitor, pidFile } = emulation;
-  const threads = make.threads === undefined ? "" : `,threads=${make.threads}`;
+/** Returns the QEMU command that runs a machine. */
+export function qemuCommand(vm: Emulation): readonly string[] {
+  const { number, name, make: spec, disk, seed, console, monitor, pidFile } = vm;
+  const threads = spec.threads === undefined ? "" : `,threads=${spec.threads}`;
   // The emulator can show hyper-threads only on an Intel processor.
   const emulated = threads === "" ? EMULATED_PROCESSOR : `${EMULATED_PROCESSOR},vendor=GenuineIntel`;
   return [
     "qemu-system-x86_64",
     ...["-name", name],
-    // Never what happens to open: a /dev/kvm may be one that boots no ordinary kernel.
-    ...(make.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", EMULATOR]),
-    ...["-machine", "q35", "-cpu", make.accelerator === "kvm" ? "host" : emulated],
-    ...["-smp", `${make.processors}${threads}`, "-m", String(make.memoryMib)],
+    // Never autodetect KVM: on some hosts /dev/kvm opens but cannot boot a normal kernel.
+    ...(spec.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", EMULATOR]),
+    ...["-machine", "q35", "-cpu", spec.accelerator === "kvm" ? "host" : emulated],
+    ...["-smp", `${spec.processors}${threads}`, "-m", String(spec.memoryMib)],
     ...["-nodefaults", "-no-user-config", "-device", "VGA"],
     ...["-display", "none", "-vnc", `127.0.0.1:${vncPort(number) - 5900}`],
     ...["-monitor", `unix:${monitor},server=on,wait=off`, "-serial", `file:${console}`, "-pidfile", pidFile],
-    ...["-kernel", `${make.image}/${IMAGE_FILES.kernel}`, "-initrd", `${make.image}/${IMAGE_FILES.initrd}`],
+    ...["-kernel", `${spec.image}/${IMAGE_FILES.kernel}`, "-initrd", `${spec.image}/${IMAGE_FILES.initrd}`],
     ...["-append", KERNEL_ARGUMENTS.join(" ")],
-    // A power cut takes what the machine had not flushed; the host's own cache outlives QEMU.
+    // A power cut loses only what the guest has not flushed, because the host's page cache outlives QEMU.
     ...["-drive", `file=${disk},if=virtio,format=qcow2,cache=unsafe,discard=unmap,detect-zeroes=unmap`],
     ...["-drive", `file=${seed},if=virtio,format=raw,readonly=on`],
     ...["-netdev", `tap,id=lan,ifname=${TAP},script=no,downscript=no`],
     ...["-device", `virtio-net-pci,netdev=lan,mac=${cardAddress(name)}`],
-    // From the host in, for SSH; no way out.
+    // Inbound SSH from the host only. There is no outbound access.
     ...["-netdev", `user,id=host,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort(number)}-:22`],
     ...["-device", `virtio-net-pci,netdev=host,mac=${hardwareAddress(`${name} host`)}`],
     ...["-object", "rng-random,filename=/dev/urandom,id=random", "-device", "virtio-rng-pci,rng=random"],
   ];
 }
 
-/** The address of a machine's card: not that of its cable's end, which is a port of the bridge to it. */
+/** Returns the MAC address of a VM's NIC. It differs from that of the machine's veth, which is a port on the same bridge. */
 export function cardAddress(name: string): string {
   return hardwareAddress(`${name} card`);
 }
 
-/** A file that a machine finds at its first boot. */
+/** A file that cloud-init writes at the first boot. */
 export interface SeedFile {
   readonly path: string;
   readonly content: string;
   readonly mode: number;
 }
 
-/** What cloud-init reads: files, and the key that opens SSH for root. JSON is YAML, and nothing in it needs quoting. */
+/** Renders cloud-init's user data: the files, and root's authorized SSH key. JSON is valid YAML and avoids quoting problems. */
 export function renderUserData(publicKey: string, files: readonly SeedFile[]): string {
   const data = {
     ssh_authorized_keys: [publicKey],
@@ -118,24 +117,24 @@ export function renderUserData(publicKey: string, files: readonly SeedFile[]): s
   return `#cloud-config\n${JSON.stringify(data, undefined, 2)}\n`;
 }
 
-/** cloud-init does its work once for each name. */
+/** Renders cloud-init's metadata. cloud-init runs once per instance ID. */
 export function renderMetaData(name: string): string {
   return `${JSON.stringify({ "instance-id": name })}\n`;
 }
 
-/** The last words of a kernel that gave up, out of what a serial console heard; undefined of one that lives. */
-export function findPanic(heard: string): string | undefined {
-  const lines = heard.split("\n").map((line) => line.replace(/\r$/, ""));
+/** Extracts a kernel panic and its cause from serial console output. Returns undefined if there is no panic. */
+export function findPanic(output: string): string | undefined {
+  const lines = output.split("\n").map((line) => line.replace(/\r$/, ""));
   const at = lines.findIndex((line) => /Kernel panic - not syncing|end Kernel panic/.test(line));
   if (at < 0) return undefined;
-  // Before it, the reason; after it, who was at work.
+  // The cause is printed before the panic line. The lines after it only show what was running.
   const reasons = lines
     .slice(Math.max(0, at - 12), at)
     .filter((line) => /BUG:|Oops|RIP:|WARNING:|general protection/.test(line));
   return [...reasons, lines[at] ?? ""].map((line) => line.trim()).join(" | ");
 }
 
-/** A command for a remote shell, as exactly these words. */
+/** Quotes `argv` so that a shell parses it into exactly these words. */
 export function quoteForShell(argv: readonly string[]): string {
   return argv.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
 }

@@ -38,7 +38,7 @@ export class Router {
     return (await isInWebRoot(site, path)) ? `http://${site.router}/${path}` : undefined;
   }
 
-  /** The path of its network namespace, for further servers. They end with the router's own. */
+  /** Returns the path of its network namespace, for additional servers. `stop` kills them along with the router's own. */
   async networkNamespace(): Promise<string> {
     return `${NAMESPACES}/${(await this.#site()).names.router}`;
   }
@@ -48,7 +48,7 @@ export class Router {
     await emptyNamespace((await this.#site()).names.router);
   }
 
-  /** Starts or restarts its services, and has every running machine ask for a lease now. */
+  /** Starts or restarts its services, and makes every running machine request a lease immediately. */
   async start(options: RouterOptions = {}): Promise<void> {
     const site = await this.#site();
     const { nameServer = site.router } = options;

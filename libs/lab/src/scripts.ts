@@ -1,13 +1,13 @@
 /**
- * The steps that a process must take itself, between the one that starts it and the one it becomes: entering cgroups,
- * mounting in its own namespace. Node cannot do them, so they are small programs for /bin/sh, which a lab writes
- * into its state folder. All that varies comes as arguments.
+ * Setup that a child process must do itself between fork and exec, such as joining cgroups and mounting in its own namespace.
+ * Node.js cannot do this, so these are small /bin/sh scripts that a lab writes to its state directory. All variable values are
+ * passed as arguments.
  */
 
 /**
- * launch LOG LOWER UPPER WORK ROOT CGROUPS COMMAND...: runs COMMAND with the overlay mounted at ROOT, again for as long
- * as it ends with 133, which is how systemd-nspawn says that its machine wants to be rebooted. What systemd-nspawn keeps
- * in /run/systemd goes with this process's mounts: a host whose /run is on a disk would keep it for ever.
+ * launch LOG LOWER UPPER WORK ROOT CGROUPS COMMAND...: runs COMMAND with the overlay mounted at ROOT, and reruns it whenever it
+ * exits with 133, systemd-nspawn's code for a reboot request. /run/systemd is a private tmpfs, because systemd-nspawn's files
+ * there would otherwise stay forever on a host whose /run is on disk.
  */
 export const LAUNCH_SCRIPT = `#!/bin/sh
 set -eu
@@ -45,7 +45,7 @@ done
 exit "$status"
 `;
 
-/** enter CGROUPS COMMAND...: becomes COMMAND inside the cgroups listed in the file, a line each. */
+/** enter CGROUPS COMMAND...: joins the cgroups that the file CGROUPS lists, one per line, and execs COMMAND. */
 export const ENTER_SCRIPT = `#!/bin/sh
 set -eu
 while read -r cgroup; do echo 0 >"$cgroup/cgroup.procs"; done <"$1"
@@ -53,7 +53,7 @@ shift
 exec "$@"
 `;
 
-/** laptop FOLDER COMMAND...: runs COMMAND in FOLDER/home with the resolver settings in FOLDER. Needs its own mount namespace. */
+/** laptop DIR COMMAND...: runs COMMAND in DIR/home with the resolver settings in DIR. Needs its own mount namespace. */
 export const LAPTOP_SCRIPT = `set -eu
 for file in resolv.conf nsswitch.conf; do
   if [ -e "/etc/$file" ]; then mount --bind "$1/$file" "/etc/$file"; fi
@@ -64,8 +64,8 @@ exec "$@"
 `;
 
 /**
- * install LOWER UPPER WORK ROOT DEB: installs a package into UPPER. Device nodes are made, not bound: what a package
- * does to its /dev/null must not reach the host's.
+ * install LOWER UPPER WORK ROOT DEB: installs a package into UPPER. Device nodes are created rather than bind-mounted, so that a
+ * package's changes to /dev/null do not affect the host.
  */
 export const INSTALL_SCRIPT = `#!/bin/sh
 set -eu
@@ -85,8 +85,9 @@ exec chroot "$4" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8
 `;
 
 /**
- * finish LOWER UPPER WORK ROOT DATA SCRIPT: runs SCRIPT in what the packages made, for work that each machine would do at
- * its first boot. What it writes to /var/lib/containerd lies in DATA meanwhile: containers' layers need a real file system.
+ * finish LOWER UPPER WORK ROOT DATA SCRIPT: runs SCRIPT on top of the installed packages, for work that each machine would
+ * otherwise do at its first boot. DATA backs /var/lib/containerd during the run, because container layers need a real file
+ * system.
  */
 export const FINISH_SCRIPT = `#!/bin/sh
 set -eu
@@ -112,8 +113,8 @@ mv --no-target-directory "$5" "$2/var/lib/containerd"
 `;
 
 /**
- * tools TREE COMMAND...: becomes COMMAND of another Debian tree, which sees this host's files at their own places but for
- * its programs and libraries. In a mount namespace of its own.
+ * tools TREE COMMAND...: execs COMMAND from another Debian tree. It sees the tree's programs and libraries, and the host's other
+ * files at their usual paths. Needs its own mount namespace.
  */
 export const TOOLS_SCRIPT = `#!/bin/sh
 set -eu
@@ -124,8 +125,8 @@ exec "$@"
 `;
 
 /**
- * image TREE LOWER ROOT OUT LABEL DISK KERNEL INITRD: makes a disk of an overlay's layers, and takes the kernel out of it.
- * The disk is a file with holes: it costs what is in it.
+ * image TREE LOWER ROOT OUT LABEL DISK KERNEL INITRD: builds a disk image from overlay layers, and copies out the kernel and
+ * initrd. The image is a sparse file, so it uses only as much space as its content.
  */
 export const IMAGE_SCRIPT = `#!/bin/sh
 set -eu

@@ -1,9 +1,6 @@
 import { z } from "zod";
 
-/**
- * A process, so that a number that was given to another process since is not taken for it. `startTicks` is field 22 of
- * /proc/PID/stat (proc_pid_stat(5)).
- */
+/** Identifies a process even if its PID is later reused. `startTicks` is field 22 of /proc/PID/stat (proc_pid_stat(5)). */
 export const ProcessRef = z.object({ pid: z.int().positive(), startTicks: z.int().nonnegative() });
 export type ProcessRef = z.infer<typeof ProcessRef>;
 
@@ -11,37 +8,37 @@ export type ProcessRef = z.infer<typeof ProcessRef>;
 export const CgroupMode = z.enum(["v1", "v2"]);
 export type CgroupMode = z.infer<typeof CgroupMode>;
 
-/** What machines are made of: namespaces of this host's kernel, or a processor emulated with a kernel of its own. */
+/** How machines run: as containers on the host's kernel, or as VMs with their own kernel. */
 export const DriverName = z.enum(["nspawn", "qemu"]);
 export type DriverName = z.infer<typeof DriverName>;
 
-/** What every machine of a lab is made from, by systemd-nspawn. */
+/** The specification shared by all machines of an nspawn lab. */
 export const NspawnMake = z.object({
   driver: z.literal("nspawn"),
-  /** The read-only folders of the machines' root, the uppermost first. */
+  /** The read-only layers of the machines' root, uppermost first. */
   layers: z.array(z.string()),
   /** containerd's data directory with the packages' images, which each node starts with. */
   images: z.string().optional(),
   cgroupMode: CgroupMode,
-  /** The folder of this host that all of them see at /mnt/shared. */
+  /** The host directory that all machines see at /mnt/shared. */
   sharedFolder: z.string().optional(),
 });
 export type NspawnMake = z.infer<typeof NspawnMake>;
 
-/** What every machine of a lab is made from, by QEMU. */
+/** The specification shared by all machines of a QEMU lab. */
 export const QemuMake = z.object({
   driver: z.literal("qemu"),
   /** The Debian tree whose QEMU runs them. */
   tools: z.string(),
-  /** The folder of the disk that they begin with, and of the kernel. */
+  /** The directory with the base disk and the kernel. */
   image: z.string(),
   /** Each machine's memory. */
   memoryMib: z.int().positive(),
-  /** Each machine's processors. */
+  /** The number of virtual CPUs per machine. */
   processors: z.int().positive(),
-  /** How many of them form one core. Default: 1. */
+  /** Threads per core. Default: 1. */
   threads: z.int().positive().optional(),
-  /** "tcg" emulates and works anywhere; "kvm" only by the user's express wish. */
+  /** "tcg" emulates and works anywhere. "kvm" is used only on explicit request. */
   accelerator: z.enum(["tcg", "kvm"]),
 });
 export type QemuMake = z.infer<typeof QemuMake>;
@@ -55,35 +52,36 @@ export const LanSettings = z.object({
 });
 export type LanSettings = z.infer<typeof LanSettings>;
 
-/** What is recorded of a lab, before it is done: `down` finds everything by it after any crash. */
+/** A lab's persistent record. It is written before each change, so that `down` can find everything after a crash. */
 export const LabState = z.object({
   version: z.literal(2),
-  /** "up" once every machine was started; anything else means that a launcher died on its way. */
+  /** "up" once every machine has started. Any other phase, without a running launcher, means that the launcher died. */
   phase: z.enum(["starting", "up", "stopping"]),
-  /** The host's boot: after a restart of the host nothing of a lab runs any more. */
+  /** The host's boot ID. After a host reboot, none of the lab's machines is running. */
   bootId: z.string(),
+  /** The machines' specification. */
   make: z.discriminatedUnion("driver", [NspawnMake, QemuMake]),
   /** Absent if machines have only IPv6 link-local addresses. */
   lan: LanSettings.optional(),
-  /** Machines that see each other; machines in no group are together in one more. Empty: everybody sees everybody. */
+  /** Partition groups. Machines in no group form one more group. Empty if the network is not partitioned. */
   groups: z.array(z.array(z.int().positive())),
-  /** Machines whose cable is pulled. */
+  /** Machines whose link is down. */
   unplugged: z.array(z.int().positive()),
-  /** Whether ip(8) mounted the folder of namespaces for this lab, so that `down` unmounts it again. */
+  /** Whether ip(8) mounted /run/netns for this lab, in which case `down` unmounts it. */
   madeNamespaceFolder: z.boolean(),
 });
 export type LabState = z.infer<typeof LabState>;
 
-/** What is recorded of a machine. */
+/** A machine's persistent record. */
 export const MachineState = z.object({
   number: z.int().positive(),
-  /** Its cgroup in every hierarchy; written down before the first of them is made. */
+  /** Its cgroup in every hierarchy, recorded before any of them is created. */
   cgroups: z.array(z.string()),
-  /** Those of them that a command run in the machine has to join. */
+  /** The cgroups that a command run in the machine must join. */
   joined: z.array(z.string()),
-  /** The parent of systemd-nspawn, which starts it anew when the machine reboots. */
+  /** The parent of systemd-nspawn, which restarts it when the machine reboots. */
   supervisor: ProcessRef.optional(),
-  /** The process that is the machine's life: its process 1 as the host numbers it, or the QEMU that emulates it. */
+  /** The machine's main process as seen from the host: its PID 1, or its QEMU. */
   leader: ProcessRef.optional(),
 });
 export type MachineState = z.infer<typeof MachineState>;

@@ -7,7 +7,7 @@ import { findDebs, findFeatures } from "../src/drivers/artifact-files.ts";
 import { chooseFeatures } from "../src/features.ts";
 
 describe("labOptionsFrom", () => {
-  it("takes name and place from the environment, and nothing empty", () => {
+  it("reads the name and state directory from the environment, and ignores empty values", () => {
     expect(labOptionsFrom({ CLUSTER_OS_LAB: "ci", CLUSTER_OS_LAB_DIR: "/srv/labs" })).to.deep.equal({
       name: "ci",
       stateFolder: "/srv/labs",
@@ -17,7 +17,7 @@ describe("labOptionsFrom", () => {
 });
 
 describe("machineSizeFrom", () => {
-  it("emulates unless KVM is asked for by name", () => {
+  it("emulates unless KVM is requested explicitly", () => {
     expect(machineSizeFrom({})).to.deep.equal({ memoryMib: 2048, processors: 2, accelerator: "tcg" });
     expect(
       machineSizeFrom({ CLUSTER_OS_VM_MEMORY: "4096", CLUSTER_OS_VM_CPUS: "4", CLUSTER_OS_VM_ACCEL: "kvm" }),
@@ -28,7 +28,7 @@ describe("machineSizeFrom", () => {
     { CLUSTER_OS_VM_CPUS: "0" },
     { CLUSTER_OS_VM_ACCEL: "kvm:tcg" },
   ]) {
-    it(`refuses ${JSON.stringify(env)}`, () => {
+    it(`rejects ${JSON.stringify(env)}`, () => {
       expect(() => machineSizeFrom(env)).to.throw(/CLUSTER_OS_VM_/);
     });
   }
@@ -37,7 +37,7 @@ describe("machineSizeFrom", () => {
 describe("treeBuilds", () => {
   const argumentsOf = (env: NodeJS.ProcessEnv) => treeBuilds("qemu", env).map(([, ...args]) => args);
 
-  it("makes emulated machines with SLURM only where that is asked for", () => {
+  it("builds VMs with SLURM only on request", () => {
     expect(argumentsOf({})).to.deep.equal([["machine"], ["tools"]]);
     expect(argumentsOf({ CLUSTER_OS_VM_SLURM: "1" })).to.deep.equal([["slurm-machine"], ["tools"]]);
   });
@@ -63,7 +63,7 @@ describe("features", () => {
     expect(chosen).to.deep.equal(["storage", "environments"]);
   });
 
-  it("refuse an unknown name", () => {
+  it("reject an unknown name", () => {
     for (const choice of ["", "ceph", "none,storage"])
       expect(() => chooseFeatures(choice, KNOWN, "nspawn")).to.throw(/unknown feature[^]*storage, jupyter/);
   });
@@ -75,13 +75,13 @@ describe("features", () => {
 });
 
 describe("findDebs", () => {
-  let folder: string;
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "lab-debs-"));
+    directory = await mkdtemp(join(tmpdir(), "lab-debs-"));
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("gives the newest of each package, Kubernetes first", async () => {
+  it("returns the newest build of each package, Kubernetes first", async () => {
     const files = [
       "cluster-os_0.1.0_amd64.deb",
       "cluster-os_0.2.0_amd64.deb",
@@ -90,26 +90,26 @@ describe("findDebs", () => {
       "cluster-os-storage_0.1.0_amd64.deb",
     ];
     for (const [index, name] of files.entries()) {
-      await writeFile(join(folder, name), "");
-      await utimes(join(folder, name), index, index);
+      await writeFile(join(directory, name), "");
+      await utimes(join(directory, name), index, index);
     }
     const found = async (withSlurm: boolean, ...features: string[]) =>
-      (await findDebs(folder, withSlurm, features)).map((path) => path.slice(folder.length + 1));
+      (await findDebs(directory, withSlurm, features)).map((path) => path.slice(directory.length + 1));
     expect(await found(false)).to.deep.equal([files[2], files[1]]);
     expect(await found(true)).to.deep.equal([files[2], files[1], files[3]]);
     expect(await found(true, "storage")).to.deep.equal([files[2], files[1], files[3], files[4]]);
   });
 
-  it("gives k3s instead of kubeadm on request", async () => {
+  it("returns k3s instead of kubeadm on request", async () => {
     const files = ["cluster-os-k3s", "cluster-os", "cluster-os-kubernetes"].map((name) =>
-      join(folder, `${name}_0.1.0_amd64.deb`),
+      join(directory, `${name}_0.1.0_amd64.deb`),
     );
     for (const file of files) await writeFile(file, "");
-    expect(await findDebs(folder, false, [], "k3s")).to.deep.equal(files.slice(0, 2));
+    expect(await findDebs(directory, false, [], "k3s")).to.deep.equal(files.slice(0, 2));
   });
 
-  it("says how to build what is missing", async () => {
-    const error = await findDebs(folder, false).catch((caught: unknown) => caught);
+  it("reports how to build a missing package", async () => {
+    const error = await findDebs(directory, false).catch((caught: unknown) => caught);
     expect(String(error)).to.include("there is no cluster-os-kubernetes package").and.include("make node");
   });
 });

@@ -36,7 +36,7 @@ describe("parseHierarchies", () => {
     ]);
   });
 
-  it("leaves out what of the path is above the mount, as in a container", () => {
+  it("strips the mount's root from the path, as in a container", () => {
     const [only] = parseHierarchies(
       "4:memory:/docker/abc/inner\n",
       "35 31 0:32 /docker/abc /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n",
@@ -44,7 +44,7 @@ describe("parseHierarchies", () => {
     expect(only?.own).to.equal("/sys/fs/cgroup/memory/inner");
   });
 
-  it("leaves out hierarchies that are not mounted", () => {
+  it("skips hierarchies that are not mounted", () => {
     expect(
       parseHierarchies("4:memory:/\n3:rdma:/\n", HYBRID_MOUNTS).map((one) => one.controllers),
     ).to.deep.equal([["memory"]]);
@@ -56,13 +56,13 @@ describe("chooseCgroupMode", () => {
   const unified = parseHierarchies(UNIFIED_CGROUP, UNIFIED_MOUNTS);
   const cases = [
     {
-      name: "version 1 where the controllers are there",
+      name: "version 1 if it has the controllers",
       hierarchies: hybrid,
       controllers: [],
       expected: "v1",
     },
     {
-      name: "version 2 where they are there",
+      name: "version 2 if it has the controllers",
       hierarchies: unified,
       controllers: UNIFIED_CONTROLLERS,
       expected: "v2",

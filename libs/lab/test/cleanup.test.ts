@@ -6,14 +6,14 @@ const NOTHING: Leftovers = { processes: [], cgroups: [], namespaces: [], folders
 
 describe("planCleanup", () => {
   const cases: { name: string; found: Partial<Leftovers>; expected: CleanupAction[] }[] = [
-    { name: "has nothing to do where nothing is", found: {}, expected: [] },
+    { name: "plans nothing if there are no leftovers", found: {}, expected: [] },
     {
-      name: "kills each process once, and nothing else while one lives",
+      name: "kills each process once, and does nothing else while any is alive",
       found: { processes: [10, 11, 10], cgroups: ["/c/memory/cos-lab-m1"], folders: ["/state/lab"] },
       expected: [{ kind: "kill", pids: [10, 11] }],
     },
     {
-      name: "then removes what they held, and the records last",
+      name: "removes cgroups and namespaces, and the records last",
       found: {
         cgroups: ["/c/memory/cos-lab-m1", "/c/cpu/cos-lab-m1", "/c/cpu/cos-lab-m1"],
         namespaces: ["cos-lab-m1", "cos-lab-fabric"],
@@ -28,7 +28,7 @@ describe("planCleanup", () => {
       ],
     },
     {
-      name: "a launcher that died before it recorded anything but the folder",
+      name: "removes the directory of a launcher that died before it recorded anything",
       found: { folders: ["/state/lab"] },
       expected: [{ kind: "remove-folder", path: "/state/lab" }],
     },
@@ -37,7 +37,7 @@ describe("planCleanup", () => {
     it(name, () => expect(planCleanup({ ...NOTHING, ...found })).to.deep.equal(expected));
   }
 
-  it("ends with nothing left, however many machines are born while it looks", () => {
+  it("removes everything, even if machines start between observations", () => {
     const pids = fc.uniqueArray(fc.integer({ min: 2, max: 30 }));
     const paths = fc.uniqueArray(fc.constantFrom("/c/a", "/c/b", "/c/c"));
     fc.assert(
@@ -46,19 +46,19 @@ describe("planCleanup", () => {
         paths,
         paths,
         fc.array(pids, { maxLength: 4 }),
-        (processes, cgroups, namespaces, births) => {
+        (processes, cgroups, namespaces, lateStarts) => {
           let found: Leftovers = { processes, cgroups, namespaces, folders: ["/state"] };
-          const coming = [...births];
-          let rounds = 0;
+          const pending = [...lateStarts];
+          let passes = 0;
           for (let plan = planCleanup(found); plan.length > 0; plan = planCleanup(found)) {
-            expect((rounds += 1)).to.be.lessThan(10);
+            expect((passes += 1)).to.be.lessThan(10);
             for (const action of plan) {
               // The kernel refuses to remove a cgroup with processes in it.
               if (action.kind !== "kill") expect(found.processes).to.deep.equal([]);
               found = without(found, action);
             }
             if (found.folders.length > 0)
-              found = { ...found, processes: [...found.processes, ...(coming.pop() ?? [])] };
+              found = { ...found, processes: [...found.processes, ...(pending.pop() ?? [])] };
           }
           expect(found).to.deep.equal(NOTHING);
         },

@@ -10,7 +10,7 @@ import {
 import { hardwareAddress, labNames } from "../src/names.ts";
 
 const names = labNames("lab");
-const NOTHING: FabricState = { namespaces: ["somebody-elses"], bridges: [], ports: [] };
+const NOTHING: FabricState = { namespaces: ["unrelated"], bridges: [], ports: [] };
 
 describe("planFabric", () => {
   const one: FabricState = {
@@ -23,12 +23,12 @@ describe("planFabric", () => {
     bridges: ["br0"],
     ports: [...one.ports, { machine: 2, bridge: "br0", isUp: true }],
   };
-  const everybody = { groups: [], unplugged: [] };
-  const cases: { name: string; observed: FabricState; wish: FabricWish; expected: string[] }[] = [
+  const connected = { groups: [], unplugged: [] };
+  const cases: { name: string; observed: FabricState; desired: FabricWish; expected: string[] }[] = [
     {
-      name: "lays everything for the first machine",
+      name: "creates the fabric for the first machine",
       observed: NOTHING,
-      wish: { machines: [1], ...everybody },
+      desired: { machines: [1], ...connected },
       expected: [
         "add-namespace cos-lab-fabric",
         "add-bridge br0",
@@ -39,85 +39,85 @@ describe("planFabric", () => {
       ],
     },
     {
-      name: "does nothing when all is so",
+      name: "does nothing if the observed state matches",
       observed: two,
-      wish: { machines: [1, 2], ...everybody },
+      desired: { machines: [1, 2], ...connected },
       expected: [],
     },
     {
-      name: "adds a machine to those that are there",
+      name: "adds a machine to an existing fabric",
       observed: one,
-      wish: { machines: [1, 2], ...everybody },
+      desired: { machines: [1, 2], ...connected },
       expected: ["add-namespace cos-lab-m2", "add-cable 2", "attach 2 br0", "switch 2 on"],
     },
     {
-      name: "removes the cable and the namespace of a machine that is off",
+      name: "removes the veth pair and the namespace of a machine that is off",
       observed: two,
-      wish: { machines: [1], ...everybody },
+      desired: { machines: [1], ...connected },
       expected: ["remove-cable 2", "remove-namespace cos-lab-m2"],
     },
     {
-      name: "lays the cable that an earlier attempt did not get to",
+      name: "creates a veth pair that an interrupted attempt did not create",
       observed: { ...one, ports: [] },
-      wish: { machines: [1], ...everybody },
+      desired: { machines: [1], ...connected },
       expected: ["add-cable 1", "attach 1 br0", "switch 1 on"],
     },
     {
-      name: "removes the cable that outlived its machine's namespace first",
+      name: "first removes a veth pair that outlived its machine's namespace",
       observed: { ...one, namespaces: ["cos-lab-fabric"] },
-      wish: { machines: [1], ...everybody },
+      desired: { machines: [1], ...connected },
       expected: ["remove-cable 1", "add-namespace cos-lab-m1", "add-cable 1", "attach 1 br0", "switch 1 on"],
     },
     {
       name: "moves a machine of another group to another bridge",
       observed: two,
-      wish: { machines: [1, 2], groups: [[2]], unplugged: [] },
+      desired: { machines: [1, 2], groups: [[2]], unplugged: [] },
       expected: ["add-bridge br1", "attach 2 br1"],
     },
     {
-      name: "heals: everybody on one bridge, the others gone",
+      name: "heals a partition by moving all machines to one bridge and removing the others",
       observed: {
         ...two,
         bridges: ["br0", "br1"],
         ports: [one.ports[0] as Port, { machine: 2, bridge: "br1", isUp: true }],
       },
-      wish: { machines: [1, 2], ...everybody },
+      desired: { machines: [1, 2], ...connected },
       expected: ["attach 2 br0", "remove-bridge br1"],
     },
     {
-      name: "pulls a cable",
+      name: "sets an unplugged machine's link down",
       observed: two,
-      wish: { machines: [1, 2], groups: [], unplugged: [1] },
+      desired: { machines: [1, 2], groups: [], unplugged: [1] },
       expected: ["switch 1 off"],
     },
   ];
-  for (const { name, observed, wish, expected } of cases) {
-    it(name, () => expect(planFabric(names, observed, wish).map(describeAction)).to.deep.equal(expected));
+  for (const { name, observed, desired, expected } of cases) {
+    it(name, () => expect(planFabric(names, observed, desired).map(describeAction)).to.deep.equal(expected));
   }
 
-  it("settles on what was asked, from any state", () => {
+  it("converges to the desired state from any state", () => {
     fc.assert(
-      fc.property(states, wishes, (observed, wish) => {
+      fc.property(states, desiredStates, (observed, desired) => {
         const fake = new FakeFabric(observed);
-        for (const action of planFabric(names, observed, wish)) fake.apply(action);
+        for (const action of planFabric(names, observed, desired)) fake.apply(action);
         const settled = fake.state();
-        expect(planFabric(names, settled, wish)).to.deep.equal([]);
-        expect(settled.ports.map((port) => port.machine).sort()).to.deep.equal([...wish.machines].sort());
+        expect(planFabric(names, settled, desired)).to.deep.equal([]);
+        expect(settled.ports.map((port) => port.machine).sort()).to.deep.equal([...desired.machines].sort());
         for (const left of settled.ports) {
-          expect(left.isUp).to.equal(!wish.unplugged.includes(left.machine));
+          expect(left.isUp).to.equal(!desired.unplugged.includes(left.machine));
           for (const right of settled.ports) {
-            const together = groupOf(wish, left.machine) === groupOf(wish, right.machine);
+            const together = groupOf(desired, left.machine) === groupOf(desired, right.machine);
             expect(left.bridge === right.bridge, `${left.machine} and ${right.machine}`).to.equal(together);
           }
         }
-        expect(settled.namespaces).to.include("somebody-elses");
+        expect(settled.namespaces).to.include("unrelated");
       }),
     );
   });
 });
 
 const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 5 }));
-const wishes: fc.Arbitrary<FabricWish> = fc.record({
+const desiredStates: fc.Arbitrary<FabricWish> = fc.record({
   machines: numbers,
   groups: numbers.map((all) => (all.length < 2 ? [] : [all.slice(0, 1), all.slice(1)])),
   unplugged: numbers,
@@ -132,7 +132,7 @@ const states: fc.Arbitrary<FabricState> = fc
   })
   .map(({ machines, bridges, bridgeless, isUp, gone }) => ({
     namespaces: [
-      "somebody-elses",
+      "unrelated",
       "cos-lab-fabric",
       ...machines.slice(0, machines.length - gone).map((machine) => names.machine(machine)),
     ],
@@ -142,8 +142,8 @@ const states: fc.Arbitrary<FabricState> = fc
       .map((machine) => ({ machine, bridge: bridgeless ? undefined : bridges[0], isUp })),
   }));
 
-function groupOf(wish: FabricWish, machine: number): number {
-  return wish.groups.findIndex((group) => group.includes(machine));
+function groupOf(desired: FabricWish, machine: number): number {
+  return desired.groups.findIndex((group) => group.includes(machine));
 }
 
 function describeAction(action: FabricAction): string {
@@ -166,7 +166,7 @@ function describeAction(action: FabricAction): string {
   }
 }
 
-/** Does what the kernel does, and refuses what it refuses. */
+/** Simulates the kernel, and fails on actions that the kernel would reject. */
 class FakeFabric {
   readonly #namespaces: Set<string>;
   readonly #bridges: Set<string>;

@@ -10,7 +10,7 @@ describe("machineConnections", () => {
     expect(machineConnections([table, table], "")).to.deep.equal(["91"]);
   });
 
-  it("leaves out the host's mounts and other file systems", () => {
+  it("skips the host's mounts and other file systems", () => {
     const host = mount(40, "/mnt/ceph", "fuse.ceph-fuse");
     const table = host + mount(41, "/mnt/remote", "fuse.sshfs") + mount(42, "/run", "tmpfs");
     expect(machineConnections([table], host)).to.deep.equal([]);

@@ -20,20 +20,20 @@ describe("the lab's LAN", () => {
     "",
     "10.0.0.0/24\n",
   ]) {
-    it(`refuses ${JSON.stringify(subnet)}`, () => {
+    it(`rejects ${JSON.stringify(subnet)}`, () => {
       expect(() => lanOf(subnet)).to.throw(/is not a private IPv4 network with 24 bits/);
     });
   }
 
   const site = { ...DEFAULT_LAN, ...LAN, names: labNames("lab"), folder: "/lab" };
 
-  it("names in leases the address on which it serves DNS", () => {
+  it("advertises its DNS address in leases", () => {
     const { dhcp, dns } = routerCommands(site, LAN.secondNameServer);
     expect(dhcp).to.include("--dhcp-option=option:dns-server,192.168.77.53");
     expect(dns).to.include.members(["--listen-address=192.168.77.53", "--no-resolv"]);
   });
 
-  it("can give out leases without a name server", () => {
+  it("can offer leases without a name server", () => {
     const commands = routerCommands(site, undefined);
     expect(commands).to.have.keys("dhcp", "web");
     expect(commands["dhcp"]).to.include("--dhcp-option=option:dns-server");

@@ -6,7 +6,7 @@ import { LabError } from "../src/lab-error.ts";
 describe("acquireLock", () => {
   const name = `test of locks ${process.pid}`;
 
-  it("refuses a second holder, naming what is held, and lets it in afterwards", async () => {
+  it("rejects a second holder with the resource's name, and admits it after release", async () => {
     {
       await using _first = await acquireLock(name, { what: "lab x", timeoutMs: 0 });
       const second = await acquireLock(name, { what: "lab x", timeoutMs: 50 }).catch(
@@ -19,7 +19,7 @@ describe("acquireLock", () => {
     await using _third = await acquireLock(name, { what: "lab x", timeoutMs: 0 });
   });
 
-  it("waits for a holder that lets go in time", async () => {
+  it("waits for a holder that releases the lock in time", async () => {
     const first = await acquireLock(name, { what: "lab x", timeoutMs: 0 });
     const second = acquireLock(name, { what: "lab x", timeoutMs: 5000 });
     await first[Symbol.asyncDispose]();
@@ -36,8 +36,10 @@ describe("acquireLock", () => {
     const args = ["--conditions=@cluster-os/source", "--input-type=module", "--eval", program, module, name];
     const holder = execa(process.execPath, args, { reject: false });
     await new Promise((resolve) => holder.stdout.once("data", resolve));
-    const refused = await acquireLock(name, { what: "lab x", timeoutMs: 0 }).catch((error: unknown) => error);
-    expect(refused).to.be.instanceOf(LabError);
+    const rejection = await acquireLock(name, { what: "lab x", timeoutMs: 0 }).catch(
+      (error: unknown) => error,
+    );
+    expect(rejection).to.be.instanceOf(LabError);
     holder.kill("SIGKILL");
     await using _lock = await acquireLock(name, { what: "lab x", timeoutMs: 5000 });
     await holder;

@@ -4,13 +4,13 @@ import { LabError } from "../src/lab-error.ts";
 import { hardwareAddress, isFabric, labNames } from "../src/names.ts";
 
 describe("labNames", () => {
-  it("names what a lab puts on the host after the lab", () => {
+  it("includes the lab's name in its host resources' names", () => {
     const names = labNames("lab");
     expect(names.fabric).to.equal("cos-lab-fabric");
     expect(names.machine(3)).to.equal("cos-lab-m3");
   });
 
-  it("knows its own machines again, and nobody else's", () => {
+  it("parses the names of its own machines only", () => {
     const names = labNames("lab");
     const cases: [string, number | undefined][] = [
       ["cos-lab-m1", 1],
@@ -25,14 +25,14 @@ describe("labNames", () => {
   });
 
   for (const name of ["", "Lab", "1lab", "a-m1", "a/b", "a b", "../x", "abcdefghijklmnopq"]) {
-    it(`refuses ${JSON.stringify(name)}`, () => {
+    it(`rejects ${JSON.stringify(name)}`, () => {
       expect(() => labNames(name)).to.throw(LabError, "is not a valid lab name");
     });
   }
 });
 
 describe("isFabric", () => {
-  it("tells the fabrics of labs from everything else", () => {
+  it("matches only the fabric namespaces of labs", () => {
     expect(isFabric(labNames("lab").fabric)).to.equal(true);
     for (const name of ["cos-lab-m1", "cos--fabric", "fabric", "xcos-lab-fabric"])
       expect(isFabric(name)).to.equal(false);
@@ -40,7 +40,7 @@ describe("isFabric", () => {
 });
 
 describe("hardwareAddress", () => {
-  it("is a unicast address of local meaning, the same for the same machine", () => {
+  it("is a locally administered unicast address that is stable for each machine", () => {
     fc.assert(
       fc.property(fc.string(), (name) => {
         const address = hardwareAddress(name);

@@ -21,18 +21,18 @@ describe("nspawnCommand", () => {
     expect(env).to.include({ SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "0", SYSTEMD_NSPAWN_API_VFS_WRITABLE: "1" });
   });
 
-  it("tells the machine's systemd nothing on cgroup version 2", () => {
+  it("passes no arguments to the machine's systemd on cgroup version 2", () => {
     const { argv, env } = nspawnCommand({ ...LAUNCH, cgroupMode: "v2" });
     expect(argv.filter((word) => !word.startsWith("--"))).to.deep.equal(["systemd-nspawn"]);
     expect(env).to.include({ SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1" });
   });
 
-  it("lets no machine set the clock, which is the host's", () => {
+  it("prevents machines from setting the host's clock", () => {
     const { argv } = nspawnCommand({ ...LAUNCH, cgroupMode: "v2" });
     expect(argv).to.include.members(["--capability=all", "--drop-capability=CAP_SYS_TIME"]);
   });
 
-  it("never tells a machine its number: every one is localhost", () => {
+  it("hides a machine's number from it, and sets the hostname to localhost", () => {
     const { argv, env } = nspawnCommand({ ...LAUNCH, cgroupMode: "v1" });
     expect(argv).to.include("--hostname=localhost");
     expect(argv.filter((word) => word.startsWith("--setenv"))).to.deep.equal([]);
@@ -41,7 +41,7 @@ describe("nspawnCommand", () => {
 });
 
 describe("enterCommand", () => {
-  it("enters all namespaces, starts at the machine's own folder and dies with its caller", () => {
+  it("enters all namespaces, starts in the machine's working directory and dies with its caller", () => {
     expect(enterCommand(42, ["ls", "-l"]).join(" ")).to.equal(
       "nsenter --target=42 --mount --pid --net --uts --ipc --cgroup --root --wd setpriv --pdeathsig=KILL --bounding-set=-sys_time --inh-caps=-sys_time ls -l",
     );
@@ -49,7 +49,7 @@ describe("enterCommand", () => {
 });
 
 describe("machineEnvironment", () => {
-  it("has a terminal only when there is one", () => {
+  it("sets TERM only if there is a terminal", () => {
     expect(machineEnvironment(undefined)).not.to.have.property("TERM");
     expect(machineEnvironment("xterm")).to.include({ TERM: "xterm", HOME: "/root" });
   });

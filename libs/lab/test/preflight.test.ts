@@ -18,31 +18,31 @@ const GOOD: HostFacts = {
   availableBytes: 6 * 2 ** 30,
 };
 
-const DEMAND: Demand = { driver: "nspawn", machines: 3 };
+const WORKLOAD: Demand = { driver: "nspawn", machines: 3 };
 const EMULATED: Demand = { driver: "qemu", machines: 3, memoryBytes: 2 * 2 ** 30 };
 
 describe("findProblems", () => {
   const cases: { name: string; facts: Partial<HostFacts>; demand?: Demand; expected: string[] }[] = [
     { name: "none on a good host", facts: {}, expected: [] },
     {
-      name: "only root, when not root: the rest was not found out",
+      name: "only the need for root if not root, because the other probes are meaningless",
       facts: { isRoot: false, hasTun: false },
       expected: ["needs root"],
     },
     {
-      name: "a program, with its package",
+      name: "a missing program, with its package",
       facts: { missingPrograms: ["systemd-nspawn"] },
       expected: ["systemd-container"],
     },
     {
-      name: "a program whose package has its name",
+      name: "a missing program whose package has the same name",
       facts: { missingPrograms: ["tar"] },
       expected: ["apt-get install tar"],
     },
     { name: "no overlay", facts: { hasOverlay: false }, expected: ["modprobe overlay"] },
     { name: "no tun", facts: { hasTun: false }, expected: ["modprobe tun"] },
     {
-      name: "no namespaces; what was tried in one says nothing",
+      name: "no namespaces, without the probes that depend on them",
       facts: { canUnshare: false, canAddVeth: false, canAddBridge: false },
       expected: ["not permitted to create namespaces"],
     },
@@ -53,7 +53,7 @@ describe("findProblems", () => {
     },
     { name: "no IPv6", facts: { hasIpv6: false }, expected: ["IPv6 is disabled"] },
     { name: "no controllers", facts: { cgroupMode: undefined }, expected: ["neither cgroup version"] },
-    { name: "a spoilt /dev/null", facts: { nullMode: 0o600 }, expected: ["mode 0600"] },
+    { name: "a /dev/null with the wrong mode", facts: { nullMode: 0o600 }, expected: ["mode 0600"] },
     {
       name: "too little space above the kubelet's eviction threshold",
       facts: { freeBytes: 3 * BYTES_PER_MACHINE + GIB - 1 },
@@ -62,19 +62,19 @@ describe("findProblems", () => {
     {
       name: "too little space for OSDs",
       facts: { freeBytes: 18 * GIB },
-      demand: { ...DEMAND, machines: 4, features: ["storage", "jupyter", "environments"] },
+      demand: { ...WORKLOAD, machines: 4, features: ["storage", "jupyter", "environments"] },
       expected: ["4 machines need 19184 MiB (free some space, use --features none,"],
     },
     {
       name: "too little space for each node's own container images",
       facts: { freeBytes: 19 * GIB },
-      demand: { ...DEMAND, machines: 4, features: ["storage", "jupyter"], copiesImages: true },
+      demand: { ...WORKLOAD, machines: 4, features: ["storage", "jupyter"], copiesImages: true },
       expected: ["4 machines need 24984 MiB"],
     },
     {
       name: "just enough space for OSDs",
       facts: { freeBytes: 3 * BYTES_PER_MACHINE + 13 * GIB },
-      demand: { ...DEMAND, features: ["storage"] },
+      demand: { ...WORKLOAD, features: ["storage"] },
       expected: [],
     },
     {
@@ -84,26 +84,26 @@ describe("findProblems", () => {
       expected: [],
     },
     {
-      name: "all that is wrong at once",
+      name: "several problems at once",
       facts: { hasTun: false, hasIpv6: false },
       expected: ["/dev/net/tun", "IPv6"],
     },
     {
-      name: "of emulated machines: neither cgroups nor /dev/null are the host's",
+      name: "emulated machines do not depend on the host's cgroups or /dev/null",
       facts: { cgroupMode: undefined, nullMode: 0o600 },
       demand: EMULATED,
       expected: [],
     },
     {
-      name: "of emulated machines: their memory",
+      name: "too little memory for emulated machines",
       facts: { availableBytes: 6 * 2 ** 30 - 1 },
       demand: EMULATED,
       expected: ["3 machines need 6144 MiB"],
     },
   ];
-  for (const { name, facts, demand = DEMAND, expected } of cases) {
+  for (const { name, facts, demand = WORKLOAD, expected } of cases) {
     it(name, () => {
-      const problems = findProblems({ ...GOOD, ...facts }, { ...DEMAND, ...demand }, "/var/lib/somewhere");
+      const problems = findProblems({ ...GOOD, ...facts }, { ...WORKLOAD, ...demand }, "/var/lib/somewhere");
       const texts = problems.map(({ what, hint }) => `${what} (${hint})`);
       expect(texts).to.have.length(expected.length);
       for (const [index, part] of expected.entries()) expect(texts[index]).to.include(part);

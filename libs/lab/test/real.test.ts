@@ -23,7 +23,7 @@ describe("a real lab", function () {
   let hostBefore: object;
 
   before(async function () {
-    const reason = await whyNot();
+    const reason = await skipReason();
     if (reason !== undefined) {
       console.log(`      skipped: ${reason}`);
       return this.skip();
@@ -36,7 +36,7 @@ describe("a real lab", function () {
       nodes: 2,
       config: CONFIG,
       baseTree: await findTree(REPOSITORY, TREE),
-      debs: [await makeDeb(work)],
+      debs: [await buildDeb(work)],
       cacheFolder: join(work, "layers"),
     };
   });
@@ -51,7 +51,7 @@ describe("a real lab", function () {
     return lab.machine(number);
   }
 
-  it("boots two machines, installs the package once, and says what it does", async () => {
+  it("boots two machines, installs the package once, and reports its steps", async () => {
     const steps: string[] = [];
     const machines = await lab.up({ ...options, onStep: ({ what }) => steps.push(what) });
     expect(machines.map((one) => one.name)).to.deep.equal(["m1", "m2"]);
@@ -74,7 +74,7 @@ describe("a real lab", function () {
     expect(await node.run(["systemctl", "list-units", "--no-legend", ...units])).to.equal("");
   });
 
-  it("tells a machine nothing but the given file", async () => {
+  it("configures a machine with the config file only", async () => {
     const [left, right] = [await machine(1), await machine(2)];
     for (const one of [left, right]) {
       expect(await one.run(["cat", "/etc/cluster-os/cluster-os.yaml"])).to.equal(CONFIG);
@@ -115,7 +115,7 @@ describe("a real lab", function () {
     expect(String(failure)).to.include("exited with 3: broken");
   });
 
-  it("ends a command with the one who asked for it", async () => {
+  it("kills a command when its signal is aborted", async () => {
     const one = await machine(1);
     const abort = new AbortController();
     const sleeping = one.exec(["sleep", "1234"], { signal: abort.signal });
@@ -126,12 +126,12 @@ describe("a real lab", function () {
     abort.abort();
     expect((await sleeping).exitCode).to.be.greaterThan(128);
     await waitFor(async () => (await one.exec(["pgrep", "-f", "[s]leep 1234"])).exitCode === 1, {
-      what: "its end",
+      what: "sleep to exit",
       timeoutMs: 20_000,
     });
   });
 
-  it("ends a command at whatever point of its start it is asked to", async () => {
+  it("kills a command that is aborted at any point of its startup", async () => {
     const one = await machine(1);
     for (let afterMs = 0; afterMs < 60; afterMs += 1) {
       const ended = await one.exec(["sleep", "1235"], { signal: AbortSignal.timeout(afterMs) });
@@ -140,7 +140,7 @@ describe("a real lab", function () {
     expect((await one.exec(["pgrep", "-f", "[s]leep 1235"])).exitCode).to.equal(1);
   });
 
-  it("is found again by another process, and refuses to come up twice", async () => {
+  it("can be attached to by name, and rejects a second up", async () => {
     const again = new Lab({ name: NAME, stateFolder: work });
     expect((await again.machines()).map((one) => one.name)).to.deep.equal(["m1", "m2"]);
     const error = await again.up(options).catch((caught: unknown) => caught);
@@ -149,27 +149,27 @@ describe("a real lab", function () {
     expect(await (await machine(1)).status()).to.include({ isRunning: true });
   });
 
-  it("shows the host a path of a running machine", async () => {
+  it("exposes a running machine's files to the host", async () => {
     expect(await readFile(await (await machine(1)).path("/etc/hostname"), "utf8")).to.equal("localhost\n");
     expect(await (await machine(1)).localApi()).to.match(
       /^\/proc\/\d+\/root\/run\/cluster-os\/bootstrap\.sock$/,
     );
   });
 
-  it("splits and heals the network", async () => {
+  it("partitions and heals the network", async () => {
     const [left, right] = [await machine(1), await machine(2)];
     const address = await linkLocal(right);
     const canReach = async (): Promise<boolean> =>
       (await left.exec(["ping", "-c", "1", "-W", "1", `${address}%eth0`])).exitCode === 0;
-    await waitFor(canReach, { what: "the first answer", timeoutMs: 10_000 });
+    await waitFor(canReach, { what: "the first ping reply", timeoutMs: 10_000 });
     await lab.partition([[1]]);
     expect(await canReach()).to.equal(false);
     await lab.heal();
-    await waitFor(canReach, { what: "an answer after healing", timeoutMs: 10_000 });
+    await waitFor(canReach, { what: "a ping reply after healing", timeoutMs: 10_000 });
     await lab.unplug(2);
     expect(await canReach()).to.equal(false);
     await lab.heal();
-    await waitFor(canReach, { what: "an answer after plugging in", timeoutMs: 10_000 });
+    await waitFor(canReach, { what: "a ping reply after reconnecting", timeoutMs: 10_000 });
   });
 
   it("cuts a machine's power, reads its log, and boots it again with its disk", async () => {
@@ -178,8 +178,8 @@ describe("a real lab", function () {
     await one.run(["sh", "-c", "echo kept > /var/lib/etcd/file; echo kept > /root/file; sync"]);
     await one.kill();
     expect(await one.status()).to.deep.equal({ isRunning: false, leader: undefined });
-    const refused = await one.exec(["true"]).catch((error: unknown) => error);
-    expect(String(refused)).to.include("m2 is not running").and.include("cluster-os start m2");
+    const rejection = await one.exec(["true"]).catch((error: unknown) => error);
+    expect(String(rejection)).to.include("m2 is not running").and.include("cluster-os start m2");
     expect((await one.logs({ stdout: "capture", lines: 5 })).stdout.trim().split("\n").length).to.be.at.least(
       5,
     );
@@ -207,7 +207,7 @@ describe("a real lab", function () {
     await one.waitBooted();
   });
 
-  it("shuts a machine down in order", async () => {
+  it("shuts a machine down cleanly", async () => {
     const one = await machine(2);
     await one.run([
       "systemd-run",
@@ -234,14 +234,14 @@ describe("a real lab", function () {
     await one.run(["mkdir", "-p", `${cgroup}/pod`]);
     await one.run(["systemctl", "reboot"]);
     await waitFor(async () => ![undefined, before].includes((await one.status()).leader), {
-      what: "the new process 1",
+      what: "the new PID 1",
       timeoutMs: 20_000,
     });
     expect(await one.waitBooted()).to.equal("running");
     expect((await one.exec(["test", "-e", cgroup])).exitCode, "a cgroup of the previous boot").to.equal(1);
   });
 
-  it("adds a machine to a running lab, from the layers it has", async () => {
+  it("adds a machine to a running lab, reusing its layers", async () => {
     const one = await lab.add("expect: 3\n");
     expect(one.name).to.equal("m3");
     expect(await one.waitBooted()).to.equal("running");
@@ -261,14 +261,14 @@ describe("a real lab", function () {
     expect((await readdir(work)).sort()).to.deep.equal(["layers", "probe", "probe.deb"]);
   });
 
-  it("has nothing to do when it is down", async () => {
+  it("does nothing if it is already down", async () => {
     expect(await lab.down()).to.equal(false);
     expect(await lab.machines()).to.deep.equal([]);
     expect(String(await lab.machine(1).catch((error: unknown) => error))).to.include("is down");
   });
 
   for (const dieAt of ["prepared the machines' file system", "laid the network", "started m1"]) {
-    it(`cleans up after a launcher that was killed when it had ${dieAt}`, async () => {
+    it(`cleans up after a launcher that was killed after the step "${dieAt}"`, async () => {
       await upAndDie(dieAt);
       await lab.down();
       await expectNoTraces();
@@ -276,7 +276,7 @@ describe("a real lab", function () {
     });
   }
 
-  it("comes up over what a killed launcher left", async () => {
+  it("starts despite a killed launcher's leftovers", async () => {
     await upAndDie("started m1");
     const steps: string[] = [];
     await lab.up({ ...options, nodes: 1, onStep: ({ what }) => steps.push(what) });
@@ -285,7 +285,7 @@ describe("a real lab", function () {
     expect(await lab.down()).to.equal(true);
   });
 
-  it("leaves nothing of an attempt that fails", async () => {
+  it("cleans up after a failed attempt", async () => {
     const broken = join(work, "layers", "broken");
     await mkdir(broken);
     await mkdir(join(broken, "etc"));
@@ -367,17 +367,17 @@ describe("a real lab", function () {
       expect(await one.lanAddress()).to.equal(address);
     });
 
-    it("leaves nothing of the router and the laptop", async () => {
+    it("removes the router and the laptop", async () => {
       await lab.down();
       await expectNoTraces();
       expect((await execa("pgrep", ["-f", "--", `${work}/`], { reject: false })).stdout).to.equal("");
     });
   });
 
-  /** Process 1 of the host takes a moment to fetch the dead whose parent was killed. */
+  /** Allows time for the host's PID 1 to reap the processes whose parent was killed. */
   async function expectNoTraces(): Promise<void> {
     await waitFor(async () => (await findTraces(NAME, work)).processes.length === 0, {
-      what: "the end of the last process",
+      what: "the last process to exit",
       timeoutMs: 3000,
     }).catch(() => undefined);
     expect(await findTraces(NAME, work)).to.deep.equal(NO_TRACES);
@@ -398,7 +398,7 @@ describe("a real lab", function () {
   }
 });
 
-async function whyNot(): Promise<string | undefined> {
+async function skipReason(): Promise<string | undefined> {
   if (process.geteuid?.() !== 0) return "booting machines needs root";
   return findTree(REPOSITORY, TREE).then(
     () => undefined,
@@ -416,9 +416,9 @@ async function linkLocal(machine: Machine): Promise<string> {
   );
 }
 
-/** A package whose own script does the installing. */
-async function makeDeb(folder: string): Promise<string> {
-  const root = join(folder, "probe");
+/** Builds a package whose postinst script creates its only file. */
+async function buildDeb(directory: string): Promise<string> {
+  const root = join(directory, "probe");
   await mkdir(join(root, "DEBIAN"), { recursive: true });
   const control = [
     "Package: lab-probe",
@@ -434,6 +434,6 @@ async function makeDeb(folder: string): Promise<string> {
     "#!/bin/sh\nset -e\nmkdir /usr/share/lab-probe\necho by its own script >/usr/share/lab-probe/installed\n",
   );
   await chmod(join(root, "DEBIAN/postinst"), 0o755);
-  await execa("dpkg-deb", ["--root-owner-group", "--build", root, join(folder, "probe.deb")]);
-  return join(folder, "probe.deb");
+  await execa("dpkg-deb", ["--root-owner-group", "--build", root, join(directory, "probe.deb")]);
+  return join(directory, "probe.deb");
 }

@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 
-/** Everything on this host that bears a lab's name or lies in its folder. */
+/** The host resources that have a lab's name or are in its directory. */
 export interface Traces {
   /** Mounts of any process. */
   readonly mounts: readonly string[];
@@ -10,10 +10,11 @@ export interface Traces {
   readonly loopDevices: readonly string[];
 }
 
-/** Looks for traces of a lab everywhere, other processes' namespaces included. Others' work on this host is not seen. */
-export async function findTraces(lab: string, stateFolder: string): Promise<Traces> {
-  const mark = `cos-${lab}-`;
-  const isOurs = (text: string): boolean => text.includes(mark) || text.includes(`${stateFolder}/${lab}`);
+/** Searches for a lab's resources, including in other processes' namespaces. Ignores unrelated activity on the host. */
+export async function findTraces(lab: string, stateDirectory: string): Promise<Traces> {
+  const prefix = `cos-${lab}-`;
+  const isOurs = (text: string): boolean =>
+    text.includes(prefix) || text.includes(`${stateDirectory}/${lab}`);
   const pids = (await readdir("/proc")).filter(
     (entry) => /^\d+$/.test(entry) && entry !== String(process.pid),
   );
@@ -26,26 +27,30 @@ export async function findTraces(lab: string, stateFolder: string): Promise<Trac
       ),
     );
     for (const line of (mountinfo ?? "").split("\n").filter(isOurs)) mounts.add(line);
-    // By cgroup, since what runs in a machine may be called anything; and by arguments, for what leads to it.
-    const isLaunch = cmdline?.includes(`--directory=${stateFolder}/${lab}/`) === true;
-    if (isLaunch || cgroup?.includes(mark) === true)
+    // Match a machine's processes by cgroup, because they can have any name, and its launchers by their arguments.
+    const isLaunch = cmdline?.includes(`--directory=${stateDirectory}/${lab}/`) === true;
+    if (isLaunch || cgroup?.includes(prefix) === true)
       processes.add(`${pid} ${cmdline?.replaceAll("\0", " ")}`);
   }
   return {
     mounts: [...mounts],
     namespaces: (await readdir("/run/netns").catch(() => [])).filter(isOurs),
-    cgroups: await cgroupsNamed(mark, "/sys/fs/cgroup"),
+    cgroups: await cgroupsNamed(prefix, "/sys/fs/cgroup"),
     processes: [...processes],
     loopDevices: await loopDevices(isOurs),
   };
 }
 
-async function cgroupsNamed(mark: string, folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-  const folders = entries.filter((entry) => entry.isDirectory());
-  const below = await Promise.all(folders.map((entry) => cgroupsNamed(mark, `${folder}/${entry.name}`)));
+async function cgroupsNamed(prefix: string, directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+  const directories = entries.filter((entry) => entry.isDirectory());
+  const below = await Promise.all(
+    directories.map((entry) => cgroupsNamed(prefix, `${directory}/${entry.name}`)),
+  );
   return [
-    ...folders.filter((entry) => entry.name.startsWith(mark)).map((entry) => `${folder}/${entry.name}`),
+    ...directories
+      .filter((entry) => entry.name.startsWith(prefix))
+      .map((entry) => `${directory}/${entry.name}`),
     ...below.flat(),
   ];
 }
@@ -61,12 +66,12 @@ async function loopDevices(isOurs: (text: string) => boolean): Promise<string[]>
   return files.filter(isOurs);
 }
 
-/** What a lab must never change on its host. */
+/** Reads the host properties that a lab must never change. */
 export async function hostFacts(): Promise<object> {
-  const facts = await stat("/dev/null");
+  const nullStat = await stat("/dev/null");
   const setting = (name: string): Promise<string> => readFile(`/proc/sys/${name}`, "utf8").catch(() => "");
   return {
-    null: `${facts.mode.toString(8)} ${facts.uid}:${facts.gid}`,
+    null: `${nullStat.mode.toString(8)} ${nullStat.uid}:${nullStat.gid}`,
     network: await readlink("/proc/self/ns/net"),
     hostname: await setting("kernel/hostname"),
     corePattern: await setting("kernel/core_pattern"),

@@ -21,23 +21,23 @@ export interface BootOptions {
   readonly number: number;
 }
 
-/** From starting systemd-nspawn until the machine's process 1 is there. */
+/** The time allowed between starting systemd-nspawn and the appearance of the machine's PID 1. */
 const LEADER_TIMEOUT_MS = 20_000;
 
 /**
- * Boots a machine whose network exists, and returns when its systemd has started. What is made is recorded first, so
- * that it is found again if this process dies meanwhile.
+ * Boots a machine whose network exists, and returns when its systemd has started. Resources are recorded before they are created,
+ * so that cleanup finds them if this process dies.
  */
-export async function bootMachine({ names, store, make, number }: BootOptions): Promise<MachineState> {
-  const folders = store.machine(number);
-  await requireLayers(make);
-  await makeFolders(folders, make.images);
-  const facts = await readCgroupFacts();
+export async function bootMachine({ names, store, make: spec, number }: BootOptions): Promise<MachineState> {
+  const paths = store.machine(number);
+  await requireLayers(spec);
+  await createDirectories(paths, spec.images);
+  const info = await readCgroupFacts();
   const plans = planCgroups(
-    facts.hierarchies,
+    info.hierarchies,
     names.machine(number),
-    make.cgroupMode,
-    facts.unifiedControllers,
+    spec.cgroupMode,
+    info.unifiedControllers,
   );
   const state: MachineState = {
     number,
@@ -46,17 +46,17 @@ export async function bootMachine({ names, store, make, number }: BootOptions): 
   };
   await store.writeMachine(state);
   await makeCgroups(plans);
-  const supervisor = await launch(names.machine(number), number, store, folders, make);
+  const supervisor = await launch(names.machine(number), number, store, paths, spec);
   await store.writeMachine({ ...state, supervisor });
-  const leader = await awaitLeader(supervisor, number, folders);
+  const leader = await awaitLeader(supervisor, number, paths);
   const booted = { ...state, supervisor, leader };
   await store.writeMachine(booted);
   return booted;
 }
 
-/** Old layers are removed when nobody runs on them, and a lab whose machines are all off does not run. */
-async function requireLayers(make: NspawnMake): Promise<void> {
-  for (const layer of make.layers) {
+/** Checks that the layers still exist. Old layers are pruned unless mounted, and a powered-off machine mounts none. */
+async function requireLayers(spec: NspawnMake): Promise<void> {
+  for (const layer of spec.layers) {
     if ((await stat(layer).catch(() => undefined)) !== undefined) continue;
     throw new LabError(`the file system that the lab's machines run on is gone: ${layer}`, {
       hint: "recreate the lab: cluster-os down, then cluster-os up",
@@ -64,82 +64,82 @@ async function requireLayers(make: NspawnMake): Promise<void> {
   }
 }
 
-async function makeFolders(folders: MachineFolders, images: string | undefined): Promise<void> {
-  for (const path of [folders.upper, folders.work, folders.root]) await mkdir(path, { recursive: true });
-  await mkdir(folders.real, { recursive: true, mode: 0o711 });
-  const containerd = resolve(folders.real, "containerd");
+async function createDirectories(paths: MachineFolders, images: string | undefined): Promise<void> {
+  for (const path of [paths.upper, paths.work, paths.root]) await mkdir(path, { recursive: true });
+  await mkdir(paths.real, { recursive: true, mode: 0o711 });
+  const containerd = resolve(paths.real, "containerd");
   // If the images have left the cache, the node imports them when it boots.
   if (images !== undefined && !(await isThere(containerd)) && (await isThere(images)))
     await cloneImages(images, containerd);
-  for (const { name, mode } of REAL_FOLDERS) await mkdir(join(folders.real, name), { recursive: true, mode });
+  for (const { name, mode } of REAL_FOLDERS) await mkdir(join(paths.real, name), { recursive: true, mode });
 }
 
-/** Starts systemd-nspawn in a session of its own, with a mount namespace that ends with it. */
+/** Starts systemd-nspawn in its own session, with a mount namespace that is destroyed when it exits. */
 async function launch(
   name: string,
   number: number,
   store: LabStore,
-  folders: MachineFolders,
-  make: NspawnMake,
+  paths: MachineFolders,
+  spec: NspawnMake,
 ): Promise<ProcessRef> {
   const { argv, env } = nspawnCommand({
     name,
-    root: folders.root,
+    root: paths.root,
     binds: [
-      ...REAL_FOLDERS.map((real) => ({ host: join(folders.real, real.name), machine: real.machine })),
-      ...(make.sharedFolder === undefined ? [] : [{ host: make.sharedFolder, machine: SHARED_FOLDER }]),
+      ...REAL_FOLDERS.map((real) => ({ host: join(paths.real, real.name), machine: real.machine })),
+      ...(spec.sharedFolder === undefined ? [] : [{ host: spec.sharedFolder, machine: SHARED_FOLDER }]),
     ],
-    cgroupMode: make.cgroupMode,
+    cgroupMode: spec.cgroupMode,
   });
-  const places = [
-    folders.log,
-    make.layers.join(":"),
-    folders.upper,
-    folders.work,
-    folders.root,
-    folders.cgroups,
+  const scriptArguments = [
+    paths.log,
+    spec.layers.join(":"),
+    paths.upper,
+    paths.work,
+    paths.root,
+    paths.cgroups,
   ];
   const started = execa(
     "nsenter",
     [
-      // Its network first: a sysfs shows the network that it was mounted from, so systemd-nspawn's own option, which
-      // enters the namespace after mounting, would show the machine its host's network cards.
+      // Enter the network namespace first: sysfs shows the namespace that it was mounted from. systemd-nspawn's own option enters
+      // the namespace after mounting, so the machine would see the host's interfaces.
       `--net=${NAMESPACES}/${name}`,
       "unshare",
       "--mount",
-      // What the host unmounts later is unmounted here too, and nothing of ours is seen there.
+      // The host's later unmounts propagate here, and the machine's mounts do not propagate to the host.
       "--propagation=slave",
       "/bin/sh",
       store.script("launch"),
-      ...places,
+      ...scriptArguments,
       ...argv,
     ],
     { env, extendEnv: false, cwd: "/", stdio: "ignore", detached: true, cleanup: false, reject: false },
   );
   started.nodeChildProcess.unref();
   if (started.pid === undefined) {
-    throw new LabError(`could not start ${name}`, { log: folders.log, cause: (await started).cause });
+    throw new LabError(`could not start ${name}`, { log: paths.log, cause: (await started).cause });
   }
-  const facts = await readProcess(started.pid);
-  // It started, and what cannot boot may be over before it is looked at.
-  if (facts === undefined) throw await endedEarly(number, folders);
-  return { pid: facts.pid, startTicks: facts.startTicks };
+  const info = await readProcess(started.pid);
+  // A machine that cannot boot may have exited already.
+  if (info === undefined) throw await earlyExitError(number, paths);
+  return { pid: info.pid, startTicks: info.startTicks };
 }
 
 async function awaitLeader(
   supervisor: ProcessRef,
   number: number,
-  folders: MachineFolders,
+  paths: MachineFolders,
 ): Promise<ProcessRef> {
   const found = await waitFor(
     async () => (await findLeader(supervisor.pid)) ?? ((await isAlive(supervisor)) ? undefined : "ended"),
     { what: `systemd of m${number}`, timeoutMs: LEADER_TIMEOUT_MS, everyMs: 20 },
   );
   if (found !== "ended") return found;
-  throw await endedEarly(number, folders);
+  throw await earlyExitError(number, paths);
 }
 
-async function endedEarly(number: number, { log }: MachineFolders): Promise<LabError> {
-  const said = (await readIfThere(log))?.trim().split("\n").at(-1) ?? "";
-  return new LabError(`machine m${number} exited before it booted: ${said}`, { log });
+async function earlyExitError(number: number, { log }: MachineFolders): Promise<LabError> {
+  const lastLine = (await readIfThere(log))?.trim().split("\n").at(-1) ?? "";
+  return new LabError(`machine m${number} exited before it booted: ${lastLine}`, { log });
 }

@@ -21,12 +21,12 @@ export async function readCgroupFacts(): Promise<CgroupFacts> {
   return { hierarchies, unifiedControllers: (controllers ?? "").split(/\s+/).filter(Boolean) };
 }
 
-/** Makes the cgroups, so that a process can enter each of them. One that exists stays. */
+/** Creates the cgroups and prepares them for processes to join. Existing cgroups are kept. */
 export async function makeCgroups(plans: readonly CgroupPlan[]): Promise<void> {
   for (const { path, parent, copyCpuset, enable } of plans) {
     await mkdir(path, { recursive: true });
-    for (const folder of enable.length > 0 ? [parent, path] : []) {
-      await writeFile(join(folder, "cgroup.subtree_control"), enable.map((one) => `+${one}`).join(" "));
+    for (const directory of enable.length > 0 ? [parent, path] : []) {
+      await writeFile(join(directory, "cgroup.subtree_control"), enable.map((one) => `+${one}`).join(" "));
     }
     if (!copyCpuset) continue;
     for (const file of ["cpuset.cpus", "cpuset.mems"])
@@ -35,21 +35,18 @@ export async function makeCgroups(plans: readonly CgroupPlan[]): Promise<void> {
   }
 }
 
-/** Every process in these cgroups and below. */
+/** Lists the processes in these cgroups and their descendants. */
 export async function membersOf(cgroups: readonly string[]): Promise<number[]> {
   const pids = new Set<number>();
   for (const cgroup of cgroups) {
-    for (const folder of await withDescendants(cgroup)) {
-      for (const pid of numbersIn((await readIfThere(join(folder, "cgroup.procs"))) ?? "")) pids.add(pid);
+    for (const directory of await withDescendants(cgroup)) {
+      for (const pid of numbersIn((await readIfThere(join(directory, "cgroup.procs"))) ?? "")) pids.add(pid);
     }
   }
   return [...pids];
 }
 
-/**
- * Removes a cgroup and those below it. The kernel refuses while a process that was killed is still on its way out, so
- * it is tried until it lets go.
- */
+/** Removes a cgroup and its descendants. Retries while the kernel returns EBUSY because a killed process is still exiting. */
 export async function removeCgroup(path: string): Promise<void> {
   await waitFor(async () => (await removeOnce(path)) || undefined, {
     what: `the last process in ${path} to exit`,
@@ -59,9 +56,9 @@ export async function removeCgroup(path: string): Promise<void> {
 }
 
 async function removeOnce(path: string): Promise<boolean> {
-  for (const folder of (await withDescendants(path)).reverse()) {
+  for (const directory of (await withDescendants(path)).reverse()) {
     try {
-      await rmdir(folder);
+      await rmdir(directory);
     } catch (error) {
       const code = (error as NodeJS.ErrnoException).code;
       if (code === "EBUSY") return false;
@@ -71,9 +68,9 @@ async function removeOnce(path: string): Promise<boolean> {
   return true;
 }
 
-/** The cgroups of that name directly below a hierarchy's root or the caller's own. */
-export async function findCgroups(facts: CgroupFacts, isOurs: (name: string) => boolean): Promise<string[]> {
-  const parents = new Set(facts.hierarchies.flatMap(({ mountPoint, own }) => [mountPoint, own]));
+/** Finds the cgroups with a matching name directly below each hierarchy's root or the caller's cgroup. */
+export async function findCgroups(info: CgroupFacts, isOurs: (name: string) => boolean): Promise<string[]> {
+  const parents = new Set(info.hierarchies.flatMap(({ mountPoint, own }) => [mountPoint, own]));
   const found = await Promise.all(
     [...parents].map(async (parent) =>
       (await listIfThere(parent)).filter(isOurs).map((name) => join(parent, name)),
@@ -86,7 +83,7 @@ export async function exists(cgroup: string): Promise<boolean> {
   return (await listIfThere(cgroup)).length > 0;
 }
 
-/** The folder and all below it, parents first; nothing if it is gone. */
+/** Lists a directory and its descendants, parents first. Returns an empty list if it does not exist. */
 async function withDescendants(path: string): Promise<string[]> {
   let entries;
   try {

@@ -21,29 +21,29 @@ export interface CleanOptions {
   readonly store: LabStore;
 }
 
-/** Ends what is left of one machine, and removes its cgroups and its network; its disk stays. */
+/** Kills a machine's remaining processes, and removes its cgroups and network. Its disk is kept. */
 export async function cleanMachine({ names, store }: CleanOptions, number: number): Promise<void> {
   await removeCable(names.fabric, number);
-  await cleanUntilNothing(() => observeMachine(names, store, number));
+  await cleanUntilEmpty(() => observeMachine(names, store, number));
 }
 
-/** Ends everything of a lab, recorded or not, and removes it, its folder too. Says whether there was anything. */
+/** Kills and removes all of a lab's resources, recorded or not, including its directory. Returns whether there were any. */
 export function cleanLab({ names, store }: CleanOptions): Promise<boolean> {
-  return cleanUntilNothing(() => observeLab(names, store));
+  return cleanUntilEmpty(() => observeLab(names, store));
 }
 
 /** Kills every process in a network namespace. The namespace stays. */
 export async function emptyNamespace(namespace: string): Promise<void> {
-  await killAll(await living(await membersOfNamespaces(paths([namespace]))));
+  await killAll(await running(await membersOfNamespaces(paths([namespace]))));
 }
 
-/** More rounds than births can happen between two looks; a machine is born once. */
-const MOST_ROUNDS = 10;
+/** Enough passes to catch processes that start between two observations. A machine starts only once. */
+const MAX_PASSES = 10;
 
-async function cleanUntilNothing(observe: () => Promise<Leftovers>): Promise<boolean> {
-  for (let round = 0; round < MOST_ROUNDS; round += 1) {
+async function cleanUntilEmpty(observe: () => Promise<Leftovers>): Promise<boolean> {
+  for (let pass = 0; pass < MAX_PASSES; pass += 1) {
     const actions = planCleanup(await observe());
-    if (actions.length === 0) return round > 0;
+    if (actions.length === 0) return pass > 0;
     for (const action of actions) await perform(action);
   }
   throw new LabError("new processes keep appearing while the lab is cleaned up", {
@@ -62,8 +62,8 @@ async function observeMachine(names: LabNames, store: LabStore, number: number):
     processes: [
       ...alive.flat(),
       ...(await findLaunches(store.machine(number).folder)),
-      ...(await living(await membersOf(cgroups))),
-      ...(await living(await membersOfNamespaces(paths(namespaces)))),
+      ...(await running(await membersOf(cgroups))),
+      ...(await running(await membersOfNamespaces(paths(namespaces)))),
     ],
     cgroups,
     namespaces,
@@ -74,7 +74,7 @@ async function observeMachine(names: LabNames, store: LabStore, number: number):
 async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> {
   const numbers = await store.machineNumbers();
   const machines = await Promise.all(numbers.map((number) => observeMachine(names, store, number)));
-  // What no record tells of, for the case that the records are gone.
+  // Also search by name, in case the records are missing.
   const strayCgroups = await findCgroups(
     await readCgroupFacts(),
     (name) => names.numberOf(name) !== undefined,
@@ -86,9 +86,9 @@ async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> 
     processes: [
       ...machines.flatMap((machine) => machine.processes),
       ...(await findLaunches(store.folder)),
-      ...(await living(await membersOf(strayCgroups))),
-      // A machine's QEMU and the connections to it, of which there may be no record either.
-      ...(await living(await membersOfNamespaces(paths(namespaces)))),
+      ...(await running(await membersOf(strayCgroups))),
+      // QEMU and the SSH clients, which may be unrecorded too.
+      ...(await running(await membersOfNamespaces(paths(namespaces)))),
     ],
     cgroups: [...machines.flatMap((machine) => machine.cgroups), ...strayCgroups],
     namespaces,
@@ -101,11 +101,11 @@ function paths(namespaces: readonly string[]): string[] {
 }
 
 async function existing(cgroups: readonly string[]): Promise<string[]> {
-  const there = await Promise.all(cgroups.map(exists));
-  return cgroups.filter((_, index) => there[index]);
+  const isPresent = await Promise.all(cgroups.map(exists));
+  return cgroups.filter((_, index) => isPresent[index]);
 }
 
-async function living(pids: readonly number[]): Promise<number[]> {
+async function running(pids: readonly number[]): Promise<number[]> {
   const alive = await Promise.all(pids.map(isRunning));
   return pids.filter((_, index) => alive[index]);
 }
@@ -125,13 +125,13 @@ async function perform(action: CleanupAction): Promise<void> {
   }
 }
 
-const DEATH_TIMEOUT_MS = 15_000;
+const EXIT_TIMEOUT_MS = 15_000;
 /** A killed process that is still there after this long may be waiting for a FUSE server. */
 const STUCK_MS = 1_000;
 
-/** Kills processes and waits until they are gone. Their numbers may be others' by then. */
+/** Kills processes and waits until they have exited. Compares start times, because the PIDs may be reused meanwhile. */
 async function killAll(pids: readonly number[]): Promise<void> {
-  const victims = (await Promise.all(pids.map(readProcess))).filter((facts) => facts !== undefined);
+  const victims = (await Promise.all(pids.map(readProcess))).filter((info) => info !== undefined);
   const remaining = async () => {
     const alive = await Promise.all(victims.map(isAlive));
     return victims.filter((_, index) => alive[index]);
@@ -144,7 +144,7 @@ async function killAll(pids: readonly number[]): Promise<void> {
     return left.length === 0;
   };
   try {
-    await waitFor(haveExited, { what: "the processes to exit", timeoutMs: DEATH_TIMEOUT_MS, everyMs: 20 });
+    await waitFor(haveExited, { what: "the processes to exit", timeoutMs: EXIT_TIMEOUT_MS, everyMs: 20 });
   } catch (cause) {
     const names = (await remaining()).map(({ name, pid }) => `${name} (${pid})`);
     throw new LabError(`cannot kill ${names.join(", ")}`, {

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { open } from "node:fs/promises";
 
 export interface DaemonOptions {
-  /** Where its output goes: a file of its own, not a pipe, which would end it with whoever started it, or keep him. */
+  /** The file for its output. A pipe would kill the daemon when its parent exits, or keep the parent from exiting. */
   readonly log: string;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Starts a program that outlives this process, in a session of its own. Throws if it cannot be run at all. */
+/** Starts a program in its own session, so that it outlives this process. Throws if it cannot be spawned. */
 export async function startDaemon(
   [program = "", ...args]: readonly string[],
   { log, env }: DaemonOptions,

@@ -11,16 +11,16 @@ import { rename } from "node:fs/promises";
 const JOURNAL = "/var/log/journal";
 
 /**
- * What an emulated machine's disk holds of its journal. Nobody mounts a disk of somebody else's here: a copy of it is
- * repaired as its own kernel would, and the files are taken out of that. Once for each state of the disk.
+ * Reads the systemd journal from a VM's disk without mounting the untrusted disk on the host. The file system's journal is
+ * replayed on a copy, and the files are extracted from that. The result is cached until the disk changes.
  */
 export async function readJournalOfDisk(
   tools: Tools,
-  folders: MachineFolders,
+  paths: MachineFolders,
   args: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  return readJournalOf(await extractJournal(tools, folders), args, options);
+  return readJournalOf(await extractJournal(tools, paths), args, options);
 }
 
 async function extractJournal(tools: Tools, { folder, image }: MachineFolders): Promise<string> {
@@ -28,25 +28,25 @@ async function extractJournal(tools: Tools, { folder, image }: MachineFolders): 
     what: "the journal of the machine's disk",
     timeoutMs: 120_000,
   });
-  const place = join(folder, "journal");
-  if (!(await isThere(image))) return place;
-  if ((await modifiedMs(place)) > (await modifiedMs(image))) return place;
+  const extracted = join(folder, "journal");
+  if (!(await isThere(image))) return extracted;
+  if ((await modifiedMs(extracted)) > (await modifiedMs(image))) return extracted;
   const draft = await mkdtemp(join(folder, "journal-draft."));
   try {
     const disk = join(draft, "disk.raw");
     await runTool(tools, ["qemu-img", "convert", "-O", "raw", image, disk]);
-    // Writes that its journal holds and its files do not have yet. Nothing to repair is an error of none.
+    // Replay the ext4 journal. e2fsck's exit codes below 4 mean that the file system is clean or was repaired.
     await runTool(tools, ["sh", "-c", 'e2fsck -E journal_only -p "$1" || [ $? -lt 4 ]', "sh", disk]);
     await runTool(tools, ["debugfs", "-R", `rdump ${JOURNAL} ${draft}`, disk]);
-    await removeFolder(place);
-    await rename(join(draft, "journal"), place);
+    await removeFolder(extracted);
+    await rename(join(draft, "journal"), extracted);
   } finally {
     await removeFolder(draft);
   }
-  return place;
+  return extracted;
 }
 
 async function modifiedMs(path: string): Promise<number> {
-  // The change of its status: its own modification time came with it from the disk.
+  // Use ctime, because an extracted directory keeps the mtime that it had on the VM's disk.
   return (await stat(path).catch(() => undefined))?.ctimeMs ?? 0;
 }

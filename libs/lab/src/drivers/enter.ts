@@ -7,23 +7,23 @@ import { enterCommand, machineEnvironment } from "../nspawn.ts";
 import type { ProcessRef } from "../state.ts";
 
 export interface ExecOptions {
-  /** What the command reads: nothing (the default), this process's standard input, the bytes given, or a stream. */
+  /** The command's input: none (the default), this process's standard input, a buffer or a stream. */
   readonly stdin?: "ignore" | "inherit" | Uint8Array | Readable;
-  /** Where its output goes: into the result (the default), to this process's own, nowhere, or into a stream. */
+  /** Where the output goes: into the result (the default), to this process's output, nowhere, or into a stream. */
   readonly stdout?: "capture" | "inherit" | "ignore" | Writable;
   readonly stderr?: "capture" | "inherit" | "ignore" | Writable;
-  /** Variables besides those of a fresh login. Never secrets: anybody in the machine reads them. */
+  /** Variables to add to a fresh login's environment. Never pass secrets: any user in the machine can read them. */
   readonly env?: Readonly<Record<string, string>>;
   /** Kills the command. */
   readonly signal?: AbortSignal;
-  /** On a terminal: keys like Ctrl-C are the command's business. */
+  /** Whether the command runs on a terminal and handles keys such as Ctrl-C itself. */
   readonly isInteractive?: boolean;
 }
 
 export interface ExecResult {
-  /** The command's own; 128 and the signal's number if a signal ended it. */
+  /** The command's exit code, or 128 plus the signal number if a signal killed it. */
   readonly exitCode: number;
-  /** What was captured; empty otherwise. */
+  /** The captured output. Empty if it was not captured. */
   readonly stdout: string;
   readonly stderr: string;
 }
@@ -40,12 +40,12 @@ export function requireSuccess(where: string, argv: readonly string[], result: E
 export interface Entrance {
   readonly machine: string;
   readonly leader: ProcessRef;
-  /** The program that enters cgroups, and the file that lists them. */
+  /** The script that joins cgroups, and the file that lists them. */
   readonly enter: string;
   readonly joined: string;
 }
 
-/** Runs a command in a machine's namespaces and cgroups, so that the machine's limits are its limits too. */
+/** Runs a command in a machine's namespaces and cgroups, so that the machine's limits apply to it. */
 export async function runInMachine(
   { leader, machine, enter, joined }: Entrance,
   argv: readonly string[],
@@ -58,14 +58,14 @@ export async function runInMachine(
   });
 }
 
-/** Runs a program of the host with the choices of {@link ExecOptions} and no environment but `env`. */
+/** Runs a host program according to {@link ExecOptions}, with `env` as its whole environment. */
 export async function runProgram(
   what: string,
   program: string,
   args: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  // A terminal sends its signals to everybody on it. They are the command's; this process waits for its end.
+  // A terminal signals the whole foreground process group. Leave these signals to the command, and wait for it to exit.
   const ignore = (): void => {};
   const done = new AbortController();
   if (options.isInteractive === true) process.on("SIGINT", ignore).on("SIGQUIT", ignore);
@@ -77,7 +77,7 @@ export async function runProgram(
       extendEnv: false,
       cwd: "/",
       stripFinalNewline: false,
-      // execa would also keep what goes into a stream, and end the command at 100 MB.
+      // execa would also buffer output that goes to a stream, and kill the command at 100 MB.
       buffer: { stdout: typeof stdout === "string", stderr: true },
       ...(stdin instanceof Uint8Array
         ? { input: stdin }
@@ -85,9 +85,9 @@ export async function runProgram(
       stdout: outputOf(stdout),
       stderr: outputOf(stderr),
     });
-    const end = (): void => void endRunning(running.nodeChildProcess).catch(() => undefined);
-    options.signal?.addEventListener("abort", end, { once: true, signal: done.signal });
-    if (options.signal?.aborted === true) end();
+    const kill = (): void => void killIfRunning(running.nodeChildProcess).catch(() => undefined);
+    options.signal?.addEventListener("abort", kill, { once: true, signal: done.signal });
+    if (options.signal?.aborted === true) kill();
     const result = await running;
     if (result.exitCode === undefined && result.signal === undefined) {
       throw new LabError(`could not run a command in ${what}`, { cause: result.cause ?? result });
@@ -104,10 +104,10 @@ export async function runProgram(
 }
 
 /**
- * A command in a machine is a child of nsenter's that dies with it, but only from the moment on at which setpriv has said
- * so: before, it would outlive nsenter and hold the pipes. So both are killed here.
+ * Kills nsenter and its children. The command dies with nsenter only after setpriv has set the parent-death signal. Before that,
+ * it would outlive nsenter and keep the pipes open.
  */
-async function endRunning({ pid, exitCode, signalCode }: ChildProcess): Promise<void> {
+async function killIfRunning({ pid, exitCode, signalCode }: ChildProcess): Promise<void> {
   if (pid !== undefined && exitCode === null && signalCode === null) await killWithChildren(pid);
 }
 

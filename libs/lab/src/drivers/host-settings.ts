@@ -8,20 +8,20 @@ import { readIfThere } from "./processes.ts";
 import { readBootId } from "./store.ts";
 
 export interface SettingsPlaces {
-  /** The kernel's settings. Default /proc/sys. */
+  /** The sysctl directory. Default: /proc/sys. */
   readonly kernel?: string;
-  /** Where the values from before the first lab are kept. It does not matter after a restart of the host. */
+  /** The file that stores the values from before the first lab. It is ignored after the host reboots. */
   readonly record?: string;
 }
 
 const Saved = z.object({ bootId: z.string(), values: z.record(z.string(), z.string()) });
 
-/** Gives machines enough of what they share with the host, after writing down what there was. */
-export async function raiseHostSettings(places: SettingsPlaces = {}): Promise<void> {
-  const { kernel, record } = withDefaults(places);
+/** Saves the sysctls that machines share with the host, then raises those that are too low. */
+export async function raiseHostSettings(paths: SettingsPlaces = {}): Promise<void> {
+  const { kernel, record } = withDefaults(paths);
   await using _lock = await lock(record);
   const current = await readSettings(kernel);
-  // Another lab may be up: then what there was is written down already.
+  // If another lab is up, the original values are already saved.
   if ((await readSaved(record)) === undefined) {
     const saved = { bootId: await readBootId(), values: current };
     await writeFileAtomic(record, JSON.stringify(saved), { mode: 0o600 });
@@ -29,12 +29,12 @@ export async function raiseHostSettings(places: SettingsPlaces = {}): Promise<vo
   await writeSettings(kernel, planRaise(HOST_SETTINGS, current));
 }
 
-/** Gives back what the host had, once no lab is left. */
+/** Restores the saved sysctls, unless a lab is still up. */
 export async function restoreHostSettings(
   isLabLeft: () => Promise<boolean>,
-  places: SettingsPlaces = {},
+  paths: SettingsPlaces = {},
 ): Promise<void> {
-  const { kernel, record } = withDefaults(places);
+  const { kernel, record } = withDefaults(paths);
   await using _lock = await lock(record);
   const saved = await readSaved(record);
   if (saved === undefined || (await isLabLeft())) return;
@@ -57,7 +57,7 @@ async function readSaved(record: string): Promise<SettingValues | undefined> {
   const text = await readIfThere(record);
   if (text === undefined) return undefined;
   const { bootId, values } = Saved.parse(JSON.parse(text));
-  // A restart has given everything back already.
+  // After a reboot, the settings have already been reset.
   if (bootId === (await readBootId())) return values;
   await rm(record);
   return undefined;

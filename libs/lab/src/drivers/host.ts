@@ -7,14 +7,14 @@ import type { HostFacts } from "../preflight.ts";
 import type { CgroupFacts } from "./cgroup-files.ts";
 import { readIfThere } from "./processes.ts";
 
-/** Finds out what a lab needs to know about the host. Everything tried vanishes with the process that tried it. */
+/** Probes the host for the preflight checks. The probes' namespaces and links disappear when their processes exit. */
 export async function readHostFacts(
-  stateFolder: string,
+  stateDirectory: string,
   cgroups: CgroupFacts,
   programs: readonly string[],
 ): Promise<HostFacts> {
   const isRoot = process.geteuid?.() === 0;
-  const [missing, filesystems, hasTun, canUnshare, canAddVeth, canAddBridge, ipv6, nullFacts] =
+  const [missing, filesystems, hasTun, canUnshare, canAddVeth, canAddBridge, ipv6, nullStat] =
     await Promise.all([
       missingPrograms(programs),
       readFile("/proc/filesystems", "utf8"),
@@ -49,21 +49,21 @@ export async function readHostFacts(
     canAddBridge,
     hasIpv6: ipv6?.trim() === "0",
     cgroupMode: chooseCgroupMode(cgroups.hierarchies, cgroups.unifiedControllers),
-    nullMode: nullFacts.mode & 0o777,
-    freeBytes: isRoot ? await freeBytes(stateFolder) : 0,
+    nullMode: nullStat.mode & 0o777,
+    freeBytes: isRoot ? await freeBytes(stateDirectory) : 0,
     availableBytes: await availableBytes(),
   };
 }
 
 async function missingPrograms(programs: readonly string[]): Promise<string[]> {
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
-  const looked = await Promise.all(
+  const directories = (process.env["PATH"] ?? "").split(delimiter);
+  const results = await Promise.all(
     programs.map(async (program) => {
-      const found = await Promise.all(folders.map((folder) => isExecutable(join(folder, program))));
+      const found = await Promise.all(directories.map((directory) => isExecutable(join(directory, program))));
       return found.includes(true) ? [] : [program];
     }),
   );
-  return looked.flat();
+  return results.flat();
 }
 
 async function availableBytes(): Promise<number> {
@@ -78,14 +78,14 @@ async function isExecutable(path: string): Promise<boolean> {
   );
 }
 
-/** What is free where `folder` is, or will be. */
-async function freeBytes(folder: string): Promise<number> {
+/** Returns the free space on the file system that contains `directory`, which need not exist yet. */
+async function freeBytes(directory: string): Promise<number> {
   try {
-    const { bavail, bsize } = await statfs(folder);
+    const { bavail, bsize } = await statfs(directory);
     return bavail * bsize;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT" || folder === dirname(folder)) throw error;
-    return freeBytes(dirname(folder));
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT" || directory === dirname(directory)) throw error;
+    return freeBytes(dirname(directory));
   }
 }
 

@@ -10,19 +10,19 @@ import { acquireLock } from "./lock.ts";
 import { removeFolder } from "./store.ts";
 
 export interface ImageOptions {
-  /** The Debian tree whose mkfs makes the disk. */
+  /** The Debian tree whose mkfs creates the disk. */
   readonly tools: string;
-  /** The folders of the root file system, the uppermost first; each is named after the hash of what it is made from. */
+  /** The layers of the root file system, uppermost first. Each is named after the hash of its inputs. */
   readonly layers: readonly string[];
   readonly cacheFolder: string;
-  /** Called before a disk is made; not when it is found in the cache. */
+  /** Called before a disk image is built, but not on a cache hit. */
   readonly onMake?: (() => void) | undefined;
 }
 
-/** How many disks stay; the least recently used go. Each is a gigabyte, and powered off machines need theirs. */
+/** The number of most recently used images to keep. Each takes about 1 GB, and powered-off machines still need theirs. */
 const KEPT_IMAGES = 3;
 
-/** The folder with the disk that machines begin with, and the kernel that boots it; kept by content. */
+/** Returns the directory with the machines' base disk and kernel. Builds it unless it is cached under its content hash. */
 export async function prepareImage(options: ImageOptions): Promise<string> {
   const { cacheFolder, layers } = options;
   const key = createHash("sha256")
@@ -36,33 +36,33 @@ export async function prepareImage(options: ImageOptions): Promise<string> {
   });
   if (!(await isThere(image))) {
     options.onMake?.();
-    await make(options, image);
+    await buildImage(options, image);
   }
   await touch(image);
   await prune(cacheFolder, image);
   return image;
 }
 
-/** Says of an image that it is in use, for those who remove old ones. */
+/** Marks an image as recently used, so that it is not pruned. */
 export async function touch(image: string): Promise<void> {
   const now = new Date();
   await utimes(image, now, now);
 }
 
-async function make({ tools, layers, cacheFolder }: ImageOptions, image: string): Promise<void> {
+async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: string): Promise<void> {
   for (const name of await readdir(cacheFolder)) {
-    // We hold the lock: drafts are what killed builds left.
+    // This process holds the lock, so any draft is left over from a killed build.
     if (name.startsWith("draft.")) await removeFolder(join(cacheFolder, name));
   }
   const draft = await mkdtemp(join(cacheFolder, "draft."));
   try {
-    for (const part of ["root", "out"]) await mkdir(join(draft, part));
+    for (const subdirectory of ["root", "out"]) await mkdir(join(draft, subdirectory));
     await writeScript(join(draft, "image"), IMAGE_SCRIPT);
-    const places = [tools, layers.join(":"), join(draft, "root"), join(draft, "out"), ROOT_LABEL];
+    const scriptArguments = [tools, layers.join(":"), join(draft, "root"), join(draft, "out"), ROOT_LABEL];
     const { exitCode, all } = await execa(
       "unshare",
       [
-        ...["--mount", "--propagation=slave", "/bin/sh", join(draft, "image"), ...places],
+        ...["--mount", "--propagation=slave", "/bin/sh", join(draft, "image"), ...scriptArguments],
         ...[IMAGE_FILES.disk, IMAGE_FILES.kernel, IMAGE_FILES.initrd],
       ],
       { reject: false, all: true, stdin: "ignore" },
@@ -76,12 +76,12 @@ async function make({ tools, layers, cacheFolder }: ImageOptions, image: string)
 
 async function prune(cacheFolder: string, used: string): Promise<void> {
   const names = (await readdir(cacheFolder)).filter((name) => /^[0-9a-f]{64}$/.test(name));
-  const aged = await Promise.all(
+  const dated = await Promise.all(
     names.map(async (name) => ({
       path: join(cacheFolder, name),
       mtimeMs: (await stat(join(cacheFolder, name))).mtimeMs,
     })),
   );
-  const old = aged.sort((left, right) => right.mtimeMs - left.mtimeMs).slice(KEPT_IMAGES);
+  const old = dated.sort((left, right) => right.mtimeMs - left.mtimeMs).slice(KEPT_IMAGES);
   for (const { path } of old) if (path !== used) await removeFolder(path);
 }

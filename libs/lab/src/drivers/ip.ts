@@ -18,7 +18,7 @@ const Links = z.array(
   }),
 );
 
-/** What of a lab's network exists. */
+/** Reads the current state of a lab's network. */
 export async function readFabric(names: LabNames): Promise<FabricState> {
   const namespaces = await listNamespaces();
   if (!namespaces.includes(names.fabric)) return { namespaces, bridges: [], ports: [] };
@@ -34,7 +34,7 @@ export async function readFabric(names: LabNames): Promise<FabricState> {
   };
 }
 
-/** Does what a fabric plan says. */
+/** Applies a fabric plan. */
 export async function changeFabric(names: LabNames, actions: readonly FabricAction[]): Promise<void> {
   for (const action of actions) await changeOne(names.fabric, action);
 }
@@ -46,7 +46,7 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
       await ip(["-n", action.namespace, "link", "set", "lo", "up"]);
       return;
     case "add-bridge":
-      // No spanning tree: a port forwards at once. No snooping: without a querier it would lose multicast.
+      // Disable STP, so that a port forwards at once. Disable snooping, which would drop multicast without a querier.
       await ip([
         "-n",
         fabric,
@@ -103,8 +103,8 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
 }
 
 /**
- * Gives an emulated machine the end of its cable: a bridge in the machine's namespace between the cable and the device that
- * QEMU reads. Nothing here has an address: who is on the wire is the machine alone.
+ * Connects a VM to the fabric: bridges the veth in the machine's namespace to the tap device that QEMU opens. None of these
+ * interfaces gets an IP address, so that only the guest appears on the network.
  */
 export async function layTap(namespace: string): Promise<void> {
   const links = Links.parse(JSON.parse(await ip(["-n", namespace, "-d", "-j", "link", "show"])));
@@ -120,12 +120,12 @@ export async function layTap(namespace: string): Promise<void> {
   }
 }
 
-/** Removes a cable at once; the kernel would do it some time after its namespace is gone. */
+/** Removes a machine's veth pair immediately. After a namespace is deleted, the kernel does so only asynchronously. */
 export async function removeCable(fabric: string, machine: number): Promise<void> {
   await execa("ip", ["-n", fabric, "link", "del", portName(machine)], { reject: false });
 }
 
-/** Removes a network namespace and the cables that end in it. One that is gone already is fine. */
+/** Removes a network namespace and its veth pairs. Succeeds if it does not exist. */
 export async function removeNamespace(namespace: string): Promise<void> {
   const { exitCode, stderr } = await execa("ip", ["netns", "del", namespace], { reject: false });
   if (exitCode !== 0 && (await listNamespaces()).includes(namespace)) {
@@ -142,13 +142,13 @@ export async function listNamespaces(): Promise<string[]> {
   }
 }
 
-/** Whether the folder of named network namespaces is mounted; ip(8) does that when the first one is added. */
+/** Reports whether /run/netns is mounted. ip(8) mounts it when the first namespace is added. */
 export async function isNamespaceFolderMounted(): Promise<boolean> {
   const mounts = await readFile("/proc/self/mountinfo", "utf8");
   return mounts.split("\n").some((line) => line.split(" ")[4] === NAMESPACES);
 }
 
-/** Undoes what ip(8) did for the first namespace, if none is left. */
+/** Unmounts and removes /run/netns if no namespace is left. */
 export async function unmountNamespaceFolder(): Promise<void> {
   if ((await listNamespaces()).length > 0) return;
   await execa("umount", [NAMESPACES], { reject: false });

@@ -19,12 +19,12 @@ export async function layLan(site: LanSite): Promise<void> {
   await addHost(names.fabric, "router", names.router, [site.router, site.secondNameServer]);
   await addHost(names.fabric, "laptop", names.laptop, [site.laptop]);
   await ip(["-n", names.laptop, "route", "add", "default", "via", site.router]);
-  // A router without an uplink answers "network unreachable", so connections to the outside fail at once.
+  // A router without an uplink returns "network unreachable", so connections to the outside fail at once.
   await ip(["netns", "exec", names.router, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward"]);
   await mkdir(join(folder, "router/www"), { recursive: true });
   await writeFile(join(folder, "router/www/index.html"), `<h1>${site.outsideName}</h1>\n`);
   await mkdir(join(folder, "laptop/home"), { recursive: true });
-  // The host's own resolver service, if it has one, must not answer for the laptop.
+  // The laptop must not use the host's resolver service, if there is one.
   const sources = (await readIfThere("/etc/nsswitch.conf")) ?? "";
   await writeFile(join(folder, "laptop/nsswitch.conf"), sources.replace(/^hosts:.*$/m, "hosts: files dns"));
   await startRouter(site, site.router);

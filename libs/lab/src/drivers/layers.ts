@@ -12,17 +12,17 @@ import { allPids, readIfThere } from "./processes.ts";
 import { removeFolder } from "./store.ts";
 
 export interface RootOptions {
-  /** The Debian tree that all machines share; its folder's name is the hash of its recipe. */
+  /** The Debian tree that all machines share. Its directory is named after the hash of its recipe. */
   readonly baseTree: string;
   /** Debian packages to install over it, in this order. */
   readonly debs: readonly string[];
-  /** Where installed packages are kept by content. */
+  /** The directory in which package layers are cached by content hash. */
   readonly cacheFolder: string;
-  /** A script that is run in the result, and what it writes kept as one more layer. */
+  /** A script to run after the packages are installed. Its changes become one more layer. */
   readonly finish?: string;
   /** A script that imports the packages' container images. Its result stays outside the layers. */
   readonly importImages?: string | undefined;
-  /** Called before a package is installed; not for those found in the cache. */
+  /** Called before a package is installed, but not on a cache hit. */
   readonly onInstall?: ((deb: string) => void) | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface Root {
   readonly images?: string;
 }
 
-/** The most recently used layers stay: enough for a node with every feature, and a few variants. */
+/** The number of most recently used layers to keep: enough for a node with every feature, and a few variants. */
 const KEPT_LAYERS = 12;
 
 const CONTAINERD_DATA = "var/lib/containerd";
@@ -42,11 +42,11 @@ const IMAGE_DIRECTORIES = ["usr/lib/cluster-os/images", "usr/lib/cluster-os/pod-
 const IMPORTER = "usr/lib/cluster-os/libexec/import-images";
 
 /**
- * The read-only folders that make up a machine's root, the uppermost first: each package is installed once per content
- * and base into a layer of its own. Installing runs the packages' scripts, in a chroot, as an image build does.
+ * Builds the read-only layers of a machine's root, uppermost first. Each package is installed into its own layer, which is cached
+ * by the package's content and the layers below. Maintainer scripts run in a chroot, as in an image build.
  */
 export async function prepareRoot(options: RootOptions): Promise<Root> {
-  await requireFolder(options.baseTree);
+  await requireBaseTree(options.baseTree);
   const layers = [options.baseTree];
   let key = basename(options.baseTree);
   const cacheFolder = resolve(options.cacheFolder);
@@ -71,7 +71,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
     used.push(layer);
     return layer;
   };
-  const finished = async (script: string, what: string, images?: string): Promise<string> =>
+  const runFinishScript = async (script: string, what: string, images?: string): Promise<string> =>
     cached(await layerKey(`${key} ${FINISH_SCRIPT}`, script), what, (layer) =>
       writeLayer(
         { name: basename(script), program: FINISH_SCRIPT, layers, layer, cacheFolder },
@@ -90,11 +90,11 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
     // Each import continues from the one before it, so that a changed package does not store the earlier images again.
     if (options.importImages !== undefined && (await addsImages(top, layers))) {
       const what = `the container images of ${basename(deb)}`;
-      images = join(await finished(options.importImages, what, images), CONTAINERD_DATA);
+      images = join(await runFinishScript(options.importImages, what, images), CONTAINERD_DATA);
     }
   }
   if (options.finish !== undefined)
-    layers.unshift(await finished(options.finish, "the packages' first-boot setup"));
+    layers.unshift(await runFinishScript(options.finish, "the packages' first-boot setup"));
   await prune(cacheFolder, used);
   for (const path of layers) requirePlainPath(path);
   return { layers, ...(images !== undefined && { images }) };
@@ -137,9 +137,11 @@ async function install(
 }
 
 interface LayerOptions {
-  /** What makes it, for its log and for errors. */
+  /** The name of the package or script, for the log file and for errors. */
   readonly name: string;
-  /** The script that writes it: its arguments are the layers, upper, work, root, and whatever the caller adds. */
+  /**
+   * The script that writes the layer. Its arguments are the lower layers, upper, work, root, and the caller's extra arguments.
+   */
   readonly program: string;
   readonly layers: readonly string[];
   readonly layer: string;
@@ -148,15 +150,15 @@ interface LayerOptions {
 
 async function writeLayer(
   { name, program, layers, layer, cacheFolder }: LayerOptions,
-  more: (draft: string) => readonly string[] | Promise<readonly string[]>,
+  extraArguments: (draft: string) => readonly string[] | Promise<readonly string[]>,
 ): Promise<void> {
   const draft = await mkdtemp(join(cacheFolder, "draft."));
   const log = join(cacheFolder, `${name}.log`);
   try {
-    for (const part of ["upper", "work", "root", "data"]) await mkdir(join(draft, part));
+    for (const subdirectory of ["upper", "work", "root", "data"]) await mkdir(join(draft, subdirectory));
     await writeScript(join(draft, "program"), program);
     // The PID namespace stops any daemon that a failed script leaves.
-    const steps = [
+    const unshareArguments = [
       "--mount",
       "--propagation=slave",
       "--pid",
@@ -164,12 +166,16 @@ async function writeLayer(
       "/bin/sh",
       join(draft, "program"),
     ];
-    const places = [layers.join(":"), join(draft, "upper"), join(draft, "work"), join(draft, "root")];
-    const { exitCode, all } = await execa("unshare", [...steps, ...places, ...(await more(draft))], {
-      reject: false,
-      all: true,
-      stdin: "ignore",
-    });
+    const directories = [layers.join(":"), join(draft, "upper"), join(draft, "work"), join(draft, "root")];
+    const { exitCode, all } = await execa(
+      "unshare",
+      [...unshareArguments, ...directories, ...(await extraArguments(draft))],
+      {
+        reject: false,
+        all: true,
+        stdin: "ignore",
+      },
+    );
     await writeScript(log, all ?? "", 0o644);
     if (exitCode !== 0) throw new LabError(`could not install ${name}: ${lastLine(all)}`, { log });
     await rename(join(draft, "upper"), layer);
@@ -181,13 +187,13 @@ async function writeLayer(
 /** Removes old layers, but none that is, or may be, the root of a running machine. */
 async function prune(cacheFolder: string, used: readonly string[]): Promise<void> {
   const names = (await readdir(cacheFolder)).filter((name) => /^[0-9a-f]{64}$/.test(name));
-  const aged = await Promise.all(
+  const dated = await Promise.all(
     names.map(async (name) => ({
       path: join(cacheFolder, name),
       mtimeMs: (await stat(join(cacheFolder, name))).mtimeMs,
     })),
   );
-  const old = aged
+  const old = dated
     .sort((left, right) => right.mtimeMs - left.mtimeMs)
     .slice(KEPT_LAYERS)
     .filter(({ path }) => !used.includes(path));
@@ -198,7 +204,7 @@ async function prune(cacheFolder: string, used: readonly string[]): Promise<void
   }
 }
 
-/** Writes a file that is not worth an atomic one: it is used by the next command and then removed. */
+/** Writes a file non-atomically, which is enough for a script that the next command runs and that is then removed. */
 export async function writeScript(path: string, content: string, mode = 0o700): Promise<void> {
   const file = await open(path, "w", mode);
   try {
@@ -209,14 +215,14 @@ export async function writeScript(path: string, content: string, mode = 0o700): 
   }
 }
 
-async function requireFolder(baseTree: string): Promise<void> {
+async function requireBaseTree(baseTree: string): Promise<void> {
   if (await isThere(join(baseTree, "etc/machine-id"))) return;
   throw new LabError(`there is no Debian tree for lab machines at ${baseTree}`, {
     hint: "make it: tools/root-tree/build.sh",
   });
 }
 
-/** The option string of an overlay mount has no way to quote these characters that old kernels understand. */
+/** Rejects characters that old kernels cannot escape in the options of an overlay mount. */
 function requirePlainPath(path: string): void {
   if (/[:,\\]/.test(path)) {
     throw new LabError(`an overlay cannot be mounted from ${path}`, {

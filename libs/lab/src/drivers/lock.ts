@@ -5,19 +5,18 @@ import { delay } from "@cluster-os/std/drivers";
 import { LabError } from "../lab-error.ts";
 
 export interface LockOptions {
-  /** What the lock guards, for the error: "lab lab". */
+  /** What the lock protects, for the error message, such as "the lab's network". */
   readonly what: string;
   /** How long to wait for another holder, in milliseconds. */
   readonly timeoutMs: number;
 }
 
-/** Time between two tries, in milliseconds. */
+/** The interval between attempts. */
 const RETRY_MS = 25;
 
 /**
- * Holds the lock of that name, on this host, until disposed of. It is a socket's name in the abstract namespace
- * (unix(7)): the kernel gives it to one process, takes it back when that ends in whatever way, and there is no file to
- * be left behind.
+ * Acquires a host-wide lock and holds it until disposal. The lock is a socket name in the abstract namespace (unix(7)): only one
+ * process can bind it, the kernel releases it however that process exits, and it leaves no file behind.
  */
 export async function acquireLock(name: string, options: LockOptions): Promise<AsyncDisposable> {
   const deadline = performance.now() + options.timeoutMs;
@@ -33,9 +32,9 @@ export async function acquireLock(name: string, options: LockOptions): Promise<A
   }
 }
 
-/** Undefined if another process, or another part of this one, holds the name. */
+/** Binds the lock's socket. Returns undefined if the name is already bound, by this process or another. */
 async function listen(name: string): Promise<Server | undefined> {
-  const server = createServer((stranger) => stranger.destroy());
+  const server = createServer((connection) => connection.destroy());
   // A socket's name has 107 characters at most.
   const digest = createHash("sha256").update(name).digest("hex");
   server.listen({ path: `\0cluster-os-lab-${digest}` });

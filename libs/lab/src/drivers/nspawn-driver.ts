@@ -11,7 +11,7 @@ import { readJournalOf } from "./journal.ts";
 import { findLeader, findNspawn, isAlive, signalProcess } from "./processes.ts";
 import type { LabStore } from "./store.ts";
 
-/** Machines of namespaces: a systemd below systemd-nspawn, on this host's kernel. */
+/** Runs machines as systemd-nspawn containers on the host's kernel. */
 export class NspawnDriver implements MachineDriver {
   readonly slowness = 1;
   readonly #names: LabNames;
@@ -30,18 +30,18 @@ export class NspawnDriver implements MachineDriver {
   async life(number: number): Promise<ProcessRef | undefined> {
     const state = await this.#store.readMachine(number);
     if (state?.leader !== undefined && (await isAlive(state.leader))) return state.leader;
-    // A machine that rebooted itself has a new process 1 under the same supervisor.
+    // A machine that rebooted itself has a new PID 1 under the same supervisor.
     if (state?.supervisor === undefined || !(await isAlive(state.supervisor))) return undefined;
     return findLeader(state.supervisor.pid);
   }
 
-  /** Its kernel is this host's. */
+  /** A container has no kernel of its own that could panic. */
   fault(): Promise<undefined> {
     return Promise.resolve(undefined);
   }
 
   async exec(number: number, argv: readonly string[], options: ExecOptions): Promise<ExecResult> {
-    const leader = await this.#requireLife(number);
+    const leader = await this.#requireLeader(number);
     const { joined } = this.#store.machine(number);
     return runInMachine(
       { leader, machine: `m${number}`, enter: this.#store.script("enter"), joined },
@@ -72,24 +72,24 @@ export class NspawnDriver implements MachineDriver {
   }
 
   async path(number: number, inMachine: string): Promise<string> {
-    return `/proc/${(await this.#requireLife(number)).pid}/root${inMachine}`;
+    return `/proc/${(await this.#requireLeader(number)).pid}/root${inMachine}`;
   }
 
   async places(number: number): Promise<readonly Place[]> {
     const { log, upper } = this.#store.machine(number);
-    const life = await this.life(number);
+    const leader = await this.life(number);
     return [
-      { name: "process 1", value: life === undefined ? "none: it is off" : String(life.pid) },
+      { name: "process 1", value: leader === undefined ? "none: it is off" : String(leader.pid) },
       { name: "namespace", value: this.#names.machine(number) },
       { name: "console", value: log },
       { name: "disk", value: upper },
     ];
   }
 
-  async #requireLife(number: number): Promise<ProcessRef> {
-    const life = await this.life(number);
-    if (life === undefined)
+  async #requireLeader(number: number): Promise<ProcessRef> {
+    const leader = await this.life(number);
+    if (leader === undefined)
       throw new LabError(`m${number} is not running`, { hint: `start it: cluster-os start m${number}` });
-    return life;
+    return leader;
   }
 }

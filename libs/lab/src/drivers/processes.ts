@@ -6,13 +6,13 @@ import type { ProcessRef } from "../state.ts";
 export interface ProcessFacts extends ProcessRef {
   readonly name: string;
   readonly parent: number;
-  /** A zombie is dead; only its parent has not asked yet. */
+  /** The process has exited, but its parent has not reaped it yet. */
   readonly isZombie: boolean;
-  /** Stopped by a signal: it does nothing until it is continued or killed. */
+  /** The process was stopped by a signal, and does not run until it is continued. */
   readonly isStopped: boolean;
 }
 
-/** The process of that number; undefined if there is none. */
+/** Reads a process's status from /proc. Returns undefined if there is no such process. */
 export async function readProcess(pid: number): Promise<ProcessFacts | undefined> {
   const stat = await readIfThere(`/proc/${pid}/stat`);
   // proc_pid_stat(5): the name is in parentheses and may contain any character, parentheses too.
@@ -29,20 +29,20 @@ export async function readProcess(pid: number): Promise<ProcessFacts | undefined
   };
 }
 
-/** Whether that very process still runs: not another one with its number, nor what a dead one leaves to its parent. */
+/** Reports whether this exact process is still running. A zombie, or another process that reuses the PID, does not count. */
 export async function isAlive(ref: ProcessRef | undefined): Promise<boolean> {
   if (ref === undefined) return false;
-  const facts = await readProcess(ref.pid);
-  return facts !== undefined && facts.startTicks === ref.startTicks && !facts.isZombie;
+  const info = await readProcess(ref.pid);
+  return info !== undefined && info.startTicks === ref.startTicks && !info.isZombie;
 }
 
-/** Whether some process of that number runs. */
+/** Reports whether any running process has this PID. */
 export async function isRunning(pid: number): Promise<boolean> {
-  const facts = await readProcess(pid);
-  return facts !== undefined && !facts.isZombie;
+  const info = await readProcess(pid);
+  return info !== undefined && !info.isZombie;
 }
 
-/** Sends a signal; says whether there was a process to get it. */
+/** Sends a signal, and returns whether the process existed. */
 export function signalProcess(pid: number, signal: NodeJS.Signals): boolean {
   try {
     return process.kill(pid, signal);
@@ -52,16 +52,13 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): boolean {
   }
 }
 
-/**
- * Kills a process and its children. It is stopped before its children are looked for: otherwise it might make one between
- * the look and its own end, and nobody would end that one.
- */
+/** Kills a process and its children. Stops it first, because a child forked after the children are listed would survive. */
 export async function killWithChildren(pid: number): Promise<void> {
   if (!signalProcess(pid, "SIGSTOP")) return;
   await waitFor(
     async () => {
-      const facts = await readProcess(pid);
-      return facts === undefined || facts.isZombie || facts.isStopped;
+      const info = await readProcess(pid);
+      return info === undefined || info.isZombie || info.isStopped;
     },
     { what: `process ${pid} to stop`, timeoutMs: 10_000, everyMs: 5 },
   );
@@ -77,7 +74,7 @@ export async function childrenOf(pid: number): Promise<number[]> {
   return lists.flatMap((list) => numbersIn(list ?? ""));
 }
 
-/** The systemd-nspawn that a supervisor runs at this moment. */
+/** Finds a supervisor's current systemd-nspawn process. */
 export async function findNspawn(supervisor: number): Promise<number | undefined> {
   for (const pid of await childrenOf(supervisor)) {
     if ((await readProcess(pid))?.name === "systemd-nspawn") return pid;
@@ -85,13 +82,13 @@ export async function findNspawn(supervisor: number): Promise<number | undefined
   return undefined;
 }
 
-/** The child of a supervisor's systemd-nspawn that is process 1 of a new PID namespace and has become an init. */
+/** Finds the child of a supervisor's systemd-nspawn that is PID 1 of a new PID namespace and has executed systemd. */
 export async function findLeader(supervisor: number): Promise<ProcessRef | undefined> {
   const nspawn = await findNspawn(supervisor);
   for (const pid of nspawn === undefined ? [] : await childrenOf(nspawn)) {
-    const facts = await readProcess(pid);
-    const isFirst = /^NSpid:.*\t1$/m.test((await readIfThere(`/proc/${pid}/status`)) ?? "");
-    if (facts?.name === "systemd" && isFirst) return { pid, startTicks: facts.startTicks };
+    const info = await readProcess(pid);
+    const isPid1 = /^NSpid:.*\t1$/m.test((await readIfThere(`/proc/${pid}/status`)) ?? "");
+    if (info?.name === "systemd" && isPid1) return { pid, startTicks: info.startTicks };
   }
   return undefined;
 }
@@ -99,15 +96,15 @@ export async function findLeader(supervisor: number): Promise<ProcessRef | undef
 const LAUNCH_STEPS = new Set(["nsenter", "unshare", "sh", "dash", "bash", "systemd-nspawn"]);
 
 /**
- * Processes on their way to boot a machine whose root lies below `folder`, or supervising it: found by their arguments,
- * for the case that their launcher died before it wrote their numbers down.
+ * Finds the processes that are launching or supervising a machine whose root is below `directory`. Matches their arguments, in
+ * case the launcher died before it recorded their PIDs.
  */
-export async function findLaunches(folder: string): Promise<number[]> {
+export async function findLaunches(directory: string): Promise<number[]> {
   const found = await Promise.all(
     (await allPids()).map(async (pid) => {
       const argv = ((await readIfThere(`/proc/${pid}/cmdline`)) ?? "").split("\0");
       const isStep = LAUNCH_STEPS.has(basename(argv[0] ?? ""));
-      return isStep && argv.some((word) => word.startsWith(`--directory=${folder}/`)) ? [pid] : [];
+      return isStep && argv.some((word) => word.startsWith(`--directory=${directory}/`)) ? [pid] : [];
     }),
   );
   return found.flat();
@@ -121,14 +118,14 @@ export function numbersIn(text: string): number[] {
   return text.split(/\s+/).filter(Boolean).map(Number);
 }
 
-/** Whoever runs in one of these network namespaces, given their files. */
+/** Lists the processes in the network namespaces that `files` refer to. */
 export async function membersOfNamespaces(files: readonly string[]): Promise<number[]> {
-  const numbers = new Set((await Promise.all(files.map(inodeOf))).filter((inode) => inode !== undefined));
-  if (numbers.size === 0) return [];
+  const inodes = new Set((await Promise.all(files.map(inodeOf))).filter((inode) => inode !== undefined));
+  if (inodes.size === 0) return [];
   const found = await Promise.all(
     (await allPids()).map(async (pid) => {
       const inode = await inodeOf(`/proc/${pid}/ns/net`);
-      return inode !== undefined && numbers.has(inode) ? [pid] : [];
+      return inode !== undefined && inodes.has(inode) ? [pid] : [];
     }),
   );
   return found.flat();
@@ -138,13 +135,13 @@ async function inodeOf(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).ino;
   } catch (error) {
-    // A container keeps its root from looking at some processes; those are none of a lab's.
+    // In a container, even root cannot inspect some processes. Those do not belong to a lab.
     if (isGone(error) || (error as NodeJS.ErrnoException).code === "EACCES") return undefined;
     throw error;
   }
 }
 
-/** A file below /proc or /sys; undefined when what it tells of is gone. */
+/** Reads a file, typically below /proc or /sys. Returns undefined if the file, or its process or cgroup, no longer exists. */
 export async function readIfThere(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
@@ -164,8 +161,8 @@ export async function listIfThere(path: string): Promise<string[]> {
 }
 
 /**
- * ESRCH and ENODEV: the process or cgroup ended between opening and reading. EINVAL: the process is ending and has left its
- * mount namespace, so that its mountinfo cannot be opened.
+ * ESRCH and ENODEV: the process or cgroup disappeared between open and read. EINVAL: the process is exiting and has left its
+ * mount namespace, so its mountinfo cannot be opened.
  */
 function isGone(error: unknown): boolean {
   return ["ENOENT", "ESRCH", "ENODEV", "ENOTDIR", "EINVAL"].includes(

@@ -21,36 +21,36 @@ export interface EmulateOptions {
   readonly number: number;
 }
 
-/** From starting QEMU until it has opened all its devices and runs. */
+/** The time allowed for QEMU to open all its devices and start running. */
 const START_TIMEOUT_MS = 30_000;
 
-/** Switches on a machine whose network exists. What is made is recorded first, or found by the network it is in. */
-export async function emulateMachine({ names, store, make, number }: EmulateOptions): Promise<void> {
-  const folders = store.machine(number);
+/** Powers on a VM whose network exists. Cleanup finds its resources through the record, or else through its network namespace. */
+export async function emulateMachine({ names, store, make: spec, number }: EmulateOptions): Promise<void> {
+  const paths = store.machine(number);
   const name = names.machine(number);
-  const tools = { tree: make.tools, script: store.script("tools") };
-  await requireImage(make);
-  await mkdir(folders.folder, { recursive: true });
-  await makeDisk(tools, make, folders);
-  await makeSeed(tools, store, folders, name);
+  const tools = { tree: spec.tools, script: store.script("tools") };
+  await requireImage(spec);
+  await mkdir(paths.folder, { recursive: true });
+  await createDisk(tools, spec, paths);
+  await createSeed(tools, store, paths, name);
   await layTap(name);
   const state = { number, cgroups: [], joined: [] };
   await store.writeMachine(state);
-  const leader = await launch(name, tools, folders, make, number);
+  const leader = await launch(name, tools, paths, spec, number);
   await store.writeMachine({ ...state, leader });
-  await awaitStart(leader, folders, number);
+  await awaitStart(leader, paths, number);
 }
 
-/** Files for the first boot, by their path in the machine. */
-export async function readSeedFiles(folders: MachineFolders): Promise<readonly SeedFile[]> {
-  const text = await readFileIfExists(join(folders.folder, "seed.json"));
+/** Reads the files that cloud-init will write at the first boot. */
+export async function readSeedFiles(paths: MachineFolders): Promise<readonly SeedFile[]> {
+  const text = await readFileIfExists(join(paths.folder, "seed.json"));
   return text === undefined ? [] : SeedFiles.parse(JSON.parse(text.toString("utf8")));
 }
 
-export async function addSeedFile(folders: MachineFolders, file: SeedFile): Promise<void> {
-  const others = (await readSeedFiles(folders)).filter(({ path }) => path !== file.path);
-  // The join key is in it.
-  await writeFileAtomic(join(folders.folder, "seed.json"), JSON.stringify([...others, file]), {
+export async function addSeedFile(paths: MachineFolders, file: SeedFile): Promise<void> {
+  const others = (await readSeedFiles(paths)).filter(({ path }) => path !== file.path);
+  // The files contain the join key.
+  await writeFileAtomic(join(paths.folder, "seed.json"), JSON.stringify([...others, file]), {
     mode: 0o600,
   });
 }
@@ -67,73 +67,73 @@ async function requireImage({ image, tools }: QemuMake): Promise<void> {
   await touch(image);
 }
 
-async function makeDisk(tools: Tools, make: QemuMake, { image }: MachineFolders): Promise<void> {
+async function createDisk(tools: Tools, spec: QemuMake, { image }: MachineFolders): Promise<void> {
   if (await isThere(image)) return;
-  const below = join(make.image, IMAGE_FILES.disk);
-  // A draft, so that half a disk is never taken for one.
+  const backingFile = join(spec.image, IMAGE_FILES.disk);
+  // Create it under a temporary name, so that a partial disk is never used.
   await rm(`${image}.new`, { force: true });
-  const options = ["-q", "-f", "qcow2", "-b", below, "-F", "raw"];
+  const options = ["-q", "-f", "qcow2", "-b", backingFile, "-F", "raw"];
   await runTool(tools, ["qemu-img", "create", ...options, `${image}.new`]);
   await rename(`${image}.new`, image);
 }
 
-/** A small FAT disk with the label that cloud-init looks for. */
-async function makeSeed(tools: Tools, store: LabStore, folders: MachineFolders, name: string): Promise<void> {
-  if (await isThere(folders.seed)) return;
+/** Creates the seed: a small FAT disk with the label that cloud-init searches for. */
+async function createSeed(tools: Tools, store: LabStore, paths: MachineFolders, name: string): Promise<void> {
+  if (await isThere(paths.seed)) return;
   const publicKey = (await readFile(`${store.sshKey}.pub`, "utf8")).trim();
-  const draft = `${folders.seed}.new`;
-  // Made empty with its final mode first: what follows is secret.
+  const draft = `${paths.seed}.new`;
+  // Create the empty file with its final mode first, because the content is secret.
   await writeFileAtomic(draft, Buffer.alloc(2 ** 20), { mode: 0o600 });
   await runTool(tools, ["mkfs.vfat", "-n", "CIDATA", draft]);
   const files = {
-    "user-data": renderUserData(publicKey, await readSeedFiles(folders)),
+    "user-data": renderUserData(publicKey, await readSeedFiles(paths)),
     "meta-data": renderMetaData(name),
   };
   for (const [file, content] of Object.entries(files)) {
     await runTool(tools, ["mcopy", "-i", draft, "-", `::${file}`], content);
   }
-  await rename(draft, folders.seed);
+  await rename(draft, paths.seed);
 }
 
 async function launch(
   name: string,
   tools: Tools,
-  folders: MachineFolders,
-  make: QemuMake,
+  paths: MachineFolders,
+  spec: QemuMake,
   number: number,
 ): Promise<ProcessRef> {
-  // Of an earlier boot, for who wants to know what went before.
-  if (await isThere(folders.log)) await rename(folders.log, `${folders.log}.1`);
-  for (const path of [folders.pidFile, folders.monitor, folders.control]) await rm(path, { force: true });
+  // Keep the previous boot's console log for debugging.
+  if (await isThere(paths.log)) await rename(paths.log, `${paths.log}.1`);
+  for (const path of [paths.pidFile, paths.monitor, paths.control]) await rm(path, { force: true });
   const argv = qemuCommand({
     number,
     name,
-    make,
-    disk: folders.image,
-    seed: folders.seed,
-    console: folders.log,
-    monitor: folders.monitor,
-    pidFile: folders.pidFile,
+    make: spec,
+    disk: paths.image,
+    seed: paths.seed,
+    console: paths.log,
+    monitor: paths.monitor,
+    pidFile: paths.pidFile,
   });
   const started = await startDaemon(["nsenter", `--net=${NAMESPACES}/${name}`, ...toolCommand(tools, argv)], {
-    log: join(folders.folder, "qemu.log"),
+    log: join(paths.folder, "qemu.log"),
   });
-  // All its steps become the next one, so this is QEMU's number too.
-  const facts = started.pid === undefined ? undefined : await readProcess(started.pid);
-  if (facts === undefined) throw await notStarted(folders, number);
-  return { pid: facts.pid, startTicks: facts.startTicks };
+  // Each wrapper execs the next command, so this is also QEMU's PID.
+  const info = started.pid === undefined ? undefined : await readProcess(started.pid);
+  if (info === undefined) throw await startError(paths, number);
+  return { pid: info.pid, startTicks: info.startTicks };
 }
 
-async function awaitStart(leader: ProcessRef, folders: MachineFolders, number: number): Promise<void> {
+async function awaitStart(leader: ProcessRef, paths: MachineFolders, number: number): Promise<void> {
   const state = await waitFor(
-    async () => ((await isThere(folders.pidFile)) && "runs") || (!(await isAlive(leader)) && "ended"),
+    async () => ((await isThere(paths.pidFile)) && "runs") || (!(await isAlive(leader)) && "ended"),
     { what: `QEMU of m${number}`, timeoutMs: START_TIMEOUT_MS, everyMs: 50 },
   );
-  if (state === "ended") throw await notStarted(folders, number);
+  if (state === "ended") throw await startError(paths, number);
 }
 
-async function notStarted(folders: MachineFolders, number: number): Promise<LabError> {
-  const log = join(folders.folder, "qemu.log");
-  const said = (await readFileIfExists(log))?.toString("utf8").trim().split("\n").at(-1);
-  return new LabError(`QEMU of m${number} did not start: ${said ?? "no output"}`, { log });
+async function startError(paths: MachineFolders, number: number): Promise<LabError> {
+  const log = join(paths.folder, "qemu.log");
+  const lastLine = (await readFileIfExists(log))?.toString("utf8").trim().split("\n").at(-1);
+  return new LabError(`QEMU of m${number} did not start: ${lastLine ?? "no output"}`, { log });
 }

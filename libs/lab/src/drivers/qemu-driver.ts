@@ -12,22 +12,22 @@ import { forwardSocket, runBySsh, sshArguments, type Reach } from "./ssh.ts";
 import type { LabStore } from "./store.ts";
 import type { Tools } from "./tools.ts";
 
-/** Emulated machines: a kernel, a disk and a processor of their own, reached as any other: by SSH. */
+/** Runs machines as QEMU VMs, each with its own kernel, disk and CPUs. Commands run over SSH. */
 export class QemuDriver implements MachineDriver {
   readonly slowness: number;
   readonly #names: LabNames;
   readonly #store: LabStore;
-  readonly #make: QemuMake;
+  readonly #spec: QemuMake;
 
-  constructor(names: LabNames, store: LabStore, make: QemuMake) {
+  constructor(names: LabNames, store: LabStore, spec: QemuMake) {
     this.#names = names;
     this.#store = store;
-    this.#make = make;
-    this.slowness = make.accelerator === "kvm" ? 2 : 8;
+    this.#spec = spec;
+    this.slowness = spec.accelerator === "kvm" ? 2 : 8;
   }
 
   async boot(number: number, _lab: LabState): Promise<void> {
-    await emulateMachine({ names: this.#names, store: this.#store, make: this.#make, number });
+    await emulateMachine({ names: this.#names, store: this.#store, make: this.#spec, number });
   }
 
   async life(number: number): Promise<ProcessRef | undefined> {
@@ -40,11 +40,11 @@ export class QemuDriver implements MachineDriver {
   }
 
   exec(number: number, argv: readonly string[], options: ExecOptions): Promise<ExecResult> {
-    return runBySsh(this.#reach(number), argv, options);
+    return runBySsh(this.#sshTarget(number), argv, options);
   }
 
   async requestStop(number: number): Promise<void> {
-    // The connection may end before the command does.
+    // The connection may close before the command returns.
     await this.exec(number, ["systemctl", "poweroff"], {}).catch(() => undefined);
   }
 
@@ -58,7 +58,7 @@ export class QemuDriver implements MachineDriver {
 
   socket(number: number, inMachine: string): Promise<string> {
     const local = join(this.#store.machine(number).folder, basename(inMachine));
-    return forwardSocket(this.#reach(number), local, inMachine);
+    return forwardSocket(this.#sshTarget(number), local, inMachine);
   }
 
   path(number: number, inMachine: string): Promise<string> {
@@ -70,11 +70,11 @@ export class QemuDriver implements MachineDriver {
 
   async places(number: number): Promise<readonly Place[]> {
     const { log, image, pidFile } = this.#store.machine(number);
-    const life = await this.life(number);
+    const qemu = await this.life(number);
     const enter = `ip netns exec ${this.#names.machine(number)}`;
-    const ssh = quoteForPeople(["ssh", ...sshArguments({ number, key: this.#store.sshKey })]);
+    const ssh = quoteForDisplay(["ssh", ...sshArguments({ number, key: this.#store.sshKey })]);
     return [
-      { name: "QEMU", value: life === undefined ? "none: it is off" : `process ${life.pid} (${pidFile})` },
+      { name: "QEMU", value: qemu === undefined ? "none: it is off" : `process ${qemu.pid} (${pidFile})` },
       { name: "SSH", value: `${enter} ${ssh}` },
       {
         name: "screen",
@@ -86,10 +86,10 @@ export class QemuDriver implements MachineDriver {
   }
 
   #tools(): Tools {
-    return { tree: this.#make.tools, script: this.#store.script("tools") };
+    return { tree: this.#spec.tools, script: this.#store.script("tools") };
   }
 
-  #reach(number: number): Reach {
+  #sshTarget(number: number): Reach {
     return {
       number,
       name: this.#names.machine(number),
@@ -100,7 +100,7 @@ export class QemuDriver implements MachineDriver {
   }
 }
 
-/** Quotes only where a shell wants it. */
-function quoteForPeople(argv: readonly string[]): string {
+/** Formats a command for display, quoting only the words that need it. */
+function quoteForDisplay(argv: readonly string[]): string {
   return argv.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quoteForShell([word]))).join(" ");
 }

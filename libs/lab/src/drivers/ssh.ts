@@ -14,35 +14,35 @@ import { acquireLock } from "./lock.ts";
 import type { LabStore } from "./store.ts";
 import { runTool, toolCommand, type Tools } from "./tools.ts";
 
-/** A machine that is reached by SSH. */
+/** The SSH connection details of a VM. */
 export interface Reach {
   readonly number: number;
-  /** Its name on the host, which is that of its network namespace. */
+  /** The machine's name on the host, which is also the name of its network namespace. */
   readonly name: string;
   readonly tools: Tools;
   readonly key: string;
-  /** The socket of the one connection that all commands share. */
+  /** The control socket of the master connection, which all commands share. */
   readonly control: string;
 }
 
-/** An emulated machine may take so long to greet: on a busy host a handshake alone was seen to need 40 s. */
+/** Emulated machines respond slowly: on a busy host, the handshake alone can take 40 s. */
 const CONNECT_TIMEOUT_MS = 120_000;
-/** What the client says of itself, not of the command it ran. */
+/** The exit code with which ssh reports its own failure, as opposed to the remote command's. */
 const CLIENT_FAILED = 255;
 
-/** The options of a connection by hand; also what `info` shows. */
+/** Returns the ssh arguments for connecting to a machine. `info` also shows them, for manual use. */
 export function sshArguments({ number, key }: Pick<Reach, "number" | "key">): readonly string[] {
   return [
     ...["-i", key, "-p", String(sshPort(number))],
-    // Nobody else is on this wire, and a machine makes its keys at its first boot.
+    // The connection is private to the machine's namespace, and the machine generates its host keys at its first boot.
     ...["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR"],
-    // The default adds a lattice to the curve, for wires on which somebody listens; it costs seconds here.
+    // The default post-quantum hybrid key exchange takes seconds under emulation, and this link has no eavesdroppers.
     ...["-o", "KexAlgorithms=curve25519-sha256"],
     "root@127.0.0.1",
   ];
 }
 
-/** The key that opens the machines of a lab: made for it, and gone with it. */
+/** Generates the SSH key for a lab's machines. It is deleted with the lab. */
 export async function makeSshKey(store: LabStore, tree: string): Promise<void> {
   const tools = { tree, script: store.script("tools") };
   await rm(store.sshKey, { force: true });
@@ -51,11 +51,11 @@ export async function makeSshKey(store: LabStore, tree: string): Promise<void> {
 
 /** Runs exactly this command in the machine, with a fresh login's environment. */
 export async function runBySsh(
-  reach: Reach,
+  target: Reach,
   argv: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  await openConnection(reach);
+  await openConnection(target);
   const isTerminal = options.isInteractive === true && process.stdin.isTTY;
   const environment = {
     ...machineEnvironment(isTerminal ? process.env["TERM"] : undefined),
@@ -65,60 +65,60 @@ export async function runBySsh(
   const command = `cd / && exec ${quoteForShell(["env", "-i", ...variables, ...argv])}`;
   const args = [
     isTerminal ? "-tt" : "-T",
-    // Over the connection that is there, and not over one more if it breaks in this very moment.
-    ...["-S", reach.control, "-o", "ProxyCommand=false"],
-    ...sshArguments(reach),
+    // Use only the master connection. If it has just broken, ssh must not open a new one.
+    ...["-S", target.control, "-o", "ProxyCommand=false"],
+    ...sshArguments(target),
     command,
   ];
-  const [program = "", ...rest] = inNamespace(reach, ["ssh", ...args]);
-  const result = await runProgram(`m${reach.number}`, program, rest, {
+  const [program = "", ...rest] = inNamespace(target, ["ssh", ...args]);
+  const result = await runProgram(`m${target.number}`, program, rest, {
     ...options,
-    // The variables above are the machine's; the client needs those of this host.
+    // The variables above are for the remote command. The ssh client needs the host's.
     env: hostEnvironment(),
   });
-  if (result.exitCode === CLIENT_FAILED && !(await isAnswering(reach.control))) {
-    throw new LabError(`the connection to m${reach.number} broke: ${result.stderr.trim()}`);
+  if (result.exitCode === CLIENT_FAILED && !(await isListening(target.control))) {
+    throw new LabError(`the connection to m${target.number} broke: ${result.stderr.trim()}`);
   }
   return result;
 }
 
-/** A socket on this host that leads to one in the machine. */
-export async function forwardSocket(reach: Reach, local: string, inMachine: string): Promise<string> {
-  await openConnection(reach);
-  await using _lock = await lock(reach);
-  if (await isAnswering(local)) return local;
+/** Forwards the host socket `local` to a socket in the machine, and returns `local`. */
+export async function forwardSocket(target: Reach, local: string, inMachine: string): Promise<string> {
+  await openConnection(target);
+  await using _lock = await lock(target);
+  if (await isListening(local)) return local;
   await rm(local, { force: true });
-  await runClient(reach, ["-S", reach.control, "-O", "forward", "-L", `${local}:${inMachine}`]);
+  await runClient(target, ["-S", target.control, "-O", "forward", "-L", `${local}:${inMachine}`]);
   return local;
 }
 
-/** Makes the connection that all share, if it is not there. It ends with the machine, or with the lab. */
-async function openConnection(reach: Reach): Promise<void> {
-  if (await isAnswering(reach.control)) return;
-  await using _lock = await lock(reach);
-  if (await isAnswering(reach.control)) return;
-  await rm(reach.control, { force: true });
+/** Opens the master connection unless it exists. It closes when the machine or the lab goes down. */
+async function openConnection(target: Reach): Promise<void> {
+  if (await isListening(target.control)) return;
+  await using _lock = await lock(target);
+  if (await isListening(target.control)) return;
+  await rm(target.control, { force: true });
   const options = [
-    ...["-M", "-N", "-S", reach.control, "-o", "BatchMode=yes", "-o", "ConnectionAttempts=1"],
+    ...["-M", "-N", "-S", target.control, "-o", "BatchMode=yes", "-o", "ConnectionAttempts=1"],
     ...["-o", `ConnectTimeout=${CONNECT_TIMEOUT_MS / 1000}`],
     ...["-o", "ServerAliveInterval=60", "-o", "ServerAliveCountMax=3", "-o", "StreamLocalBindUnlink=yes"],
   ];
-  const client = await startDaemon(inNamespace(reach, ["ssh", ...options, ...sshArguments(reach)]), {
-    log: `${reach.control}.log`,
+  const client = await startDaemon(inNamespace(target, ["ssh", ...options, ...sshArguments(target)]), {
+    log: `${target.control}.log`,
     env: hostEnvironment(),
   });
   const outcome = await waitFor(
-    async () => ((await isAnswering(reach.control)) && "open") || (hasEnded(client) && "ended"),
-    { what: `a connection to m${reach.number}`, timeoutMs: CONNECT_TIMEOUT_MS + 5000, everyMs: 50 },
+    async () => ((await isListening(target.control)) && "open") || (hasExited(client) && "ended"),
+    { what: `a connection to m${target.number}`, timeoutMs: CONNECT_TIMEOUT_MS + 5000, everyMs: 50 },
   );
   if (outcome === "ended") {
     throw new LabError(
-      `m${reach.number} cannot be reached by SSH: ${(await readFile(`${reach.control}.log`, "utf8")).trim()}`,
+      `m${target.number} cannot be reached by SSH: ${(await readFile(`${target.control}.log`, "utf8")).trim()}`,
     );
   }
 }
 
-function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
+function hasExited({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
@@ -126,10 +126,10 @@ function inNamespace({ name, tools }: Reach, argv: readonly string[]): readonly 
   return ["nsenter", `--net=${NAMESPACES}/${name}`, ...toolCommand(tools, argv)];
 }
 
-async function runClient(reach: Reach, options: readonly string[]): Promise<void> {
-  const [program = "", ...args] = inNamespace(reach, ["ssh", ...options, ...sshArguments(reach)]);
+async function runClient(target: Reach, options: readonly string[]): Promise<void> {
+  const [program = "", ...args] = inNamespace(target, ["ssh", ...options, ...sshArguments(target)]);
   const { exitCode, stderr } = await execa(program, args, { reject: false, cwd: "/", stdin: "ignore" });
-  if (exitCode !== 0) throw new LabError(`ssh to m${reach.number} failed: ${stderr?.trim() ?? ""}`);
+  if (exitCode !== 0) throw new LabError(`ssh to m${target.number} failed: ${stderr?.trim() ?? ""}`);
 }
 
 function lock({ name }: Reach): Promise<AsyncDisposable> {
@@ -139,8 +139,8 @@ function lock({ name }: Reach): Promise<AsyncDisposable> {
   });
 }
 
-/** Whether somebody listens at a socket of this host. */
-async function isAnswering(path: string): Promise<boolean> {
+/** Reports whether a Unix socket on the host accepts connections. */
+async function isListening(path: string): Promise<boolean> {
   const socket = connect(path);
   try {
     await once(socket, "connect");

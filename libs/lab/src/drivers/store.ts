@@ -6,36 +6,36 @@ import type { z } from "zod";
 import { LabError } from "../lab-error.ts";
 import { LabState, MachineState } from "../state.ts";
 
-/** Where the things of one machine are. */
+/** The host paths of one machine's files. */
 export interface MachineFolders {
   readonly folder: string;
   readonly upper: string;
   readonly work: string;
-  /** Where its root is mounted, for itself alone. */
+  /** The mount point of its root, which is mounted only in its own mount namespace. */
   readonly root: string;
-  /** Folders of its own on the real file system. */
+  /** The parent of its directories that are bind-mounted from the host's file system, bypassing the overlay. */
   readonly real: string;
   readonly log: string;
   readonly cgroups: string;
   readonly joined: string;
-  /** Of an emulated machine: its disk, as it differs from the image, and the small one that it is given. */
+  /** VMs only: the copy-on-write disk on top of the base image, and the cloud-init seed disk. */
   readonly image: string;
   readonly seed: string;
-  /** Of an emulated machine: QEMU's own socket and number, and the connection by SSH. */
+  /** VMs only: QEMU's monitor socket and PID file, and the SSH control socket. */
   readonly monitor: string;
   readonly pidFile: string;
   readonly control: string;
 }
 
-/** A lab's folder on disk: what is recorded of it, and its machines' disks. */
+/** A lab's state directory, which holds its records and its machines' disks. */
 export class LabStore {
   readonly folder: string;
 
-  constructor(folder: string) {
-    this.folder = folder;
+  constructor(directory: string) {
+    this.folder = directory;
   }
 
-  /** The key that opens SSH on emulated machines; beside it, with .pub, its public half. */
+  /** The private SSH key for VMs. The public key has the same path with .pub appended. */
   get sshKey(): string {
     return join(this.folder, "ssh-key");
   }
@@ -45,21 +45,21 @@ export class LabStore {
   }
 
   machine(number: number): MachineFolders {
-    const folder = join(this.folder, `m${number}`);
+    const directory = join(this.folder, `m${number}`);
     return {
-      folder,
-      upper: join(folder, "upper"),
-      work: join(folder, "work"),
-      root: join(folder, "root"),
-      real: join(folder, "disk"),
-      log: join(folder, "console.log"),
-      cgroups: join(folder, "cgroups"),
-      joined: join(folder, "joined"),
-      image: join(folder, "disk.qcow2"),
-      seed: join(folder, "seed.img"),
-      monitor: join(folder, "monitor.sock"),
-      pidFile: join(folder, "qemu.pid"),
-      control: join(folder, "ssh.sock"),
+      folder: directory,
+      upper: join(directory, "upper"),
+      work: join(directory, "work"),
+      root: join(directory, "root"),
+      real: join(directory, "disk"),
+      log: join(directory, "console.log"),
+      cgroups: join(directory, "cgroups"),
+      joined: join(directory, "joined"),
+      image: join(directory, "disk.qcow2"),
+      seed: join(directory, "seed.img"),
+      monitor: join(directory, "monitor.sock"),
+      pidFile: join(directory, "qemu.pid"),
+      control: join(directory, "ssh.sock"),
     };
   }
 
@@ -75,18 +75,18 @@ export class LabStore {
     return readRecord(join(this.machine(number).folder, "machine.json"), MachineState);
   }
 
-  /** Records a machine, and its cgroups also as plain lists, a line each, for the programs that enter them. */
+  /** Records a machine. Also writes its cgroups as plain lists, one per line, for the scripts that join them. */
   async writeMachine(state: MachineState): Promise<void> {
-    const { folder, cgroups, joined } = this.machine(state.number);
-    await writeRecord(join(folder, "machine.json"), state);
+    const { folder: directory, cgroups, joined } = this.machine(state.number);
+    await writeRecord(join(directory, "machine.json"), state);
     await writeFileAtomic(cgroups, lines(state.cgroups), { mode: 0o600 });
     await writeFileAtomic(joined, lines(state.joined), { mode: 0o600 });
   }
 
-  /** The numbers of the machines that have a folder, in order. */
+  /** Lists the numbers of the machines that have a directory, in order. */
   async machineNumbers(): Promise<number[]> {
     const entries = await readdir(this.folder).catch((error: NodeJS.ErrnoException) => {
-      // Not to be taken for a lab that is down.
+      // An unreadable lab must not be reported as down.
       if (error.code === "EACCES")
         throw new LabError("some labs on this host are readable only by root", { hint: "run it with sudo" });
       return [];
@@ -105,18 +105,18 @@ export class LabStore {
   }
 
   async create(): Promise<void> {
-    // Machines' secrets are below: nobody but root looks in.
+    // The directory contains the machines' secrets, so only root may read it.
     await mkdir(this.folder, { recursive: true, mode: 0o700 });
   }
 }
 
-/** Removes a folder, but nothing that is mounted below it. */
+/** Removes a directory recursively, without descending into mounted file systems. */
 export async function removeFolder(path: string): Promise<void> {
   const { exitCode, stderr } = await execa("rm", ["-rf", "--one-file-system", "--", path], { reject: false });
   if (exitCode !== 0) throw new LabError(`could not remove ${path}: ${stderr.trim()}`);
 }
 
-/** The host's boot, which changes with every restart. */
+/** Reads the host's boot ID, which changes at every reboot. */
 export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }

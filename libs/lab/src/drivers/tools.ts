@@ -1,19 +1,19 @@
 import { execa } from "execa";
 import { LabError } from "../lab-error.ts";
 
-/** Another Debian tree whose programs are used. */
+/** A separate Debian tree that provides programs such as QEMU. */
 export interface Tools {
   readonly tree: string;
-  /** Where TOOLS_SCRIPT is. */
+  /** The path of TOOLS_SCRIPT. */
   readonly script: string;
 }
 
-/** How a program of that tree is started: in a mount namespace where the tree's programs are at the places of ours. */
+/** Returns the command that runs a program of the tree, in a mount namespace where the tree's /usr replaces the host's. */
 export function toolCommand({ tree, script }: Tools, argv: readonly string[]): readonly string[] {
   return ["unshare", "--mount", "--propagation=slave", "/bin/sh", script, tree, ...argv];
 }
 
-/** Runs a program of that tree that has to succeed, and gives what it wrote. */
+/** Runs a program of the tree and returns its standard output. Throws if it fails. */
 export async function runTool(tools: Tools, argv: readonly string[], input?: string): Promise<string> {
   const [program = "", ...args] = toolCommand(tools, argv);
   const { exitCode, stdout, stderr } = await execa(program, args, {
