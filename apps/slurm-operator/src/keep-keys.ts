@@ -12,15 +12,15 @@ import { keysAfter, type KeysAfter } from "./keys-after.ts";
 import { nextKeysLookMs, planKeys, type KeysObserved } from "./plan/keys.ts";
 
 export interface KeysKept {
-  /** As they are now; undefined where there are none that can be read. */
+  /** The current keys, or undefined if the Secret cannot be parsed. */
   readonly keys: SlurmKeys | undefined;
-  /** When to look again though nothing happens. */
+  /** When to reconcile again if no event occurs. */
   readonly lookAgainMs?: number | undefined;
-  /** What was done about them, if anything. */
+  /** The rotation step that was executed, if any. */
   readonly done?: KeysAfter;
 }
 
-/** Looks at the Secret of SLURM's keys, and carries out the next step of a rotation, if there is one. */
+/** Reads the Secret with SLURM's keys, and executes the next rotation step if one is due. */
 export async function keepKeys(
   client: KubeClient,
   rules: Omit<KeysObserved, "keys">,
@@ -30,7 +30,7 @@ export async function keepKeys(
   const ref = { name: slurmKeysName(SLURM_CLUSTER_NAME), namespace: NAMESPACE };
   const secret = await client.find<Secret>(RESOURCES.secret, ref, { signal });
   const keys = readSlurmKeys(secret);
-  // Somebody else's, or broken: a new one over it would end what still works. The condition says so.
+  // The Secret is foreign or corrupt. Overwriting it would break what still works, so only the KeysSynced condition reports it.
   if (secret && !keys) return { keys: undefined };
   const observed = { ...rules, keys };
   const action = planKeys(observed);
@@ -38,7 +38,7 @@ export async function keepKeys(
   const done = keysAfter(action, observed, rng);
   const object = slurmKeysObject(SLURM_CLUSTER_NAME, done.keys);
   const { resourceVersion } = secret?.metadata ?? {};
-  // At the version that was looked at: two who rotate at once would hand out two keys.
+  // Write conditionally on the version that was read. Two concurrent rotations would otherwise distribute two keys.
   if (resourceVersion === undefined) await client.create(RESOURCES.secret, object, { signal });
   else {
     const metadata = { ...object.metadata, resourceVersion };

@@ -3,7 +3,7 @@ import type { Node } from "@cluster-os/kube";
 
 const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
 
-/** What of a ClusterNode is looked at here: not its mesh, disks and links, which are most of it. */
+/** Trims a ClusterNode to the fields that this operator reads. Mesh, disk and link status, which are most of it, are dropped. */
 export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
   const { capabilities, addresses, slurm, storage, environments, conditions } = status;
@@ -38,12 +38,12 @@ export function keepOfClusterNode({ status, ...object }: ClusterNodeObject): Clu
   };
 }
 
-/** Of a SoftwareEnvironment, only the versions matter here. */
+/** Trims a SoftwareEnvironment to its versions. */
 export function keepOfEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvironmentObject {
   return { ...object, spec: {}, status: { id: object.status?.id, versions: object.status?.versions } };
 }
 
-/** What of a Kubernetes Node is looked at here: whether it is cordoned. */
+/** Trims a Kubernetes Node to its metadata and whether it is cordoned. */
 export function keepOfNode({ apiVersion, kind, metadata, spec }: Node): Node {
   return { apiVersion, kind, metadata, ...(spec?.unschedulable && { spec: { unschedulable: true } }) };
 }

@@ -2,8 +2,8 @@ import { findCondition, SLURM_CLUSTER_CONDITIONS, type SlurmClusterStatus } from
 import type { Observable, Sample } from "@cluster-os/kube/metrics";
 
 /**
- * What the SLURM cluster's status says, for Prometheus. `status` gives it as it is now, or undefined where this process is not
- * the one to tell: of two replicas only the one that leads does, or sums over both would count twice.
+ * Exposes the SlurmCluster's status as Prometheus gauges. `status` returns the current status, or undefined on a standby replica.
+ * Only the leader reports, so that sums over both replicas do not count twice.
  */
 export function slurmMetrics(status: () => SlurmClusterStatus | undefined): readonly Observable[] {
   const gauge = (

@@ -46,17 +46,18 @@ const NAME = "slurmcluster";
 const TOKENS_NAME = "slurmtoken";
 const PAGE_SIZE = 100;
 /**
- * Shorter than Kubernetes' own components take: the machine that is lost may have run slurmctld and the leading operator, and jobs
- * wait for the second replica to lead. One call that is lost with an API server still leaves time for another.
+ * Shorter than the times of Kubernetes' own components, because a failed node may have run both slurmctld and the leading
+ * operator, and jobs then wait for the standby to take over. If one request is lost with an API server, there is still time for a
+ * retry.
  */
 const ELECTION: ElectionTimes = { leaseMs: 10_000, renewDeadlineMs: 7000, retryMs: 1200 };
 
-/** Everything of the operator, ready to run. */
+/** Creates the operator's informers, controllers and leader election, ready to run. */
 export function createOperator(context: OperatorContext): Manager {
   const { client, metrics, identity, node, listen, patience = 1, onLost, clock, rng, logger } = context;
   const common = { client, clock, rng, logger };
   const watching = { ...common, metrics: metrics.informers };
-  // What is to be watched by name may be allowed by name.
+  // Watching by name allows RBAC to grant access by name.
   const slurmClusters = new Informer({
     ...watching,
     resource: SLURM_CLUSTER,
@@ -100,7 +101,7 @@ export function createOperator(context: OperatorContext): Manager {
     get: (key: string) =>
       withRestForJupyter(slurmClusters.store.get(key), jupyterHubs.store.list().length > 0),
   };
-  const silence = new Silence(patience);
+  const leaseMonitor = new Silence(patience);
   const events = new EventRecorder({
     ...common,
     controller: `cluster-os.dev/${SLURM_OPERATOR_NAME}`,
@@ -114,7 +115,7 @@ export function createOperator(context: OperatorContext): Manager {
     environments: environments.store,
     leases: leases.store,
     revocations: revocations.store,
-    silence,
+    silence: leaseMonitor,
     events,
     patience,
   });
@@ -128,17 +129,17 @@ export function createOperator(context: OperatorContext): Manager {
     logger,
     metrics: metrics.ofController(NAME),
   });
-  const look = (): void => controller.enqueue(SLURM_CLUSTER_NAME);
+  const enqueue = (): void => controller.enqueue(SLURM_CLUSTER_NAME);
   for (const { store } of [slurmClusters, clusterNodes, nodes, revocations])
-    store.onChange(onDifference(look));
-  environments.store.onChange(onDifference(look, requiredVersionOf));
+    store.onChange(onDifference(enqueue));
+  environments.store.onChange(onDifference(enqueue, requiredVersionOf));
   leases.store.onChange((change) => {
     const { kind, object } = change;
     if (object.metadata.name !== slurmLeaseName(SLURM_CLUSTER_NAME)) return;
-    const wasSilent = silence.isSilent(clock.now());
-    silence.saw(kind === "deleted" ? undefined : object, clock.now());
-    // Its holder renews it each second; that is news only of one that had been silent.
-    if (wasSilent || !isRenewal(change)) look();
+    const wasExpired = leaseMonitor.isSilent(clock.now());
+    leaseMonitor.saw(kind === "deleted" ? undefined : object, clock.now());
+    // The holder renews the Lease every second. A renewal needs a reconcile pass only if the Lease had expired.
+    if (wasExpired || !isRenewal(change)) enqueue();
   });
   const tokenController = new Controller({
     name: TOKENS_NAME,
@@ -155,18 +156,18 @@ export function createOperator(context: OperatorContext): Manager {
     logger,
     metrics: metrics.ofController(TOKENS_NAME),
   });
-  const lookAtTokens = (): void => {
+  const enqueueTokens = (): void => {
     for (const token of tokens.store.list()) tokenController.enqueue(keyOf(token.metadata));
   };
   tokens.store.onChange(({ object }) => tokenController.enqueue(keyOf(object.metadata)));
-  // Users come and go, the REST API is switched, and keys are replaced, which its status tells.
-  slurmClusters.store.onChange(onDifference(lookAtTokens, viewForTokens));
-  clusterNodes.store.onChange(onDifference(lookAtTokens, believedGenerationOf));
-  clusterUsers.store.onChange(onDifference(lookAtTokens, accessOf));
+  // Tokens depend on the users, on whether the REST API is enabled, and on key rotations, which the status shows.
+  slurmClusters.store.onChange(onDifference(enqueueTokens, viewForTokens));
+  clusterNodes.store.onChange(onDifference(enqueueTokens, loadedKeyGenerationOf));
+  clusterUsers.store.onChange(onDifference(enqueueTokens, accessOf));
   jupyterHubs.store.onChange(({ kind }) => {
     if (kind === "updated") return;
-    look();
-    lookAtTokens();
+    enqueue();
+    enqueueTokens();
   });
   const elector = new LeaderElector({
     ...common,
@@ -174,19 +175,19 @@ export function createOperator(context: OperatorContext): Manager {
     name: SLURM_OPERATOR_NAME,
     identity,
     times: patientElection(patience, ELECTION),
-    // Who names the next controller should not be lost with the present one: that would cost a lease more.
+    // The leader should not share a node with slurmctld. Losing both would delay the failover by another lease duration.
     isMisplaced: () => {
       const holder = readSlurmLease(leases.store.get(CONTROLLER_LEASE))?.holder;
       return holder !== undefined && holder === node;
     },
     onLost,
-    onAnswer: () => silence.heard(clock.now()),
+    onAnswer: () => leaseMonitor.heard(clock.now()),
   });
   for (const observable of slurmMetrics(() =>
     elector.isLeader ? slurmClusters.store.get(SLURM_CLUSTER_NAME)?.status : undefined,
   ))
     metrics.show(observable);
-  // The standby runs its informers, so that it has timed the controller's silence when it takes over.
+  // The standby runs its informers, so that it already knows the age of the controller's Lease when it takes over.
   const manager = new Manager({ logger, elector, metrics, listen });
   manager.addInformer(
     slurmClusters,
@@ -200,24 +201,24 @@ export function createOperator(context: OperatorContext): Manager {
     environments,
   );
   manager.addController(
-    whileLeading(controller, look, () => events.flush()),
-    whileLeading(tokenController, lookAtTokens),
+    whileLeading(controller, enqueue, () => events.flush()),
+    whileLeading(tokenController, enqueueTokens),
   );
   return manager;
 }
 
-/** Whether the Lease of the controller says what it said before, at another time. */
+/** Returns whether a change to the controller's Lease only updated its renewal time. */
 function isRenewal(change: Change<Lease>): boolean {
   if (change.kind !== "updated") return false;
-  const said = (lease: Lease) => ({ ...readSlurmLease(lease), renewTime: undefined });
-  return isDeepStrictEqual(said(change.object), said(change.previous));
+  const contents = (lease: Lease) => ({ ...readSlurmLease(lease), renewTime: undefined });
+  return isDeepStrictEqual(contents(change.object), contents(change.previous));
 }
 
-/** Begins with a look at everything, and ends with what is still to be told. */
+/** Wraps a controller so that it enqueues everything on start, and calls `flush` after it has stopped. */
 function whileLeading(
   controller: Controller,
-  look: () => void,
-  end: () => Promise<void> = async () => undefined,
+  enqueue: () => void,
+  flush: () => Promise<void> = async () => undefined,
 ): ManagedController {
   return {
     name: controller.name,
@@ -226,21 +227,23 @@ function whileLeading(
     },
     start: () => {
       controller.start();
-      look();
+      enqueue();
     },
     stop: async (graceMs) => {
       await controller.stop(graceMs);
-      await end();
+      await flush();
     },
   };
 }
 
-/** Without what is not kept of them, most updates of nodes are none. */
+/**
+ * Returns the object without its resourceVersion. Most node updates then compare equal, because they change only trimmed fields.
+ */
 function wholeView({ metadata: { resourceVersion: _, ...metadata }, ...rest }: KubeObject): unknown {
   return { metadata, ...rest };
 }
 
-/** What of a SlurmCluster tokens depend on; its status changes with every job. */
+/** Returns the part of a SlurmCluster that tokens depend on. The full status changes with every job. */
 function viewForTokens({ spec, status }: KubeObject & Pick<SlurmClusterObject, "spec" | "status">): unknown {
   const { current, madeAt } = status?.keys ?? {};
   return { spec, current, madeAt, controller: status?.activeController?.node };
@@ -251,16 +254,16 @@ function accessOf(user: ClusterUserObject): unknown {
   return [isEnabledUser(user), user.spec?.disabled];
 }
 
-/** Of the keys by which the slurmctld of a node believes tokens; undefined where none runs. */
-function believedGenerationOf({ status }: ClusterNodeObject): number | undefined {
+/** Returns the generation of the token key that a node's slurmctld has loaded, or undefined if slurmctld is not running there. */
+function loadedKeyGenerationOf({ status }: ClusterNodeObject): number | undefined {
   const { running, tokenKeyGeneration } = status?.slurm?.controller ?? {};
   return running === true ? tokenKeyGeneration : undefined;
 }
 
-/** Calls `look` at every change that `view` shows. */
-function onDifference<T extends KubeObject>(look: () => void, view: (object: T) => unknown = wholeView) {
+/** Returns a change handler that calls `enqueue`, except for updates that leave `view` unchanged. */
+function onDifference<T extends KubeObject>(enqueue: () => void, view: (object: T) => unknown = wholeView) {
   return (change: Change<T>): void => {
     if (change.kind === "updated" && isDeepStrictEqual(view(change.object), view(change.previous))) return;
-    look();
+    enqueue();
   };
 }

@@ -56,13 +56,13 @@ export const SLURM_CLUSTER: Resource<SlurmClusterObject> =
   resourceOfDefinition<SlurmClusterObject>(SlurmCluster);
 const FIELD_MANAGER = "cluster-os-slurm-operator";
 const NAME = SLURM_CLUSTER_NAME;
-/** The key of the Lease that names the controller, in a store. */
+/** The store key of the controller's Lease. */
 export const CONTROLLER_LEASE = `${NAMESPACE}/${slurmLeaseName(NAME)}`;
-/** Where `kubectl apply` keeps what was applied last. It warns of an object without it, which was not made by an apply. */
+/** Where `kubectl apply` stores the last applied configuration. It warns about an object without this annotation. */
 const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
-/** Somebody else wrote the Lease at the same moment: by then the other write is done. */
+/** Retry delay after a conflicting write to the Lease. */
 const AFTER_CONFLICT_MS = 200;
-const NOT_SILENT: Pick<ControllerObserved, "isSilent" | "isSilentLong"> = {
+const NOT_EXPIRED: Pick<ControllerObserved, "isSilent" | "isSilentLong"> = {
   isSilent: false,
   isSilentLong: false,
 };
@@ -74,7 +74,7 @@ export interface SlurmReconcilerOptions {
   readonly nodes: Pick<Store<Node>, "get">;
   readonly environments: Pick<Store<SoftwareEnvironmentObject>, "list">;
   readonly leases: Pick<Store<Lease>, "get">;
-  /** What says that nodes are revoked. */
+  /** The ConfigMaps that record revoked nodes. */
   readonly revocations: Pick<Store<ConfigMap>, "list">;
   readonly silence: Silence;
   readonly events: Pick<EventRecorder, "record">;
@@ -84,19 +84,22 @@ export interface SlurmReconcilerOptions {
   readonly logger: Logger;
 }
 
-/** What one look has found. */
-interface Seen {
+/** The state that one reconcile pass has observed. */
+interface Observed {
   readonly cluster: SlurmClusterObject;
   readonly spec: SlurmClusterSpec;
   readonly machines: readonly Machine[];
   readonly nowMs: number;
 }
 
-/** Looks at the SlurmCluster and all machines, plans, acts, tells. There is one, so the key tells nothing. */
+/**
+ * Observes the SlurmCluster and all nodes, plans, applies the plan and publishes the status. It is a singleton and ignores the
+ * key.
+ */
 export class SlurmReconciler {
   readonly #options: SlurmReconcilerOptions;
   readonly #vacancy = new Vacancy();
-  /** Machines that did not have the newest key when the keys were looked at last. */
+  /** Nodes that lacked the newest key in the last reconcile pass. */
   #behind: readonly string[] = [];
   #confinement: ConfinementPlan | undefined;
 
@@ -105,30 +108,30 @@ export class SlurmReconciler {
   }
 
   readonly reconcile = async (_key: string, signal: AbortSignal): Promise<Outcome> => {
-    const { slurmClusters, silence, clock } = this.#options;
+    const { slurmClusters, silence: leaseMonitor, clock } = this.#options;
     const cluster = slurmClusters.get(NAME);
     this.#vacancy.saw(cluster !== undefined, clock.now());
-    if (!cluster) return this.#makeDefault(signal);
+    if (!cluster) return this.#createDefault(signal);
     const parsed = SlurmClusterSpecSchema.safeParse(cluster.spec ?? {});
     const spec = parsed.data ?? SLURM_CLUSTER_DEFAULTS;
-    const machines = this.#machines(spec);
-    const seen: Seen = { cluster, spec, machines, nowMs: Math.floor(clock.wallTime()) };
-    // First what nobody can submit a job without; each of these calls may be the one that an API that stumbles keeps waiting.
-    const conflictMs = parsed.success ? await this.#keepController(seen, signal) : undefined;
-    const config = await this.#configure(seen, signal);
-    const ofParts = { ...seen, machines: takingPart(machines, this.#holder) };
-    const keys = parsed.success ? await this.#keepKeys(ofParts, signal) : undefined;
-    this.#behind = leftBehind({ ...ofParts, keys: keys?.keys, patience: this.#options.patience });
-    await this.#tell(seen, config, keys?.keys, signal);
-    if (parsed.success) await this.#leadRest(seen, signal);
-    const looks = [keys?.lookAgainMs, conflictMs, silence.lookAgainMs(clock.now())].filter(
+    const nodeInfos = this.#nodeInfos(spec);
+    const observed: Observed = { cluster, spec, machines: nodeInfos, nowMs: Math.floor(clock.wallTime()) };
+    // The controller comes first, because job submission depends on it and any later call may hang on a struggling API server.
+    const conflictMs = parsed.success ? await this.#reconcileController(observed, signal) : undefined;
+    const config = await this.#configure(observed, signal);
+    const ofMembers: Observed = { ...observed, machines: takingPart(nodeInfos, this.#holder) };
+    const keys = parsed.success ? await this.#reconcileKeys(ofMembers, signal) : undefined;
+    this.#behind = leftBehind({ ...ofMembers, keys: keys?.keys, patience: this.#options.patience });
+    await this.#updateStatus(observed, config, keys?.keys, signal);
+    if (parsed.success) await this.#reconcileRest(observed, signal);
+    const delays = [keys?.lookAgainMs, conflictMs, leaseMonitor.lookAgainMs(clock.now())].filter(
       (ms) => ms !== undefined,
     );
-    return looks.length === 0 ? DONE : again(Math.min(...looks));
+    return delays.length === 0 ? DONE : again(Math.min(...delays));
   };
 
-  /** Without any, SLURM is on every machine. A person's own takes its place by an apply. */
-  async #makeDefault(signal: AbortSignal): Promise<Outcome> {
+  /** Creates the default SlurmCluster, which runs SLURM on every node. An administrator can apply another spec over it. */
+  async #createDefault(signal: AbortSignal): Promise<Outcome> {
     const { client, clock, logger } = this.#options;
     const waitMs = this.#vacancy.waitMs(clock.now());
     if (waitMs > 0) return again(waitMs);
@@ -139,9 +142,9 @@ export class SlurmReconciler {
       metadata: { name: NAME, labels: MANAGED_BY, annotations: { [LAST_APPLIED_ANNOTATION]: applied } },
       spec: {},
     };
-    // Somebody was faster, or the cache has not seen our own yet: either will be seen.
-    const isThere = ({ reason }: KubeError): boolean => reason === "AlreadyExists";
-    await client.create(SLURM_CLUSTER, object, { signal }).catch(when(isThere, undefined));
+    // Another writer was faster, or the cache has not seen our own object yet. Either way a watch event follows.
+    const alreadyExists = ({ reason }: KubeError): boolean => reason === "AlreadyExists";
+    await client.create(SLURM_CLUSTER, object, { signal }).catch(when(alreadyExists, undefined));
     logger.info("created the default SlurmCluster", {});
     return DONE;
   }
@@ -150,7 +153,7 @@ export class SlurmReconciler {
     return readSlurmLease(this.#options.leases.get(CONTROLLER_LEASE))?.holder;
   }
 
-  #machines({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
+  #nodeInfos({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
     const { clusterNodes, nodes } = this.#options;
     const environments = this.#options.environments.list();
     const oldVersions = oldVersionsInUse(
@@ -166,9 +169,12 @@ export class SlurmReconciler {
       .toSorted((one, other) => compareText(one.name, other.name));
   }
 
-  /** The rendered configuration, written where it differs; or why there is none, and then the one before stays. */
-  async #configure(seen: Seen, signal: AbortSignal): Promise<PlannedConfig | { readonly error: string }> {
-    const { cluster, spec, machines } = seen;
+  /** Renders the configuration and writes it if it has changed. If rendering fails, returns the error and leaves the old one. */
+  async #configure(
+    observed: Observed,
+    signal: AbortSignal,
+  ): Promise<PlannedConfig | { readonly error: string }> {
+    const { cluster, spec, machines: nodeInfos } = observed;
     const { client, clusterNodes, logger } = this.#options;
     const known = clusterNodes.list().flatMap((node) => slurmNodeOf(node) ?? []);
     const ref = { name: slurmConfigName(NAME), namespace: NAMESPACE };
@@ -177,14 +183,14 @@ export class SlurmReconciler {
       desired: spec.jobConfinement,
       published: present,
       status: cluster.status,
-      machines,
+      machines: nodeInfos,
       nodes: known,
       holder: this.#holder,
     });
     const written = Object.assign({}, cluster.spec, { jobConfinement: this.#confinement.render });
     let planned: PlannedConfig;
     try {
-      planned = withServices(renderConfig(NAME, written, known, this.#holder), seen, present);
+      planned = withServices(renderConfig(NAME, written, known, this.#holder), observed, present);
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       return { error: error.message };
@@ -198,7 +204,7 @@ export class SlurmReconciler {
     return planned;
   }
 
-  async #keepKeys({ cluster, spec, machines, nowMs }: Seen, signal: AbortSignal) {
+  async #reconcileKeys({ cluster, spec, machines: nodeInfos, nowMs }: Observed, signal: AbortSignal) {
     const { client, revocations, rng, patience, logger } = this.#options;
     const rules = {
       auth: spec.auth,
@@ -206,51 +212,54 @@ export class SlurmReconciler {
       asked: cluster.metadata.annotations?.[ROTATE_KEYS_ANNOTATION] ?? "",
       revocations: revocationsDigest(revocations.list()),
     };
-    const kept = await keepKeys(client, { ...rules, machines, nowMs, patience }, rng, signal);
-    if (kept.done) {
-      logger.info("updated the keys", { action: kept.done.reason });
-      this.#record(cluster, kept.done.reason, kept.done.note);
+    const result = await keepKeys(client, { ...rules, machines: nodeInfos, nowMs, patience }, rng, signal);
+    if (result.done) {
+      logger.info("updated the keys", { action: result.done.reason });
+      this.#record(cluster, result.done.reason, result.done.note);
     }
-    return kept;
+    return result;
   }
 
   /**
-   * Writes the Lease if it is to be another one. Returns in how many milliseconds to look again when somebody else wrote
-   * it at the same moment: its holder renews it every few seconds, which is no failure.
+   * Updates the controller's Lease if needed. Returns a retry delay in milliseconds after a write conflict, which is expected
+   * because the holder renews the Lease frequently.
    */
-  async #keepController(seen: Seen, signal: AbortSignal): Promise<number | undefined> {
-    const { client, leases, silence, clock } = this.#options;
+  async #reconcileController(observed: Observed, signal: AbortSignal): Promise<number | undefined> {
+    const { client, leases, silence: leaseMonitor, clock } = this.#options;
     const cached = leases.get(CONTROLLER_LEASE);
     const now = clock.now();
-    const silent = { isSilent: silence.isSilent(now), isSilentLong: silence.isSilentLong(now) };
-    if (this.#planController(seen, cached, silent) === undefined) return undefined;
-    // A cache lags behind renewals: what is written follows on what is there now.
+    const expiry: typeof NOT_EXPIRED = {
+      isSilent: leaseMonitor.isSilent(now),
+      isSilentLong: leaseMonitor.isSilentLong(now),
+    };
+    if (this.#planController(observed, cached, expiry) === undefined) return undefined;
+    // The cache lags behind renewals, so plan again from the live object before writing.
     const ref = { name: slurmLeaseName(NAME), namespace: NAMESPACE };
     const present = await client.find(RESOURCES.lease, ref, { signal });
     const isSame = present?.metadata.resourceVersion === cached?.metadata.resourceVersion;
-    const action = this.#planController(seen, present, isSame ? silent : NOT_SILENT);
+    const action = this.#planController(observed, present, isSame ? expiry : NOT_EXPIRED);
     if (action === undefined) return undefined;
-    const isWritten = await this.#writeLease(seen, present, action, signal);
+    const isWritten = await this.#writeLease(observed, present, action, signal);
     return isWritten ? undefined : AFTER_CONFLICT_MS;
   }
 
   #planController(
-    { cluster, spec, machines, nowMs }: Seen,
+    { cluster, spec, machines: nodeInfos, nowMs }: Observed,
     present: Lease | undefined,
-    silent: typeof NOT_SILENT,
+    expiry: typeof NOT_EXPIRED,
   ): ControllerAction | undefined {
     const lease = readSlurmLease(present);
     if (!present || lease) {
-      // Nobody would understand a controller with an old key.
-      const fit = machines.map((machine) =>
-        this.#behind.includes(machine.name) ? { ...machine, isCordoned: true } : machine,
+      // Treat nodes with a stale key as cordoned, because the other nodes could not authenticate such a controller.
+      const eligible = nodeInfos.map((info) =>
+        this.#behind.includes(info.name) ? { ...info, isCordoned: true } : info,
       );
       const recoverEpoch = Number(cluster.metadata.annotations?.[RECOVER_EPOCH_ANNOTATION] ?? 0);
       return planController({
         policy: spec.controller,
-        machines: fit,
+        machines: eligible,
         lease,
-        ...silent,
+        ...expiry,
         recoverEpoch,
         nowMs,
       });
@@ -260,22 +269,22 @@ export class SlurmReconciler {
   }
 
   async #writeLease(
-    { cluster, nowMs }: Seen,
+    { cluster, nowMs }: Observed,
     present: Lease | undefined,
     { lease, reason }: ControllerAction,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { client, logger } = this.#options;
     const isNew = lease.epoch !== readSlurmLease(present)?.epoch;
-    const wished = isNew ? { ...lease, renewTime: microTime(nowMs) } : lease;
-    const object = slurmLeaseObject(NAME, wished, present?.metadata.resourceVersion);
+    const desired = isNew ? { ...lease, renewTime: microTime(nowMs) } : lease;
+    const object = slurmLeaseObject(NAME, desired, present?.metadata.resourceVersion);
     const written = present
       ? client.replace(RESOURCES.lease, object, { signal })
       : client.create(RESOURCES.lease, object, { signal });
     const isTaken = ({ isConflict, reason: why }: KubeError): boolean =>
       isConflict || why === "AlreadyExists";
     if ((await written.catch(when(isTaken, undefined))) === undefined) return false;
-    const { holder, epoch } = wished;
+    const { holder, epoch } = desired;
     logger.info("updated the controller's Lease", { holder, epoch, reason });
     const event = isNew
       ? { reason: "ControllerNominated", note: `${holder} is controller in epoch ${epoch}: ${reason}` }
@@ -284,30 +293,30 @@ export class SlurmReconciler {
     return true;
   }
 
-  /** Pods find SLURM's REST API on the machine that the Lease names, and nowhere while it is off. */
-  async #leadRest({ spec, machines }: Seen, signal: AbortSignal): Promise<void> {
+  /** Points the REST API's Service at the Lease holder, or at no endpoint while the API is disabled. */
+  async #reconcileRest({ spec, machines: nodeInfos }: Observed, signal: AbortSignal): Promise<void> {
     const { client } = this.#options;
     const holder = this.#holder;
-    const address = spec.rest.enabled ? machines.find(({ name }) => name === holder)?.address : undefined;
+    const address = spec.rest.enabled ? nodeInfos.find(({ name }) => name === holder)?.address : undefined;
     await keepRestEndpoints(client, address, { fieldManager: FIELD_MANAGER, signal });
   }
 
-  async #tell(
-    { cluster, spec, machines, nowMs }: Seen,
+  async #updateStatus(
+    { cluster, spec, machines: nodeInfos, nowMs }: Observed,
     planned: PlannedConfig | { readonly error: string },
     keys: SlurmKeys | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const { client, leases, silence, clock } = this.#options;
+    const { client, leases, silence: leaseMonitor, clock } = this.#options;
     const { apiVersion, kind, metadata, status: before } = cluster;
     const status = planStatus({
       isMpiDirect: spec.mpiNetwork === "Direct",
       before,
       generation: metadata.generation ?? 0,
-      machines,
+      machines: nodeInfos,
       lease: readSlurmLease(leases.get(CONTROLLER_LEASE)),
-      isSilent: silence.isSilent(clock.now()),
-      isSilentLong: silence.isSilentLong(clock.now()),
+      isSilent: leaseMonitor.isSilent(clock.now()),
+      isSilentLong: leaseMonitor.isSilentLong(clock.now()),
       ...("error" in planned
         ? { config: undefined, configError: planned.error }
         : { ...planned, configError: undefined }),

@@ -3,7 +3,7 @@ import { REVOKED_LABEL } from "@cluster-os/api";
 import type { ConfigMap } from "@cluster-os/kube";
 import { compareText } from "@cluster-os/std";
 
-/** Of the names of all revoked nodes; empty where none is. */
+/** Returns a digest of the names of all revoked nodes, or an empty string if there are none. */
 export function revocationsDigest(revocations: readonly ConfigMap[]): string {
   const names = revocations
     .flatMap(({ metadata }) => metadata.labels?.[REVOKED_LABEL] ?? [])

@@ -3,39 +3,43 @@ import type { Lease } from "@cluster-os/kube";
 import { isSilent, sight, type Sighting } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
 
-/** The holder has stopped slurmctld when its lease ends, or a majority is for it; whoever judges waits so much longer, in milliseconds. */
+/**
+ * Extra wait after the Lease expires, in milliseconds. By the expiry, the holder has stopped slurmctld or is backed by a
+ * majority.
+ */
 const MARGIN_MS = 1000;
 /**
- * An API that did not answer for so long tells nothing of who was silent meanwhile, in milliseconds. Longer than it is away with one lost
- * server, shorter than any silence.
+ * If the API has not responded for this many milliseconds, missing renewals in that time prove nothing. Longer than the API
+ * outage after one server fails, and shorter than any Lease timeout.
  */
-const DEAF_MS = 6000;
-/** After so long a machine that is lost is not Ready any more, even if who judges that had to be elected anew. Milliseconds. */
-const JUDGED_MS = 3 * AGENT_LEASE_SECONDS * 1000;
+const API_OUTAGE_MS = 6000;
+/** Milliseconds after which a failed node is no longer Ready, even if clusternode-operator had to elect a new leader first. */
+const NODE_FAILURE_MS = 3 * AGENT_LEASE_SECONDS * 1000;
 
 /**
- * Whether the controller's Lease is still renewed: by when this process saw it change, and no other machine's clock. A replica that
- * does not lead watches as well, so that whoever leads next need not begin anew: what it saw late, or missed, was renewed earlier
- * or is another version, and another holder is only ever written on the version that was seen.
+ * Detects that the controller's Lease has expired, from the times at which this process saw it change. It uses no other node's
+ * clock. A standby replica monitors it too, so that it need not restart the timer when it takes over. That is safe: a renewal
+ * that it saw late happened earlier, one that it missed changed the version, and a new holder is written only on the observed
+ * version.
  */
 export class Silence {
-  readonly #judgedMs: number;
-  readonly #deafMs: number;
-  #heardAt: Instant | undefined;
+  readonly #nodeFailureMs: number;
+  readonly #apiOutageMs: number;
+  #lastResponseAt: Instant | undefined;
   #seen: { readonly sighting: Sighting; readonly durationMs: number } | undefined;
 
   constructor(patience = 1) {
-    this.#judgedMs = JUDGED_MS * patience;
-    this.#deafMs = DEAF_MS * patience;
+    this.#nodeFailureMs = NODE_FAILURE_MS * patience;
+    this.#apiOutageMs = API_OUTAGE_MS * patience;
   }
 
-  /** The API has answered, whatever it was asked. After a while without that, silence is measured from now on. */
+  /** Records any response from the API. After an API outage, this restarts the expiry timer. */
   heard(now: Instant): void {
-    if (this.#isDeaf(now) && this.#seen) {
+    if (this.#isApiDown(now) && this.#seen) {
       const { sighting, durationMs } = this.#seen;
       this.#seen = { sighting: sight(undefined, sighting.value, now), durationMs };
     }
-    this.#heardAt = now;
+    this.#lastResponseAt = now;
   }
 
   saw(object: Lease | undefined, now: Instant): void {
@@ -44,38 +48,38 @@ export class Silence {
       this.#seen = undefined;
       return;
     }
-    // Every epoch begins anew, whatever its first time is.
+    // A new epoch restarts the timer, whatever its renewal time is.
     const value = `${lease.epoch} ${lease.holder ?? ""} ${lease.renewTime ?? ""}`;
     const sighting = sight(this.#seen?.sighting, value, now);
-    // Longer than the API may be deaf unnoticed, on slow machines too: else its absence would pass for the holder's silence.
-    this.#seen = { sighting, durationMs: Math.max(lease.leaseSeconds * 1000, this.#deafMs) + MARGIN_MS };
+    // Must exceed an undetected API outage at any timeout scale. Otherwise such an outage would look like an expired Lease.
+    this.#seen = { sighting, durationMs: Math.max(lease.leaseSeconds * 1000, this.#apiOutageMs) + MARGIN_MS };
   }
 
   isSilent(now: Instant): boolean {
-    return this.#isSilentFor(0, now);
+    return this.#isExpiredFor(0, now);
   }
 
-  /** Whether it has been for so long that a holder whose machine is Ready still is no lost one: it just does not lead. */
+  /** Returns whether the Lease has been expired for so long that a holder that is still Ready has not failed, but cannot lead. */
   isSilentLong(now: Instant): boolean {
-    return this.#isSilentFor(this.#judgedMs, now);
+    return this.#isExpiredFor(this.#nodeFailureMs, now);
   }
 
-  /** In how many milliseconds silence, or long silence, would be noticed; undefined after that, or where there is no Lease. */
+  /** Returns the milliseconds until the Lease becomes expired or long expired. Undefined after that, or if there is no Lease. */
   lookAgainMs(now: Instant): number | undefined {
     if (!this.#seen || this.isSilentLong(now)) return undefined;
     const { sighting, durationMs } = this.#seen;
-    const moreMs = this.isSilent(now) ? this.#judgedMs : 0;
-    const restMs = Math.floor(sighting.changedAt + durationMs + moreMs - now) + 1;
-    // Its time is over, and nobody may say so yet.
-    return restMs > 0 ? restMs : this.#deafMs;
+    const extraMs = this.isSilent(now) ? this.#nodeFailureMs : 0;
+    const remainingMs = Math.floor(sighting.changedAt + durationMs + extraMs - now) + 1;
+    // The time has passed, but the API is unreachable, so the expiry cannot be declared yet.
+    return remainingMs > 0 ? remainingMs : this.#apiOutageMs;
   }
 
-  #isDeaf(now: Instant): boolean {
-    return this.#heardAt !== undefined && now - this.#heardAt > this.#deafMs;
+  #isApiDown(now: Instant): boolean {
+    return this.#lastResponseAt !== undefined && now - this.#lastResponseAt > this.#apiOutageMs;
   }
 
-  #isSilentFor(moreMs: number, now: Instant): boolean {
-    if (!this.#seen || this.#isDeaf(now)) return false;
-    return isSilent(this.#seen.sighting, this.#seen.durationMs + moreMs, now);
+  #isExpiredFor(extraMs: number, now: Instant): boolean {
+    if (!this.#seen || this.#isApiDown(now)) return false;
+    return isSilent(this.#seen.sighting, this.#seen.durationMs + extraMs, now);
   }
 }

@@ -25,13 +25,13 @@ import {
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { signToken } from "@cluster-os/slurm";
 import type { Clock, Logger } from "@cluster-os/std";
-import { beginning, planToken, type TokenPlan } from "./plan/token.ts";
+import { beginning, planToken, type TokenObserved, type TokenPlan } from "./plan/token.ts";
 
 export const SLURM_TOKEN: Resource<SlurmTokenObject> = resourceOfDefinition<SlurmTokenObject>(SlurmToken);
 const FIELD_MANAGER = "cluster-os-slurm-operator";
-/** A Secret that somebody changed or deleted is as it should be after so long, in milliseconds. */
-const REPAIRED_MS = 600_000;
-/** The API server changes no Secret's type. */
+/** The resync interval in milliseconds, which repairs a Secret that was changed or deleted. */
+const RESYNC_MS = 600_000;
+/** The API server's status for an attempt to change a Secret's type. */
 const INVALID = 422;
 
 export interface TokenReconcilerOptions {
@@ -45,8 +45,8 @@ export interface TokenReconcilerOptions {
 }
 
 /**
- * Keeps the Secret of each SlurmToken. It reads none of them: the same claims and key give the same token, so it is written again as it
- * should be, which changes nothing where it is so.
+ * Reconciles the Secret of each SlurmToken. It never reads these Secrets: the same claims and key yield the same token, so
+ * applying it again is a no-op if the Secret is correct.
  */
 export class TokenReconciler {
   readonly #options: TokenReconcilerOptions;
@@ -59,31 +59,31 @@ export class TokenReconciler {
   readonly reconcile = async (key: string, signal: AbortSignal): Promise<Outcome> => {
     const { tokens, slurmClusters, clusterUsers, clock } = this.#options;
     const token = tokens.get(key);
-    // What goes takes its Secret with it.
+    // Garbage collection deletes the Secret together with its SlurmToken.
     if (!token || token.metadata.deletionTimestamp !== undefined) return DONE;
     const cluster = slurmClusters.get(SLURM_CLUSTER_NAME);
     const keys = await this.#keys(signal);
-    const observed = {
+    const observed: TokenObserved = {
       spec: token.spec,
       generation: token.metadata.generation ?? 0,
       before: token.status,
       cluster: cluster && SlurmClusterSpecSchema.safeParse(cluster.spec ?? {}).data,
       clusterUsers: clusterUsers.list(),
       keyGeneration: keys?.current.generation,
-      believedGeneration: this.#believedGeneration(cluster),
+      believedGeneration: this.#loadedKeyGeneration(cluster),
       nowMs: Math.floor(clock.wallTime()),
     };
     const plan = planToken(observed);
     const { claims } = plan;
     if (claims !== undefined && claims !== "nothing" && token.status?.user === undefined)
-      await this.#tell(token, beginning(observed, claims), signal);
+      await this.#updateStatus(token, beginning(observed, claims), signal);
     const problem = await this.#writeSecret(token, claims, keys?.jwt, signal);
     const { status } = problem === undefined ? plan : planToken({ ...observed, problem });
-    await this.#tell(token, status, signal);
-    return again(Math.min(plan.lookAgainMs ?? Infinity, REPAIRED_MS));
+    await this.#updateStatus(token, status, signal);
+    return again(Math.min(plan.lookAgainMs ?? Infinity, RESYNC_MS));
   };
 
-  #believedGeneration(cluster: SlurmClusterObject | undefined): number | undefined {
+  #loadedKeyGeneration(cluster: SlurmClusterObject | undefined): number | undefined {
     const node = cluster?.status?.activeController?.node;
     const { controller } = (node !== undefined && this.#options.clusterNodes.get(node)?.status?.slurm) || {};
     return controller?.running === true ? controller.tokenKeyGeneration : undefined;
@@ -94,7 +94,7 @@ export class TokenReconciler {
     return readSlurmKeys(await this.#options.client.find<Secret>(RESOURCES.secret, ref, { signal }));
   }
 
-  /** Resolves with what the API server says where it refuses. Where there is to be nothing, a token that was there is taken away. */
+  /** Writes the token, or removes an existing one for "nothing". Returns the API server's message if it rejects the write. */
   async #writeSecret(
     { metadata, status: before }: SlurmTokenObject,
     claims: TokenPlan["claims"],
@@ -103,9 +103,9 @@ export class TokenReconciler {
   ): Promise<string | undefined> {
     if (claims === undefined || (claims === "nothing" && before?.user === undefined)) return undefined;
     const { name, namespace = "default", uid = "" } = metadata;
-    const given =
+    const credentials =
       claims === "nothing" || !key ? undefined : { user: claims.user, token: signToken(claims, key) };
-    const object = slurmTokenSecretObject({ name, namespace, uid }, given);
+    const object = slurmTokenSecretObject({ name, namespace, uid }, credentials);
     const options = { fieldManager: FIELD_MANAGER, force: true, signal };
     try {
       await this.#options.client.apply(RESOURCES.secret, object, options);
@@ -116,7 +116,7 @@ export class TokenReconciler {
     }
   }
 
-  async #tell(
+  async #updateStatus(
     { apiVersion, kind, metadata, status: before }: SlurmTokenObject,
     status: SlurmTokenStatus,
     signal: AbortSignal,

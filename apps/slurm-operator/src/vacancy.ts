@@ -1,24 +1,24 @@
 import type { Instant } from "@cluster-os/std";
 
-/** Time for whoever deletes the SlurmCluster to apply another one, in milliseconds. */
+/** How long an administrator has to apply a new SlurmCluster after deleting the old one, in milliseconds. */
 const WAIT_MS = 60_000;
 
 /**
- * Since when there is no SlurmCluster where there was one. What never changes of it, the name and how messages are signed, is
- * chosen by deleting it and applying another: a default one that were there at once would stand in the way.
+ * Tracks how long the SlurmCluster has been missing after a deletion. Its immutable fields, the cluster name and the
+ * authentication scheme, are changed by deleting it and applying another. Recreating the default immediately would prevent that.
  */
 export class Vacancy {
-  #wasThere = false;
+  #hasExisted = false;
   #since: Instant | undefined;
 
-  saw(isThere: boolean, now: Instant): void {
-    if (isThere) {
-      this.#wasThere = true;
+  saw(exists: boolean, now: Instant): void {
+    if (exists) {
+      this.#hasExisted = true;
       this.#since = undefined;
-    } else if (this.#wasThere) this.#since ??= now;
+    } else if (this.#hasExisted) this.#since ??= now;
   }
 
-  /** In how many milliseconds a default one may be made; 0: now. */
+  /** Returns the milliseconds until the default SlurmCluster may be created, or 0 if it may be created now. */
   waitMs(now: Instant): number {
     return this.#since === undefined ? 0 : Math.max(0, Math.ceil(this.#since + WAIT_MS - now));
   }

@@ -9,9 +9,9 @@ import { machine } from "./fixtures.ts";
 const UPGRADED = machine("a", { accounting: "Stopped" }, { hasStorage: true });
 const OLD = machine("b");
 
-function plan(written: object, machines: readonly Machine[], present?: SlurmConfig) {
+function plan(written: object, nodeInfos: readonly Machine[], present?: SlurmConfig) {
   const spec = SlurmClusterSpecSchema.parse(written);
-  return withServices(renderConfig("default", spec, []), { spec, machines }, present);
+  return withServices(renderConfig("default", spec, []), { spec, machines: nodeInfos }, present);
 }
 
 describe("the managed database", () => {
@@ -21,14 +21,14 @@ describe("the managed database", () => {
     expect(config.hash).to.equal(hashOfFiles(config.files));
   });
 
-  for (const [mode, spec, machines] of [
+  for (const [mode, spec, nodeInfos] of [
     ["External", { database: { host: "db.example.org" } }, [UPGRADED]],
     ["Disabled", { accounting: "None" }, [UPGRADED]],
     ["NoStorage", {}, [{ ...UPGRADED, hasStorage: false }]],
     ["Upgrading", {}, [UPGRADED, OLD]],
   ] as const)
     it(`is off in the mode ${mode}`, () => {
-      const { config, accounting } = plan(spec, machines);
+      const { config, accounting } = plan(spec, nodeInfos);
       expect([accounting, managedClusterOf(config.files)]).to.deep.equal([mode, undefined]);
     });
 

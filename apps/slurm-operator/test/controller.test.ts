@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
 import { copy, lease, machine, NOW, POLICY } from "./fixtures.ts";
 
-const WELL = [machine("n-a", copy(4, 9, true)), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 8))];
+const HEALTHY = [machine("n-a", copy(4, 9, true)), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 8))];
 const NAMES = ["n-a", "n-b", "n-c"];
-const away = { isReady: false, since: NOW - 1000 };
+const offline = { isReady: false, since: NOW - 1000 };
 const { holder: _, ...free } = lease();
 
 describe("planController", () => {
@@ -15,165 +15,165 @@ describe("planController", () => {
     readonly expected: Partial<SlurmLease> | undefined;
   })[] = [
     {
-      name: "names nobody while no machine is ready",
-      machines: [machine("n-a", {}, away)],
+      name: "nominates no node while none is ready",
+      machines: [machine("n-a", {}, offline)],
       lease: undefined,
       expected: undefined,
     },
     {
-      name: "names nobody where SLURM is not installed",
+      name: "nominates no node if SLURM is not installed",
       machines: [machine("n-a", {}, { slurm: undefined })],
       lease: undefined,
       expected: undefined,
     },
     {
-      name: "names one that has SLURM, and counts no other",
+      name: "nominates a node with SLURM, and ignores the others",
       machines: [machine("n-a", {}, { slurm: undefined }), machine("n-b")],
       lease: undefined,
       expected: { holder: "n-b", replicas: ["n-b"] },
     },
     {
-      name: "names nobody in turn when it was taken off every machine",
+      name: "stops electing once SLURM is removed from every node",
       machines: NAMES.map((name) => machine(name, {}, { slurm: undefined })),
       isSilent: true,
       lease: lease({ mayFound: true }),
       expected: undefined,
     },
     {
-      name: "names the first of machines that have nothing, who may begin with nothing",
+      name: "nominates the first of several new nodes, and allows it to bootstrap",
       machines: [machine("n-b"), machine("n-a"), machine("n-c")],
       lease: undefined,
       expected: { epoch: 1, holder: "n-a", replicas: ["n-a", "n-b", "n-c"], mayFound: true },
     },
     {
-      name: "two machines keep one copy: two would survive no more",
+      name: "uses one replica for two nodes, because two tolerate no more failures",
       machines: [machine("n-a"), machine("n-b")],
       lease: undefined,
       expected: { replicas: ["n-a"] },
     },
     {
-      name: "a Lease that was deleted does not make anybody begin with nothing",
+      name: "does not allow bootstrapping after the Lease was deleted",
       lease: undefined,
       expected: { epoch: 5, holder: "n-a", mayFound: false },
     },
-    { name: "leaves well alone", expected: undefined },
+    { name: "changes nothing in a healthy cluster", expected: undefined },
     {
-      name: "leaves a holder that renews alone, whatever its ClusterNode says",
-      machines: [machine("n-a", copy(4, 9, true), away), ...WELL.slice(1)],
+      name: "retains a holder that renews, regardless of its ClusterNode",
+      machines: [machine("n-a", copy(4, 9, true), offline), ...HEALTHY.slice(1)],
       expected: undefined,
     },
     {
-      name: "names the newest when the holder is silent",
+      name: "nominates the newest replica when the Lease expires",
       isSilent: true,
       expected: { epoch: 5, holder: "n-b", replicas: ["n-a", "n-b", "n-c"] },
     },
     {
-      name: "a later epoch is newer than more saves of an earlier one",
+      name: "prefers a later epoch to a higher sequence",
       isSilent: true,
-      machines: [WELL[0]!, machine("n-b", copy(3, 99)), machine("n-c", copy(4, 1))],
+      machines: [HEALTHY[0]!, machine("n-b", copy(3, 99)), machine("n-c", copy(4, 1))],
       expected: { holder: "n-c" },
     },
     {
-      name: "names the newest when the lease was given back, at once",
+      name: "nominates the newest replica immediately when the Lease is released",
       lease: free,
       expected: { epoch: 5, holder: "n-a" },
     },
     {
-      name: "names nobody without more than half of the replicas",
+      name: "nominates no node without a majority of the replicas",
       isSilent: true,
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(4, 8), away)],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline)],
       expected: undefined,
     },
     {
-      name: "a holder that is silent for long, and whose machine is Ready, cannot lead; its copy counts, and another tries",
+      name: "counts the replica of a Ready holder whose Lease expired long ago, but nominates another node",
       isSilent: true,
       isSilentLong: true,
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(4, 8), away)],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline)],
       expected: { epoch: 5, holder: "n-b" },
     },
     {
-      name: "a machine that keeps no copy does not count for half",
+      name: "does not count a node outside the replica set towards the majority",
       isSilent: true,
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(4, 8), away), machine("n-d")],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline), machine("n-d")],
       expected: undefined,
     },
     {
-      name: "the only one there is comes back in another epoch",
+      name: "nominates the only replica again in a new epoch",
       isSilent: true,
       lease: lease({ replicas: ["n-a"] }),
-      machines: [WELL[0]!],
+      machines: [HEALTHY[0]!],
       expected: { epoch: 5, holder: "n-a" },
     },
     {
-      name: "asks the holder to go for a better one that has everything",
+      name: "requests a handover to a preferred node that has caught up",
       policy: { ...POLICY, preference: ["n-c"] },
       expected: { epoch: 4, holder: "n-a", isReleaseWanted: true },
     },
     {
-      name: "has a better one that keeps no copy get one first, in the place of the least preferred",
+      name: "first gives a preferred node a replica, replacing the least preferred one",
       policy: { ...POLICY, preference: ["n-d", "n-c"] },
-      machines: [...WELL, machine("n-d")],
+      machines: [...HEALTHY, machine("n-d")],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-c", "n-d"] },
     },
     {
-      name: "has it get one in the place of one that is away",
+      name: "replaces an offline replica with a preferred node",
       policy: { ...POLICY, preference: ["n-d"] },
-      machines: [WELL[0]!, machine("n-b", copy(4, 9), away), WELL[2]!, machine("n-d")],
+      machines: [HEALTHY[0]!, machine("n-b", copy(4, 9), offline), HEALTHY[2]!, machine("n-d")],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-c", "n-d"] },
     },
     {
-      name: "gives no copy up for a better one that is cordoned",
+      name: "replaces no replica with a preferred node that is cordoned",
       policy: { ...POLICY, preference: ["n-d"] },
-      machines: [...WELL, machine("n-d", {}, { isCordoned: true })],
+      machines: [...HEALTHY, machine("n-d", {}, { isCordoned: true })],
       expected: undefined,
     },
     {
-      name: "does not ask for one that is behind",
+      name: "requests no handover to a lagging node",
       policy: { ...POLICY, preference: ["n-c"] },
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(3, 8))],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(3, 8))],
       expected: undefined,
     },
     {
-      name: "asks a cordoned holder to go",
-      machines: [{ ...WELL[0]!, isCordoned: true }, ...WELL.slice(1)],
+      name: "requests a handover from a cordoned holder",
+      machines: [{ ...HEALTHY[0]!, isCordoned: true }, ...HEALTHY.slice(1)],
       expected: { isReleaseWanted: true },
     },
     {
-      name: "replaces a replica that was away for long",
+      name: "replaces a replica that has been offline for long",
       machines: [
-        WELL[0]!,
-        WELL[1]!,
+        HEALTHY[0]!,
+        HEALTHY[1]!,
         machine("n-c", copy(4, 8), { isReady: false, since: NOW - 400_000 }),
         machine("n-d"),
       ],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-b", "n-d"] },
     },
     {
-      name: "waits for one that was away for a moment",
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(4, 8), away), machine("n-d")],
+      name: "waits for a replica that has been offline briefly",
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline), machine("n-d")],
       expected: undefined,
     },
     {
-      name: "more machines make more copies",
+      name: "grows the replica set when more nodes are available",
       lease: lease({ replicas: ["n-a"] }),
       expected: { epoch: 4, replicas: ["n-a", "n-b", "n-c"] },
     },
     {
-      name: "once anything was saved, nobody begins with nothing any more",
+      name: "disallows bootstrapping once any state is saved",
       lease: lease({ mayFound: true }),
       expected: { epoch: 4, mayFound: false },
     },
   ];
-  for (const { name, expected, ...given } of cases) {
+  for (const { name, expected, ...overrides } of cases) {
     it(name, () => {
-      const observed = {
+      const observed: ControllerObserved = {
         policy: POLICY,
-        machines: WELL,
+        machines: HEALTHY,
         lease: lease(),
         isSilent: false,
         isSilentLong: false,
         nowMs: NOW,
-        ...given,
+        ...overrides,
       };
       const action = planController(observed);
       if (expected === undefined) expect(action).to.equal(undefined);
@@ -181,7 +181,7 @@ describe("planController", () => {
     });
   }
 
-  const anyMachine = fc.record({
+  const anyNode = fc.record({
     name: fc.constantFrom("n-a", "n-b", "n-c", "n-d", "n-e"),
     isReady: fc.boolean(),
     isCordoned: fc.boolean(),
@@ -189,11 +189,11 @@ describe("planController", () => {
     sequence: fc.nat(3),
     hasCopy: fc.boolean(),
   });
-  const anyMachines = fc
-    .uniqueArray(anyMachine, { selector: ({ name }) => name })
+  const anyNodes = fc
+    .uniqueArray(anyNode, { selector: ({ name }) => name })
     .map((all) =>
-      all.map(({ name, isReady, isCordoned, epoch, sequence, hasCopy }) =>
-        machine(name, hasCopy ? copy(epoch, sequence) : {}, { isReady, isCordoned, since: NOW }),
+      all.map(({ name, isReady, isCordoned, epoch, sequence, hasCopy: hasReplica }) =>
+        machine(name, hasReplica ? copy(epoch, sequence) : {}, { isReady, isCordoned, since: NOW }),
       ),
     );
   const anyLease = fc.record({
@@ -205,23 +205,23 @@ describe("planController", () => {
     isReleaseWanted: fc.boolean(),
   });
 
-  it("a preferred machine that is well leads in the end, one change at a time, and nothing changes after that", () => {
+  it("converges on a healthy preferred node, one change at a time", () => {
     const names = ["n-a", "n-b", "n-c", "n-d", "n-e"];
     const preferences = fc.shuffledSubarray(names, { minLength: 1 });
     fc.assert(
       fc.property(preferences, fc.constantFrom(1, 3, 5), (preference, count) => {
         const policy = { ...POLICY, preference, replicas: count };
         let present = lease({ replicas: names.slice(0, count), holder: "n-a" });
-        for (let round = 0; round < 10; round += 1) {
-          // Whoever is to keep the state has it soon, and a holder that is to go gives the lease back.
-          const machines = names.map((name) =>
-            machine(name, present.replicas.includes(name) ? copy(present.epoch, round) : {}),
+        for (let pass = 0; pass < 10; pass += 1) {
+          // Every desired replica catches up, and the holder releases the Lease on request.
+          const nodeInfos = names.map((name) =>
+            machine(name, present.replicas.includes(name) ? copy(present.epoch, pass) : {}),
           );
           const { isReleaseWanted, holder: _, ...rest } = present;
           const seen = isReleaseWanted ? { ...rest, isReleaseWanted: false } : present;
           const action = planController({
             policy,
-            machines,
+            machines: nodeInfos,
             lease: seen,
             isSilent: false,
             isSilentLong: false,
@@ -232,38 +232,43 @@ describe("planController", () => {
           expect(added.length).to.be.at.most(1);
           present = action.lease;
         }
-        // With one copy there is nobody else who could have everything.
+        // With a single replica, no other node can catch up.
         expect(present.holder).to.equal(count === 1 ? "n-a" : preference[0]);
       }),
     );
   });
 
-  it("never names another one in an epoch that has one, and never one while the holder renews", () => {
+  it("never changes the holder within an epoch, and starts no epoch while the holder renews", () => {
     fc.assert(
-      fc.property(anyMachines, anyLease, fc.boolean(), (machines, present, isSilent) => {
+      fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
         const action = planController({
           policy: POLICY,
-          machines,
+          machines: nodeInfos,
           lease: present,
-          isSilent,
+          isSilent: isExpired,
           isSilentLong: false,
           nowMs: NOW,
         });
         if (action === undefined) return;
         const isNew = action.lease.epoch > present.epoch;
-        expect(isNew).to.equal(isSilent);
+        expect(isNew).to.equal(isExpired);
         if (!isNew) expect(action.lease.holder).to.equal(present.holder);
         if (action.lease.mayFound) expect(present.mayFound).to.equal(true);
       }),
     );
   });
 
-  it("comes to rest: what it wrote leaves nothing to write", () => {
+  it("converges: its own writes leave nothing more to write", () => {
     fc.assert(
-      fc.property(anyMachines, anyLease, fc.boolean(), (machines, present, isSilent) => {
-        const observed = { policy: POLICY, machines, isSilentLong: false, nowMs: NOW };
-        let action = planController({ ...observed, lease: present, isSilent });
-        // Another controller, other replicas, and word that it is to go again: each at most once.
+      fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
+        const observed = {
+          policy: POLICY,
+          machines: nodeInfos,
+          isSilentLong: false,
+          nowMs: NOW,
+        } satisfies Partial<ControllerObserved>;
+        let action = planController({ ...observed, lease: present, isSilent: isExpired });
+        // A nomination, a replica set change and a handover request can each occur at most once.
         for (let written = 0; action !== undefined && written < 3; written += 1)
           action = planController({ ...observed, lease: action.lease, isSilent: false });
         expect(action).to.equal(undefined);

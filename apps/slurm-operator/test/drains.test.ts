@@ -6,7 +6,7 @@ import {
 } from "@cluster-os/api";
 import { expect } from "chai";
 import { keepOfClusterNode } from "../src/keep.ts";
-import { planController } from "../src/plan/controller.ts";
+import { planController, type ControllerObserved } from "../src/plan/controller.ts";
 import { desiredDrains } from "../src/plan/drains.ts";
 import { machineOf } from "../src/plan/machine.ts";
 import { copy, lease, NOW, POLICY } from "./fixtures.ts";
@@ -36,12 +36,12 @@ function withRoles(object: ClusterNodeObject, ...roles: string[]): ClusterNodeOb
   return { ...object, metadata, spec: { roles } };
 }
 
-const machinesOf = (nodes: ClusterNodeObject[]) =>
+const nodeInfosOf = (nodes: ClusterNodeObject[]) =>
   nodes.map((one) => machineOf(keepOfClusterNode(one), false));
 
 function drains(...nodes: ClusterNodeObject[]): string[] {
-  const machines = machinesOf(nodes);
-  return desiredDrains(machines, machines, []).map(({ node: name, reason }) => `${name} ${reason}`);
+  const nodeInfos = nodeInfosOf(nodes);
+  return desiredDrains(nodeInfos, nodeInfos, []).map(({ node: name, reason }) => `${name} ${reason}`);
 }
 
 describe("drains and storage", () => {
@@ -53,7 +53,7 @@ describe("drains and storage", () => {
     expect(drains(node("n-a", "Mounted"), ...others)).to.deep.equal([]);
   });
 
-  it("drains nobody in an outage, whatever the nodes call it", () => {
+  it("drains no node in an outage, whichever reason the nodes report", () => {
     const dead = node("n-d", "Mounted", {}, false);
     for (const first of ["Unavailable", "MountFailed"])
       for (const second of ["Unavailable", "MountFailed"])
@@ -69,16 +69,21 @@ describe("drains and storage", () => {
 });
 
 describe("spec.roles", () => {
-  const observed = { policy: POLICY, isSilent: false, isSilentLong: false, nowMs: NOW };
+  const observed = {
+    policy: POLICY,
+    isSilent: false,
+    isSilentLong: false,
+    nowMs: NOW,
+  } satisfies Partial<ControllerObserved>;
   const first = (...nodes: ClusterNodeObject[]) =>
-    planController({ ...observed, machines: machinesOf(nodes), lease: undefined })?.lease;
+    planController({ ...observed, machines: nodeInfosOf(nodes), lease: undefined })?.lease;
 
   it("drains a node without slurm-worker, which stays a member", () => {
     const storing = withRoles(node("n-a"), "storage");
     expect(drains(storing, withRoles(node("n-b"), "slurm-worker"), withRoles(node("n-c")))).to.deep.equal([
       "n-a cluster-os: spec.roles does not include slurm-worker",
     ]);
-    expect(machinesOf([storing])[0]?.isExcluded).to.equal(false);
+    expect(nodeInfosOf([storing])[0]?.isExcluded).to.equal(false);
   });
 
   it("ignores a list that was stored before the upgrade", () => {
@@ -96,8 +101,14 @@ describe("spec.roles", () => {
 
   it("moves the controller off a node that loses the role", () => {
     const replica = (name: string) => node(name, undefined, { slurm: copy(4, 1) });
-    const machines = machinesOf([withRoles(replica("n-a"), "slurm-worker"), replica("n-b"), replica("n-c")]);
-    expect(planController({ ...observed, machines, lease: lease() })?.lease.isReleaseWanted).to.equal(true);
+    const nodeInfos = nodeInfosOf([
+      withRoles(replica("n-a"), "slurm-worker"),
+      replica("n-b"),
+      replica("n-c"),
+    ]);
+    expect(
+      planController({ ...observed, machines: nodeInfos, lease: lease() })?.lease.isReleaseWanted,
+    ).to.equal(true);
   });
 
   it("ignores the roles if they leave no candidate", () => {

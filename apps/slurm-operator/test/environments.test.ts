@@ -34,7 +34,7 @@ describe("an old version of a software environment", () => {
     expect(environmentProblemOf(node("Mounted"), [SCIENCE], used)).to.equal(undefined);
   });
 
-  it("is not required if only a lost controller reports such a job", () => {
+  it("is not required if only a failed controller reports such a job", () => {
     expect(oldVersionsInUse([controller([]), controller([OLD], false)], [SCIENCE])).to.deep.equal([]);
   });
 

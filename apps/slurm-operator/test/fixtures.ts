@@ -3,7 +3,7 @@ import type { Machine } from "../src/plan/machine.ts";
 
 export const NOW = Date.parse("2026-06-01T12:00:00Z");
 
-/** A machine that is well and has key 1, unless told otherwise. */
+/** Returns a node that by default is healthy and has key generation 1. */
 export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Partial<Machine> = {}): Machine {
   return {
     name,
@@ -19,13 +19,13 @@ export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Parti
   };
 }
 
-/** What a machine reports that has a copy of the state. */
+/** Returns the SLURM status of a node that has a state replica. */
 export function copy(epoch: number, sequence: number, running = false): SlurmNodeStatus {
   const replicated = running ? { replicatedSequence: sequence } : {};
   return { controller: { epoch, running, replica: { epoch, sequence }, ...replicated } };
 }
 
-/** The same with the replica set that the copy names. */
+/** Like `replicaStatus`, but includes the replica set that the replica reports. */
 export function copyAmong(members: readonly string[], epoch: number, sequence: number): SlurmNodeStatus {
   return { controller: { epoch, running: false, replica: { epoch, sequence }, members: [...members] } };
 }

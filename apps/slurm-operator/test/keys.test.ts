@@ -29,102 +29,102 @@ describe("planKeys", () => {
     readonly name: string;
     readonly expected: Partial<KeysAction> | undefined;
   })[] = [
-    { name: "makes the first one", keys: undefined, expected: { kind: "create" } },
-    { name: "leaves well alone", expected: undefined },
+    { name: "creates the first key", keys: undefined, expected: { kind: "create" } },
+    { name: "changes nothing while the key is current", expected: undefined },
     {
-      name: "after its time",
+      name: "rotates when the interval has elapsed",
       keys: { ...one, current: key(1, iso(-3_600_000)) },
       expected: { kind: "stage", generation: 2 },
     },
-    { name: "when somebody asks", asked: "now", expected: { kind: "stage", generation: 2 } },
+    { name: "rotates on request", asked: "now", expected: { kind: "stage", generation: 2 } },
     {
-      name: "once for each time that somebody asks",
+      name: "rotates only once per request",
       asked: "now",
       keys: { ...one, askedBy: "now" },
       expected: undefined,
     },
     {
-      name: "when a node is revoked",
+      name: "rotates when a node is revoked",
       revocations: "abc",
       expected: { kind: "stage", generation: 2, reason: "a node was revoked" },
     },
     {
-      name: "waits until every machine that answers has it",
+      name: "waits until every ready node has the staged key",
       keys: staged,
       machines: [machine("n-a", has(1, 2)), machine("n-b", has(1))],
       expected: undefined,
     },
     {
-      name: "but not for ever: who has the old key may be the reason",
+      name: "stops waiting after a minute, because the old key may be compromised",
       keys: { ...staged, next: key(2, iso(-60_000)) },
       machines: [machine("n-a", has(1, 2)), machine("n-b", has(1))],
       expected: { kind: "switch", at: iso(5000) },
     },
     {
-      name: "one that came a moment ago has as long as the others had",
+      name: "gives a node that just became ready the full minute",
       keys: { ...staged, next: key(2, iso(-60_000)) },
       machines: [machine("n-a", has(1, 2)), machine("n-b", has(1), { since: NOW - 1000 })],
       expected: undefined,
     },
     {
-      name: "does not wait for one that is away",
+      name: "does not wait for an offline node",
       keys: staged,
       machines: [machine("n-a", has(1, 2)), machine("n-b", has(1), { isReady: false })],
       expected: { kind: "switch", at: iso(5000) },
     },
     {
-      name: "nor for one without SLURM",
+      name: "does not wait for a node without SLURM",
       keys: staged,
       machines: [machine("n-a", has(1, 2)), machine("n-b", {}, { slurm: undefined })],
       expected: { kind: "switch" },
     },
     {
-      name: "another node revoked meanwhile may have read it: yet another key",
+      name: "stages another key if a node is revoked during a rotation",
       keys: staged,
       revocations: "abc",
       machines: [machine("n-a", has(1, 2))],
       expected: { kind: "stage", generation: 3 },
     },
     {
-      name: "before the instant nothing happens",
+      name: "does nothing before the switch time",
       keys: switched(1),
       machines: [machine("n-a", has(1, 2))],
       expected: undefined,
     },
     {
-      name: "after it, when all have changed, the old one goes",
+      name: "promotes the key once all nodes have switched",
       keys: switched(-1),
       machines: [machine("n-a", has(2))],
       expected: { kind: "promote" },
     },
     {
-      name: "after it, one that has not changed is waited for",
+      name: "waits for a node that has not switched",
       keys: switched(-1),
       machines: [machine("n-a", has(1, 2))],
       expected: undefined,
     },
     {
-      name: "but not for ever",
+      name: "stops waiting for the switch after a minute",
       keys: switched(-60_000),
       machines: [machine("n-a", has(1, 2))],
       expected: { kind: "promote" },
     },
     {
-      name: "where several keys count, the old one stays for a while",
+      name: "retains the old key during the overlap of auth/slurm",
       auth: "slurm",
       keys: switched(-60_000),
       machines: [machine("n-a", has(2))],
       expected: undefined,
     },
     {
-      name: "and goes then",
+      name: "promotes the key after the overlap",
       auth: "slurm",
       keys: switched(-120_000),
       machines: [machine("n-a", has(2))],
       expected: { kind: "promote" },
     },
   ];
-  for (const { name, expected, ...given } of cases) {
+  for (const { name, expected, ...inputs } of cases) {
     it(name, () => {
       const observed: KeysObserved = {
         keys: one,
@@ -135,7 +135,7 @@ describe("planKeys", () => {
         machines: [machine("n-a")],
         nowMs: NOW,
         patience: 1,
-        ...given,
+        ...inputs,
       };
       const action = planKeys(observed);
       if (expected === undefined) expect(action).to.equal(undefined);
@@ -143,54 +143,72 @@ describe("planKeys", () => {
     });
   }
 
-  for (const { name, machines, expected } of [
-    { name: "nobody that has it", machines: [machine("n-a", has(2))], expected: [] },
-    { name: "nobody where it lies ready", machines: [machine("n-a", has(1, 2))], expected: [] },
-    { name: "who lacks it", machines: [machine("n-a", has(1)), machine("n-b", has(2))], expected: ["n-a"] },
+  for (const { name, nodes, expected } of [
+    { name: "excludes a node that uses the key", nodes: [machine("n-a", has(2))], expected: [] },
+    { name: "excludes a node that has the key staged", nodes: [machine("n-a", has(1, 2))], expected: [] },
     {
-      name: "nobody that has none at all: it takes no jobs anyway",
-      machines: [machine("n-a", {}, { slurm: {} })],
+      name: "includes a node that lacks the key",
+      nodes: [machine("n-a", has(1)), machine("n-b", has(2))],
+      expected: ["n-a"],
+    },
+    {
+      name: "excludes a node without any key, which runs no jobs anyway",
+      nodes: [machine("n-a", {}, { slurm: {} })],
       expected: [],
     },
-    { name: "nobody that is away", machines: [machine("n-a", has(1), { isReady: false })], expected: [] },
+    { name: "excludes an offline node", nodes: [machine("n-a", has(1), { isReady: false })], expected: [] },
     {
-      name: "nobody that came a moment ago",
-      machines: [machine("n-a", has(1), { since: NOW - 1000 })],
+      name: "excludes a node that just became ready",
+      nodes: [machine("n-a", has(1), { since: NOW - 1000 })],
       expected: [],
     },
   ]) {
-    it(`left behind is ${name}`, () => {
+    it(`nodesWithStaleKey ${name}`, () => {
       const old = key(2, iso(-60_000));
       for (const keys of [
         { ...one, next: old },
         { ...one, current: old },
       ])
-        expect(leftBehind({ keys, machines, nowMs: NOW, patience: 1 })).to.deep.equal(expected);
+        expect(leftBehind({ keys, machines: nodes, nowMs: NOW, patience: 1 })).to.deep.equal(expected);
     });
   }
 
-  it("looks again when its patience ends", () => {
-    const waits = { keys: staged, auth: "munge", rotationSeconds: 3600, asked: "", revocations: "" } as const;
-    expect(nextKeysLookMs({ ...waits, machines: [], nowMs: NOW, patience: 1 })).to.equal(59_000);
+  it("requeues when the wait for a staged key times out", () => {
+    const waiting = {
+      keys: staged,
+      auth: "munge",
+      rotationSeconds: 3600,
+      asked: "",
+      revocations: "",
+    } as const;
+    expect(nextKeysLookMs({ ...waiting, machines: [], nowMs: NOW, patience: 1 })).to.equal(59_000);
   });
 
-  it("looks again when the key's time is over, and each hour before", () => {
-    const rests = { keys: one, asked: "", revocations: "", machines: [], nowMs: NOW, patience: 1 };
-    const lookMs = (rotationSeconds: number) => nextKeysLookMs({ ...rests, auth: "munge", rotationSeconds });
-    expect([60, 86_400, Infinity].map(lookMs)).to.deep.equal([59_000, 3_600_000, 3_600_000]);
+  it("requeues when the rotation is due, and at least hourly", () => {
+    const idle = {
+      keys: one,
+      asked: "",
+      revocations: "",
+      machines: [],
+      nowMs: NOW,
+      patience: 1,
+    } satisfies Partial<KeysObserved>;
+    const requeueMs = (rotationSeconds: number) =>
+      nextKeysLookMs({ ...idle, auth: "munge", rotationSeconds });
+    expect([60, 86_400, Infinity].map(requeueMs)).to.deep.equal([59_000, 3_600_000, 3_600_000]);
   });
 
-  it("a whole rotation: made, handed out, switched, done; generations grow and no key is told", () => {
+  it("creates, stages, switches and promotes a key without exposing it in metadata or events", () => {
     const rng = seededRng(5);
-    const given = { asked: "", revocations: "abc", nowMs: NOW };
-    let after = keysAfter({ kind: "create" }, { keys: undefined, ...given }, rng);
+    const inputs = { asked: "", revocations: "abc", nowMs: NOW };
+    let after = keysAfter({ kind: "create" }, { keys: undefined, ...inputs }, rng);
     const first = after.keys;
     for (const action of [
       { kind: "stage", generation: 2, reason: "test" },
       { kind: "switch", at: iso(5000) },
       { kind: "promote" },
     ] as const) {
-      after = keysAfter(action, { keys: after.keys, ...given }, rng);
+      after = keysAfter(action, { keys: after.keys, ...inputs }, rng);
       const { metadata, data } = slurmKeysObject("default", after.keys);
       expect(JSON.stringify([metadata, after.reason, after.note])).not.to.contain(data.current);
     }

@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { keepOfClusterNode } from "../src/keep.ts";
 import { machineOf } from "../src/plan/machine.ts";
 
-function machine(status: Condition["status"], reason: string) {
+function withReady(status: Condition["status"], reason: string) {
   const ready = { type: "Ready", status, reason, message: "", lastTransitionTime: "2026-06-01T12:00:00Z" };
   return machineOf(
     keepOfClusterNode({ ...clusterNodeObject("n-a"), status: { conditions: [ready] } }),
@@ -11,15 +11,15 @@ function machine(status: Condition["status"], reason: string) {
   );
 }
 
-describe("machineOf", () => {
+describe("nodeInfoOf", () => {
   for (const reason of Object.values(KUBERNETES_NODE_REASONS)) {
     it(`treats ${reason} like a Ready node`, () => {
-      expect(machine("False", reason)).to.deep.equal(machine("True", "NodeReady"));
+      expect(withReady("False", reason)).to.deep.equal(withReady("True", "NodeReady"));
     });
   }
 
   it("does not count on a node without heartbeat or mesh", () => {
-    expect(machine("Unknown", "HeartbeatExpired").isReady).to.equal(false);
-    expect(machine("False", "MostPeersSilent").isReady).to.equal(false);
+    expect(withReady("Unknown", "HeartbeatExpired").isReady).to.equal(false);
+    expect(withReady("False", "MostPeersSilent").isReady).to.equal(false);
   });
 });

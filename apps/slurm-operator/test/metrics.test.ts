@@ -26,7 +26,7 @@ const STATUS: SlurmClusterStatus = {
   ],
 };
 
-describe("what slurm-operator tells Prometheus", () => {
+describe("slurm-operator's metrics", () => {
   let status: SlurmClusterStatus | undefined;
   let metrics: KubeMetrics;
 
@@ -35,12 +35,12 @@ describe("what slurm-operator tells Prometheus", () => {
     for (const observable of slurmMetrics(() => status)) metrics.show(observable);
   });
 
-  const told = async (): Promise<readonly string[]> =>
+  const scrape = async (): Promise<readonly string[]> =>
     (await metrics.registry.metrics()).split("\n").filter((line) => line.startsWith("cluster_os_slurm_"));
 
-  it("is what the SlurmCluster's status says", async () => {
+  it("reflect the SlurmCluster's status", async () => {
     status = STATUS;
-    expect(await told()).to.include.members([
+    expect(await scrape()).to.include.members([
       'cluster_os_slurm_condition{condition="Ready"} 1',
       'cluster_os_slurm_condition{condition="KeysSynced"} 0',
       'cluster_os_slurm_condition{condition="FailoverReady"} 0',
@@ -55,20 +55,20 @@ describe("what slurm-operator tells Prometheus", () => {
       'cluster_os_slurm_replica_sequence{node="n-a"} 17',
       "cluster_os_slurm_key_generation 7",
     ]);
-    expect((await told()).join("\n")).to.not.include('node="n-c"');
+    expect((await scrape()).join("\n")).to.not.include('node="n-c"');
   });
 
-  it("forgets what is not so any more, and a controller that is gone tells no jobs", async () => {
+  it("drop stale series, such as the jobs of a failed controller", async () => {
     status = STATUS;
-    await told();
+    await scrape();
     status = { activeController: { epoch: 5 }, conditions: [] };
-    const after = (await told()).join("\n");
+    const after = (await scrape()).join("\n");
     expect(after).to.include("cluster_os_slurm_controller_epoch 5");
     expect(after).to.not.match(/_info|_jobs|_nodes|_replica/);
   });
 
-  it("is nothing in a process that does not lead", async () => {
+  it("are absent on a standby replica", async () => {
     status = undefined;
-    expect(await told()).to.deep.equal([]);
+    expect(await scrape()).to.deep.equal([]);
   });
 });

@@ -23,7 +23,7 @@ describe("planMpiNetwork", () => {
     expect(message).to.include("10.0.1.0/24 is reported by n-old;");
   });
 
-  it("neither admits nor waits for revoked and silent nodes", () => {
+  it("neither admits nor waits for revoked and unresponsive nodes", () => {
     const nodes = [
       on("n-a", ["10.0.1.1"]),
       on("n-b", ["10.0.1.2"], { isGone: true }),
@@ -35,14 +35,16 @@ describe("planMpiNetwork", () => {
 
 describe("drains for health", () => {
   const reasons = (...nodes: Machine[]) => desiredDrains(nodes, nodes, []).map(({ reason }) => reason);
-  const silent = machine("n-b", {}, { isSilent: true });
+  const unresponsive = machine("n-b", {}, { isSilent: true });
 
   it("give the node's problem as the reason", () => {
     expect(reasons(machine("n-a", { healthProblem: "full" }))).to.deep.equal(["cluster-os: full"]);
   });
 
-  it("include a silent node, unless all are silent", () => {
-    expect(reasons(machine("n-a"), silent)).to.deep.equal(["cluster-os: the node has stopped reporting"]);
-    expect(reasons(silent)).to.deep.equal([]);
+  it("include an unresponsive node, unless all nodes are unresponsive", () => {
+    expect(reasons(machine("n-a"), unresponsive)).to.deep.equal([
+      "cluster-os: the node has stopped reporting",
+    ]);
+    expect(reasons(unresponsive)).to.deep.equal([]);
   });
 });

@@ -30,14 +30,14 @@ const NODES = ["n-a", "n-b", "n-c"];
 const within = (what: string) => ({ what, timeoutMs: 60_000, everyMs: 100 });
 const inNamespace = (name: string) => ({ name, namespace: NAMESPACE });
 
-describe("slurm-operator with its own rights, on a real API server with the chart", function () {
+describe("slurm-operator with its own RBAC permissions, on a real API server with the chart", function () {
   this.timeout(300_000);
   let api: ApiServer;
   let admin: KubeClient;
   let operator: KubeClient;
   const stopping = new AbortController();
   let running: Promise<void> | undefined;
-  /** Calls that wrote, but for renewals of its own lease. */
+  /** The operator's write requests, as method and status. */
   const writes: string[] = [];
 
   before(async function () {
@@ -47,7 +47,7 @@ describe("slurm-operator with its own rights, on a real API server with the char
       return this.skip();
     }
     api = started;
-    // Stands for people and for node-agents.
+    // This user acts for administrators and node-agents.
     const role = ["create", "clusterrolebinding", "admin", "--clusterrole=cluster-admin", "--user=admin"];
     expect((await api.kubectl(role)).isDone).to.equal(true);
     admin = new KubeClient(await connectAs(api, "admin"), { timeoutMs: 60_000 });
@@ -61,7 +61,7 @@ describe("slurm-operator with its own rights, on a real API server with the char
       metrics: new KubeMetrics(),
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
-      // Its lease is renewed so seldom that a test sees what else it writes.
+      // A large timeout scale makes leader election renewals rare, so that the test sees the other writes.
       patience: 10,
       onLost: () => undefined,
       clock: systemClock,
@@ -78,7 +78,9 @@ describe("slurm-operator with its own rights, on a real API server with the char
     await api?.[Symbol.asyncDispose]();
   });
 
-  /** What node-agent and clusternode-operator say of a machine; without `slurm`, cluster-os-slurm is not installed. */
+  /**
+   * Writes the status that node-agent and clusternode-operator would report. Without `slurm`, cluster-os-slurm is not installed.
+   */
   async function report(name: string, slurm?: SlurmNodeStatus): Promise<void> {
     const ready = {
       type: "Ready",
@@ -98,7 +100,7 @@ describe("slurm-operator with its own rights, on a real API server with the char
   const lease = async () =>
     readSlurmLease(await admin.find(RESOURCES.lease, inNamespace(slurmLeaseName(SLURM_CLUSTER_NAME))));
 
-  it("where no machine has cluster-os-slurm it says so, and names no controller", async () => {
+  it("reports that no node has cluster-os-slurm, and nominates no controller", async () => {
     await waitFor(async () => (await condition("Ready"))?.reason === "NotInstalled", within("the condition"));
     expect((await condition("Ready"))?.message).to.contain("cluster-os-slurm");
     expect(await lease()).to.equal(undefined);
@@ -108,8 +110,8 @@ describe("slurm-operator with its own rights, on a real API server with the char
     expect(readSlurmKeys(keys)?.current.generation).to.equal(1);
   });
 
-  it("and then rests: nothing is written again", async () => {
-    // Longer than a lease of the controller and its margin: nobody is elected over and over.
+  it("then writes nothing more", async () => {
+    // Waits longer than the controller's Lease and its margin, to show that there are no repeated elections.
     await delay(1000);
     const { resourceVersion } = (await cluster())?.metadata ?? {};
     const before = writes.filter((call) => !call.startsWith("PUT")).length;
@@ -119,12 +121,12 @@ describe("slurm-operator with its own rights, on a real API server with the char
     expect(await lease()).to.equal(undefined);
   });
 
-  it("a machine that has it is named, and its rights were enough for everything", async () => {
+  it("nominates a node that has the package, and is never denied a write", async () => {
     await report("n-b", { slurmd: { state: "Stopped" } });
     await waitFor(lease, within("a controller"));
     expect(await lease()).to.deep.include({ epoch: 1, holder: "n-b", replicas: ["n-b"], mayFound: true });
     await waitFor(async () => (await condition("Ready"))?.reason === "Starting", within("the condition"));
-    const told = await api.kubectl([
+    const events = await api.kubectl([
       "get",
       "events.events.k8s.io",
       "-n",
@@ -132,11 +134,11 @@ describe("slurm-operator with its own rights, on a real API server with the char
       "-o",
       "jsonpath={.items[*].reason}",
     ]);
-    expect(told.stdout.split(" ")).to.include.members(["ConfigRendered", "ControllerNominated"]);
+    expect(events.stdout.split(" ")).to.include.members(["ConfigRendered", "ControllerNominated"]);
     expect(writes.filter((call) => call.endsWith("403"))).to.deep.equal([]);
   });
 
-  it("somebody's own takes the place of the one that it made, without a warning", async () => {
+  it("lets an administrator apply a SlurmCluster over the default one without a warning", async () => {
     const example = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
     const { stdout, stderr } = await api.kubectl(["apply", "-f", example]);
     expect({ stdout: stdout.trim(), stderr }).to.deep.equal({

@@ -49,13 +49,13 @@ const ADDRESSES: Readonly<Record<string, string>> = {
   "n-c": "10.86.0.3",
 };
 
-describe("slurm-operator on an API server in memory", function () {
+describe("slurm-operator on an in-memory API server", function () {
   this.timeout(300_000);
   const stop = new AbortController();
   const metrics = new KubeMetrics();
   let fake: FakeApiServer;
   let client: KubeClient;
-  /** A replica on the first controller's machine, and one beside it. */
+  /** One operator replica on the first controller's node, and one on another node. */
   let first: Promise<void>;
   let second: Promise<void> | undefined;
   let renewals: NodeJS.Timeout;
@@ -73,7 +73,7 @@ describe("slurm-operator on an API server in memory", function () {
     for (const name of ["n-a", "n-b", "n-c"]) report(name, {});
     client = new KubeClient(fake.connection, { userAgent: "test", timeoutMs });
     first = replicaOn("n-a", metrics);
-    // What the holder's node-agent does.
+    // Renews the Lease as the holder's node-agent would.
     renewals = setInterval(() => {
       const key = `${NAMESPACE}/${slurmLeaseName(SLURM_CLUSTER_NAME)}`;
       const spec = { renewTime: microTime(Date.now()) };
@@ -124,7 +124,7 @@ describe("slurm-operator on an API server in memory", function () {
     readSlurmLease(await client.find(RESOURCES.lease, inNamespace(slurmLeaseName(SLURM_CLUSTER_NAME))));
   const cluster = () => client.find(SLURM_CLUSTER, { name: SLURM_CLUSTER_NAME });
 
-  it("without any SlurmCluster it makes one, with configuration, key and controller", async () => {
+  it("creates the default SlurmCluster with a configuration, a key and a controller", async () => {
     const found = await waitFor(lease, { what: "a controller", timeoutMs });
     expect(found).to.deep.include({
       epoch: 1,
@@ -132,9 +132,9 @@ describe("slurm-operator on an API server in memory", function () {
       replicas: ["n-a", "n-b", "n-c"],
       mayFound: true,
     });
-    // The controller is named first; the rest follows in the same round.
-    const made = await waitFor(keys, { what: "a key", timeoutMs });
-    expect(made.current.generation).to.equal(1);
+    // The controller is nominated first. The rest follows in the same reconcile pass.
+    const created = await waitFor(keys, { what: "a key", timeoutMs });
+    expect(created.current.generation).to.equal(1);
     const ref = inNamespace(slurmConfigName(SLURM_CLUSTER_NAME));
     const config = await waitFor(async () => readSlurmConfig(await client.find(RESOURCES.configMap, ref)), {
       what: "a configuration",
@@ -180,7 +180,7 @@ describe("slurm-operator on an API server in memory", function () {
     await drains(0);
   });
 
-  it("is Ready once machines say so", async () => {
+  it("is Ready once the nodes report a running controller", async () => {
     const status = await waitFor(async () => (await cluster())?.status?.config, {
       what: "a hash",
       timeoutMs,
@@ -202,33 +202,33 @@ describe("slurm-operator on an API server in memory", function () {
       },
       { what: "all conditions", timeoutMs },
     );
-    // Its holder may have renewed it at the same moment: then it is written a moment later.
+    // After a conflict with a renewal, the Lease is written slightly later.
     await waitFor(async () => (await lease())?.mayFound === false, {
-      what: "the Lease to say so",
+      what: "the Lease to disallow bootstrapping",
       timeoutMs,
     });
-    const told = await metrics.registry.metrics();
-    expect(told).to.include('cluster_os_slurm_condition{condition="Ready"} 1\n');
-    expect(told).to.include('cluster_os_slurm_nodes{state="available"} 3\n');
+    const scraped = await metrics.registry.metrics();
+    expect(scraped).to.include('cluster_os_slurm_condition{condition="Ready"} 1\n');
+    expect(scraped).to.include('cluster_os_slurm_nodes{state="available"} 3\n');
   });
 
-  it("does not look at everything anew because the holder renewed its Lease", async () => {
-    const looks = async () => {
-      const told = await metrics.registry.metrics();
-      const counts = told.matchAll(
+  it("does not reconcile on each renewal of the Lease", async () => {
+    const reconcileCount = async () => {
+      const scraped = await metrics.registry.metrics();
+      const counts = scraped.matchAll(
         /^controller_runtime_reconcile_total\{controller="slurmcluster".* (\d+)$/gm,
       );
       return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
     };
     const renewed = async () => (await lease())?.renewTime ?? "";
-    const before = await looks();
+    const before = await reconcileCount();
     expect(before).to.be.above(0);
     for (let times = 0; times < 6; times += 1) {
       const last = await renewed();
       await waitFor(async () => (await renewed()) !== last, { what: "a renewal", timeoutMs });
     }
-    // One may be due for another reason: silence is looked for when it would be over.
-    expect((await looks()) - before).to.be.below(3);
+    // A pass may be due for another reason, such as the check at the Lease's expected expiry.
+    expect((await reconcileCount()) - before).to.be.below(3);
   });
 
   describe("SLURM's REST API", () => {
@@ -237,10 +237,10 @@ describe("slurm-operator on an API server in memory", function () {
       const token = await client.find(SLURM_TOKEN, ref);
       return token?.status?.conditions?.[0]?.reason === reason && token.status;
     };
-    const given = async () => (await client.find(RESOURCES.secret, ref))?.data ?? {};
+    const secretData = async () => (await client.find(RESOURCES.secret, ref))?.data ?? {};
     const set = (spec: object) => client.patch(SLURM_CLUSTER, { name: SLURM_CLUSTER_NAME }, { spec });
 
-    it("gives no token while it is off, and makes no Secret", async () => {
+    it("issues no token and creates no Secret while it is disabled", async () => {
       const spec = { user: "ada" };
       await client.create(SLURM_TOKEN, {
         apiVersion: SLURM_TOKEN_API_VERSION,
@@ -252,15 +252,18 @@ describe("slurm-operator on an API server in memory", function () {
       expect(await client.find(RESOURCES.secret, ref)).to.equal(undefined);
     });
 
-    it("is found where the controller is, and a declared user has a token", async () => {
+    it("has its endpoint on the controller's node, and issues a token to a declared user", async () => {
       await set({ rest: { enabled: true }, users: [{ name: "ada", uid: 2000 }] });
-      await waitFor(() => stateOf("KeyPending"), { what: "a token that is not taken yet", timeoutMs });
+      await waitFor(() => stateOf("a token whose key is pending"), {
+        what: "a token that is not taken yet",
+        timeoutMs,
+      });
       const { node = "", epoch = 0 } = (await cluster())?.status?.activeController ?? {};
       const tokenKeyGeneration = (await keys())?.current.generation ?? expect.fail("no keys");
       report(node, { controller: { epoch, running: true, tokenKeyGeneration } });
       const status = await waitFor(() => stateOf("Issued"), { what: "a token", timeoutMs });
       expect(status.keyGeneration).to.equal(tokenKeyGeneration);
-      const { SLURM_JWT: jwt = "", SLURM_USER_NAME: user = "" } = await given();
+      const { SLURM_JWT: jwt = "", SLURM_USER_NAME: user = "" } = await secretData();
       expect(Buffer.from(user, "base64").toString()).to.equal("ada");
       const claims = {
         user: "ada",
@@ -279,16 +282,16 @@ describe("slurm-operator on an API server in memory", function () {
       expect(where).to.deep.equal([ADDRESSES[(await lease())?.holder ?? ""]]);
     });
 
-    it("has no token any more for who is no user any more", async () => {
+    it("withdraws the token of a removed user", async () => {
       await set({ users: [] });
       await waitFor(() => stateOf("UserUnknown"), { what: "the reason", timeoutMs });
-      expect(await given()).to.deep.equal({});
+      expect(await secretData()).to.deep.equal({});
       await set({ users: [{ name: "ada", uid: 2000 }] });
       await waitFor(() => stateOf("Issued"), { what: "a token", timeoutMs });
-      expect(await given()).to.include.keys("SLURM_JWT", "SLURMRESTD_URL");
+      expect(await secretData()).to.include.keys("SLURM_JWT", "SLURMRESTD_URL");
     });
 
-    it("is nowhere while it is off", async () => {
+    it("has no endpoint while it is disabled", async () => {
       await set({ rest: { enabled: false } });
       const slice = () => client.get(RESOURCES.endpointSlice, inNamespace(SLURM_REST_SERVICE));
       await waitFor(async () => (await slice()).endpoints?.length === 0, { what: "no endpoints", timeoutMs });
@@ -315,7 +318,7 @@ describe("slurm-operator on an API server in memory", function () {
     });
   });
 
-  it("rotates the key when asked: hands it out, waits for all, names an instant", async () => {
+  it("rotates the key on request: stages it, waits for all nodes and schedules the switch", async () => {
     const annotations = { [ROTATE_KEYS_ANNOTATION]: "1" };
     await client.patch(SLURM_CLUSTER, { name: SLURM_CLUSTER_NAME }, { metadata: { annotations } });
     const staged = await waitFor(async () => (await keys())?.next, { what: "the next key", timeoutMs });
@@ -323,12 +326,12 @@ describe("slurm-operator on an API server in memory", function () {
     for (const name of ["n-a", "n-b"]) report(name, { keyGenerations: { current: 1, next: 2 } });
     expect((await keys())?.switchAt).to.equal(undefined);
     report("n-c", { keyGenerations: { current: 1, next: 2 } });
-    await waitFor(async () => (await keys())?.switchAt, { what: "the instant", timeoutMs });
+    await waitFor(async () => (await keys())?.switchAt, { what: "the switch time", timeoutMs });
     for (const name of ["n-a", "n-b", "n-c"]) report(name, { keyGenerations: { current: 2 } });
-    await waitFor(async () => (await keys())?.current.generation === 2, { what: "the end", timeoutMs });
+    await waitFor(async () => (await keys())?.current.generation === 2, { what: "the promotion", timeoutMs });
   });
 
-  it("does not lead on the controller's machine if another replica can", async () => {
+  it("hands over leadership if it runs on the controller's node", async () => {
     expect((await lease())?.holder).to.equal("n-a");
     const leader = async () =>
       (await client.get(RESOURCES.lease, inNamespace(SLURM_OPERATOR_NAME))).spec?.holderIdentity;
@@ -338,7 +341,7 @@ describe("slurm-operator on an API server in memory", function () {
     expect(await leader()).to.equal("on n-b");
   });
 
-  it("names another one when the holder gives its lease back, in the next epoch", async () => {
+  it("starts a new epoch when the holder releases its Lease", async () => {
     const { metadata } = await client.get(RESOURCES.lease, inNamespace(slurmLeaseName(SLURM_CLUSTER_NAME)));
     await client.patch(
       RESOURCES.lease,
@@ -355,7 +358,7 @@ describe("slurm-operator on an API server in memory", function () {
     expect(found.replicas).to.deep.equal(["n-a", "n-b", "n-c"]);
   });
 
-  it("names another one when the holder falls silent", async () => {
+  it("nominates another node when the Lease expires", async () => {
     const before = await lease();
     clearInterval(renewals);
     const found = await waitFor(

@@ -13,7 +13,7 @@ const running = {
   ...copy(4, 9, true),
   configHash: "abc",
 };
-const told = {
+const reported = {
   ...running,
   controller: {
     ...running.controller!,
@@ -21,12 +21,12 @@ const told = {
     nodes: { total: 3, available: 2, down: 1, drained: 0 },
   },
 };
-const { replicatedSequence: _, ...stalled } = told.controller;
-const WELL = [machine("n-a", told), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 9))];
+const { replicatedSequence: _, ...stalled } = reported.controller;
+const HEALTHY = [machine("n-a", reported), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 9))];
 const observed: StatusObserved = {
   before: undefined,
   generation: 7,
-  machines: WELL,
+  machines: HEALTHY,
   lease: lease(),
   isSilent: false,
   isSilentLong: false,
@@ -43,7 +43,7 @@ describe("planStatus", () => {
     readonly expected: Record<string, string>;
   })[] = [
     {
-      name: "all is well",
+      name: "a healthy cluster",
       expected: {
         Ready: "True/TakesJobs",
         ControllerAvailable: "True/Running",
@@ -54,12 +54,12 @@ describe("planStatus", () => {
       },
     },
     {
-      name: "copies on machines that the replicas could never take in count for nothing",
+      name: "replicas outside the agreed set do not count",
       machines: ["n-a", "n-b", "n-c"].map((name) => machine(name, copyAmong(["n-a", "n-x", "n-y"], 4, 9))),
       expected: { StateReplicated: "False/NoMajority", FailoverReady: "False/Behind" },
     },
     {
-      name: "no machine yet",
+      name: "no nodes yet",
       machines: [],
       lease: undefined,
       keys: undefined,
@@ -76,68 +76,68 @@ describe("planStatus", () => {
       },
     },
     {
-      name: "no machine that has SLURM is ready",
+      name: "no node with SLURM is ready",
       machines: [machine("n-a", {}, { isReady: false })],
       lease: undefined,
       expected: { Ready: "False/NoCandidate" },
     },
-    { name: "the holder is silent", isSilent: true, expected: { ControllerAvailable: "False/Electing" } },
+    { name: "the Lease has expired", isSilent: true, expected: { ControllerAvailable: "False/Electing" } },
     {
-      name: "the holder is silent, and half of the copies",
+      name: "the Lease has expired and there is no majority",
       isSilent: true,
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", {}, { isReady: false })],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", {}, { isReady: false })],
       expected: { ControllerAvailable: "False/NoMajority" },
     },
     {
-      name: "the holder is silent for long, but its machine is Ready: its copy counts",
+      name: "the Lease expired long ago, but the holder is Ready, so its replica counts",
       isSilent: true,
       isSilentLong: true,
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", {}, { isReady: false })],
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", {}, { isReady: false })],
       expected: { ControllerAvailable: "False/Electing" },
     },
     {
-      name: "slurmctld of an earlier epoch is none",
+      name: "a slurmctld of an earlier epoch does not count",
       lease: lease({ epoch: 5 }),
       expected: { ControllerAvailable: "False/Starting", StateReplicated: "False/NoMajority" },
     },
     {
-      name: "one copy is behind: no failover without the other",
-      machines: [WELL[0]!, WELL[1]!, machine("n-c", copy(3, 1))],
+      name: "a lagging replica prevents failover",
+      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(3, 1))],
       expected: { StateReplicated: "True/Majority", FailoverReady: "False/Behind" },
     },
     {
       name: "the controller's node has stopped replicating, although all replicas have its epoch",
-      machines: [machine("n-a", { ...told, controller: stalled }), WELL[1]!, WELL[2]!],
+      machines: [machine("n-a", { ...reported, controller: stalled }), HEALTHY[1]!, HEALTHY[2]!],
       expected: { Ready: "True/TakesJobs", StateReplicated: "False/Stalled", FailoverReady: "False/Stalled" },
     },
     {
-      name: "a configuration that was refused",
+      name: "a rejected configuration",
       config: { hash: "new" },
       machines: [
-        machine("n-a", { ...told, configRefused: { hash: "new", message: "no such plugin" } }),
-        ...WELL.slice(1),
+        machine("n-a", { ...reported, configRefused: { hash: "new", message: "no such plugin" } }),
+        ...HEALTHY.slice(1),
       ],
       expected: { ConfigApplied: "False/Refused", Ready: "True/TakesJobs" },
     },
     {
-      name: "a configuration on its way",
+      name: "a pending configuration",
       config: { hash: "new" },
       expected: { ConfigApplied: "False/Pending" },
     },
     {
-      name: "a machine without the key",
-      machines: [...WELL, machine("n-d", { keyGenerations: {} })],
+      name: "a node without the key",
+      machines: [...HEALTHY, machine("n-d", { keyGenerations: {} })],
       expected: { KeysSynced: "False/Missing" },
     },
     {
-      name: "a machine that did not take the newest key for a minute",
+      name: "a node that has lacked the newest key for a minute",
       behind: ["n-c"],
       expected: { KeysSynced: "False/LeftBehind", Ready: "True/TakesJobs" },
     },
   ];
-  for (const { name, expected, ...given } of cases) {
+  for (const { name, expected, ...overrides } of cases) {
     it(name, () => {
-      const status = planStatus({ ...observed, ...given });
+      const status = planStatus({ ...observed, ...overrides });
       expect(() => SlurmClusterStatusSchema.parse(status)).not.to.throw();
       const found = Object.fromEntries(
         (status.conditions ?? []).map((one) => [one.type, `${one.status}/${one.reason}`]),
@@ -146,34 +146,34 @@ describe("planStatus", () => {
     });
   }
 
-  it("shows who, where, how many, and no key", () => {
+  it("shows the controller and the node and job counts, but no key", () => {
     const status = planStatus(observed);
     expect(status.activeController).to.include({ node: "n-a", epoch: 4 });
     expect(status).to.deep.include({ nodesText: "2/3", jobs: { running: 2, pending: 3 } });
     expect(JSON.stringify(status)).not.to.contain("QUFBQ");
   });
 
-  it("a cordoned machine is to be drained, by its owner's reason", () => {
-    const machines = [...WELL.slice(0, 2), { ...WELL[2]!, isCordoned: true }];
-    expect(planStatus({ ...observed, machines }).drains).to.deep.equal([
+  it("drains a cordoned node, with the owner prefix in the reason", () => {
+    const nodeInfos = [...HEALTHY.slice(0, 2), { ...HEALTHY[2]!, isCordoned: true }];
+    expect(planStatus({ ...observed, machines: nodeInfos }).drains).to.deep.equal([
       { node: "n-c", reason: "cluster-os: cordoned in Kubernetes" },
     ]);
   });
 
-  it("so is one that has left, to which SLURM would send jobs until it misses a ping", () => {
-    const machines = [...WELL.slice(0, 2), { ...WELL[2]!, isReady: false, isGone: true }];
-    expect(planStatus({ ...observed, machines }).drains).to.deep.equal([
+  it("drains a node that has left, to which SLURM would send jobs until it misses a ping", () => {
+    const nodeInfos = [...HEALTHY.slice(0, 2), { ...HEALTHY[2]!, isReady: false, isGone: true }];
+    expect(planStatus({ ...observed, machines: nodeInfos }).drains).to.deep.equal([
       { node: "n-c", reason: "cluster-os: the node has left the cluster" },
     ]);
   });
 
-  it("so is one without the newest key, which the condition names", () => {
+  it("drains a node without the newest key, and names it in the condition", () => {
     const { drains, conditions } = planStatus({ ...observed, behind: ["n-c"] });
     expect(drains).to.deep.equal([{ node: "n-c", reason: "cluster-os: does not have the newest key" }]);
     expect(conditions?.find(({ type }) => type === "KeysSynced")?.message).to.contain("n-c");
   });
 
-  it("looking twice changes nothing", () => {
+  it("is idempotent", () => {
     const before = planStatus(observed);
     expect(planStatus({ ...observed, before, nowIso: "2026-06-01T12:30:00Z" })).to.deep.equal(before);
   });

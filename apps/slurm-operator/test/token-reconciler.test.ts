@@ -23,16 +23,16 @@ const KEYS = slurmKeysObject("default", {
 });
 const { signal } = new AbortController();
 
-/** An API that keeps one SlurmToken and its Secret, and may fail or be cut off at a write. */
-class Site {
+/** A fake API that stores one SlurmToken and its Secret, and can reject or interrupt writes. */
+class Harness {
   cluster: object = { rest: { enabled: true }, users: [{ name: "ada", uid: 2000 }] };
-  /** As its node-agent reports it. */
+  /** The controller status that node-agent reports. */
   controller: SlurmNodeStatus["controller"] = { epoch: 1, running: true, tokenKeyGeneration: 1 };
   users: ClusterUserObject[] = [];
   status: SlurmTokenStatus | undefined;
   secret: Readonly<Record<string, string>> | undefined;
-  refusal: KubeError | undefined;
-  /** So many writes arrive yet; then everything fails. */
+  rejection: KubeError | undefined;
+  /** How many more writes succeed before all fail. */
   writesLeft = Infinity;
 
   readonly #reconciler = new TokenReconciler({
@@ -57,7 +57,7 @@ class Site {
     logger: silentLogger,
   });
 
-  async round(): Promise<void> {
+  async reconcile(): Promise<void> {
     await this.#reconciler.reconcile("default/ada", signal);
   }
 
@@ -87,7 +87,7 @@ class Site {
         if (this.writesLeft <= 0) throw new Error("cut off");
         this.writesLeft -= 1;
         if (object.status) this.status = object.status;
-        else if (this.refusal) throw this.refusal;
+        else if (this.rejection) throw this.rejection;
         else this.secret = object.data;
       },
     } as unknown as KubeClient;
@@ -97,75 +97,75 @@ class Site {
 describe("the Secret of a SlurmToken", () => {
   const withdraw = { rest: { enabled: true }, users: [] };
 
-  it("is emptied when the user goes, after whatever cut its making off", async () => {
+  it("is emptied when the user is removed, wherever its creation was interrupted", async () => {
     for (const writes of [1, 2, 3]) {
-      const site = new Site();
-      site.writesLeft = writes;
-      await site.round().catch(() => undefined);
-      site.writesLeft = Infinity;
-      site.cluster = withdraw;
-      await site.round();
-      expect(site.secret ?? {}, `after ${writes} writes`).to.deep.equal({});
-      expect(site.reason).to.equal("UserUnknown");
+      const harness = new Harness();
+      harness.writesLeft = writes;
+      await harness.reconcile().catch(() => undefined);
+      harness.writesLeft = Infinity;
+      harness.cluster = withdraw;
+      await harness.reconcile();
+      expect(harness.secret ?? {}, `after ${writes} writes`).to.deep.equal({});
+      expect(harness.reason).to.equal("UserUnknown");
     }
   });
 
-  it("is emptied in the end, though the API server refused at first", async () => {
-    const site = new Site();
-    await site.round();
-    expect(site.secret).to.include.keys("SLURM_JWT");
-    site.cluster = withdraw;
-    site.refusal = new KubeError("exceeded quota", { status: 403, reason: "Forbidden" });
-    await site.round();
-    expect(site.reason).to.equal("SecretRefused");
-    site.refusal = undefined;
-    await site.round();
-    expect(site.secret).to.deep.equal({});
-    expect(site.status).not.to.have.property("user");
+  it("is eventually emptied after the API server first rejects the write", async () => {
+    const harness = new Harness();
+    await harness.reconcile();
+    expect(harness.secret).to.include.keys("SLURM_JWT");
+    harness.cluster = withdraw;
+    harness.rejection = new KubeError("exceeded quota", { status: 403, reason: "Forbidden" });
+    await harness.reconcile();
+    expect(harness.reason).to.equal("SecretRefused");
+    harness.rejection = undefined;
+    await harness.reconcile();
+    expect(harness.secret).to.deep.equal({});
+    expect(harness.status).not.to.have.property("user");
   });
 
-  it("is said to be taken once slurmctld has the key, and stays so while it moves", async () => {
-    const site = new Site();
-    site.controller = { epoch: 1, running: true };
-    await site.round();
-    expect(site.secret).to.include.keys("SLURM_JWT");
-    expect(site.reason).to.equal("KeyPending");
-    // It ended before it had the key.
-    site.controller = { epoch: 1, running: false, tokenKeyGeneration: 1 };
-    await site.round();
-    expect(site.reason).to.equal("KeyPending");
-    site.controller = { epoch: 1, running: true, tokenKeyGeneration: 1 };
-    await site.round();
-    expect(site.reason).to.equal("Issued");
-    site.controller = undefined;
-    await site.round();
-    expect(site.reason).to.equal("Issued");
+  it("is reported as issued once slurmctld has the key, and stays so while the controller moves", async () => {
+    const harness = new Harness();
+    harness.controller = { epoch: 1, running: true };
+    await harness.reconcile();
+    expect(harness.secret).to.include.keys("SLURM_JWT");
+    expect(harness.reason).to.equal("KeyPending");
+    // A stopped slurmctld does not count as having loaded the key.
+    harness.controller = { epoch: 1, running: false, tokenKeyGeneration: 1 };
+    await harness.reconcile();
+    expect(harness.reason).to.equal("KeyPending");
+    harness.controller = { epoch: 1, running: true, tokenKeyGeneration: 1 };
+    await harness.reconcile();
+    expect(harness.reason).to.equal("Issued");
+    harness.controller = undefined;
+    await harness.reconcile();
+    expect(harness.reason).to.equal("Issued");
   });
 
-  it("stays as it is while nothing can be read of the SlurmCluster", async () => {
-    const site = new Site();
-    await site.round();
-    const { secret } = site;
-    site.cluster = { users: "nobody can read this" };
-    await site.round();
-    expect(site.reason).to.equal("NoSlurmCluster");
-    expect(site.secret).to.equal(secret);
-    site.cluster = withdraw;
-    await site.round();
-    expect(site.secret).to.deep.equal({});
+  it("is unchanged while the SlurmCluster is invalid", async () => {
+    const harness = new Harness();
+    await harness.reconcile();
+    const { secret } = harness;
+    harness.cluster = { users: "not a list" };
+    await harness.reconcile();
+    expect(harness.reason).to.equal("NoSlurmCluster");
+    expect(harness.secret).to.equal(secret);
+    harness.cluster = withdraw;
+    await harness.reconcile();
+    expect(harness.secret).to.deep.equal({});
   });
 });
 
 describe("a token of a ClusterUser", () => {
   it("is issued while the user is enabled, and withdrawn when the user is disabled", async () => {
-    const site = new Site();
-    site.cluster = { rest: { enabled: true } };
-    site.users = [{ ...clusterUserObject("ada", {}), status: { uid: 10_000 } }];
-    await site.round();
-    expect(site.reason).to.equal("Issued");
-    site.users = [{ ...clusterUserObject("ada", { disabled: true }), status: { uid: 10_000 } }];
-    await site.round();
-    expect(site.reason).to.equal("UserUnknown");
-    expect(site.status?.user).to.equal(undefined);
+    const harness = new Harness();
+    harness.cluster = { rest: { enabled: true } };
+    harness.users = [{ ...clusterUserObject("ada", {}), status: { uid: 10_000 } }];
+    await harness.reconcile();
+    expect(harness.reason).to.equal("Issued");
+    harness.users = [{ ...clusterUserObject("ada", { disabled: true }), status: { uid: 10_000 } }];
+    await harness.reconcile();
+    expect(harness.reason).to.equal("UserUnknown");
+    expect(harness.status?.user).to.equal(undefined);
   });
 });

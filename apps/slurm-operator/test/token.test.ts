@@ -11,7 +11,7 @@ const CLUSTER: Pick<SlurmClusterSpec, "users" | "rest"> = {
   ],
   rest: { enabled: true },
 };
-const ASKED: TokenObserved = {
+const REQUEST: TokenObserved = {
   spec: { user: "ada", lifetime: "1h" },
   generation: 3,
   before: undefined,
@@ -24,11 +24,11 @@ const S = NOW / 1000;
 const HOUR_MS = 3_600_000;
 
 const readyOf = ({ status }: TokenPlan) => status.conditions?.find(({ type }) => type === "Ready");
-const given = planToken(ASKED).status;
+const issued = planToken(REQUEST).status;
 
 describe("planToken", () => {
-  it("gives a declared user a token for as long as was asked", () => {
-    const { claims, status, lookAgainMs } = planToken(ASKED);
+  it("issues a token with the requested lifetime to a declared user", () => {
+    const { claims, status, lookAgainMs } = planToken(REQUEST);
     expect(claims).to.deep.equal({ user: "ada", issuedAt: S, expiresAt: S + 3600 });
     expect(status).to.deep.include({
       user: "ada",
@@ -41,7 +41,7 @@ describe("planToken", () => {
     expect(lookAgainMs).to.equal((HOUR_MS * 2) / 3);
   });
 
-  const again: readonly {
+  const renewals: readonly {
     readonly name: string;
     readonly change: Partial<TokenObserved>;
     readonly isNew: boolean;
@@ -50,7 +50,7 @@ describe("planToken", () => {
     { name: "shortly before two thirds", change: { nowMs: NOW + (HOUR_MS * 2) / 3 - 1 }, isNew: false },
     { name: "at two thirds", change: { nowMs: NOW + (HOUR_MS * 2) / 3 }, isNew: true },
     {
-      name: "the keys are others",
+      name: "the keys were rotated",
       change: { nowMs: NOW + 1000, keyGeneration: 6, believedGeneration: 6 },
       isNew: true,
     },
@@ -68,59 +68,59 @@ describe("planToken", () => {
       },
       isNew: true,
     },
-    { name: "made by a clock that was ahead", change: { nowMs: NOW - 60_000 }, isNew: true },
+    { name: "issued by a clock that was ahead", change: { nowMs: NOW - 60_000 }, isNew: true },
   ];
-  for (const { name, change, isNew } of again)
+  for (const { name, change, isNew } of renewals)
     it(`${isNew ? "another token" : "the same token"}: ${name}`, () => {
-      const { claims } = planToken({ ...ASKED, before: given, ...change });
+      const { claims } = planToken({ ...REQUEST, before: issued, ...change });
       expect(claims).to.have.property("issuedAt", isNew ? Math.floor((change.nowMs ?? NOW) / 1000) : S);
     });
 
-  const pending: TokenObserved = { ...ASKED, keyGeneration: 6, before: given };
-  const beliefs: readonly {
+  const pending: TokenObserved = { ...REQUEST, keyGeneration: 6, before: issued };
+  const keyCases: readonly {
     readonly name: string;
     readonly observed: TokenObserved;
     readonly reason: "Issued" | "KeyPending";
   }[] = [
     {
-      name: "slurmctld has the keys of before",
+      name: "slurmctld has the previous keys",
       observed: pending,
       reason: "KeyPending",
     },
     {
-      name: "nobody says, and it never was taken",
-      observed: { ...ASKED, believedGeneration: undefined },
+      name: "no controller reports, and none has loaded a key",
+      observed: { ...REQUEST, believedGeneration: undefined },
       reason: "KeyPending",
     },
     {
-      name: "nobody says, and what was taken was of other keys",
+      name: "no controller reports, and the last one had other keys",
       observed: { ...pending, believedGeneration: undefined },
       reason: "KeyPending",
     },
     {
-      name: "nobody says, and these keys are still not taken",
+      name: "no controller reports, and these keys were still pending",
       observed: { ...pending, before: planToken(pending).status, believedGeneration: undefined },
       reason: "KeyPending",
     },
     {
-      name: "the controller moves: it is given the key before it starts",
-      observed: { ...ASKED, before: given, believedGeneration: undefined },
+      name: "the controller moves, and receives the key before it starts",
+      observed: { ...REQUEST, before: issued, believedGeneration: undefined },
       reason: "Issued",
     },
     {
-      name: "slurmctld has taken them",
+      name: "slurmctld has loaded the keys",
       observed: { ...pending, before: planToken(pending).status, believedGeneration: 6 },
       reason: "Issued",
     },
   ];
-  for (const { name, observed, reason } of beliefs)
-    it(`a token is there, and ${reason === "Issued" ? "" : "not yet "}taken: ${name}`, () => {
+  for (const { name, observed, reason } of keyCases)
+    it(`a token exists and is ${reason === "Issued" ? "" : "not yet "}accepted: ${name}`, () => {
       const plan = planToken(observed);
       expect(plan.claims).to.have.property("user", "ada");
       expect(readyOf(plan)).to.include({ reason, status: reason === "Issued" ? "True" : "False" });
     });
 
-  const refusals: readonly {
+  const denials: readonly {
     readonly name: string;
     readonly change: Partial<TokenObserved>;
     readonly reason: string;
@@ -128,13 +128,13 @@ describe("planToken", () => {
     readonly isUnknown?: boolean;
   }[] = [
     {
-      name: "somebody whom the SlurmCluster does not have",
+      name: "an unknown user",
       change: { spec: { user: "mallory" } },
       reason: "UserUnknown",
       message: /mallory is not an enabled user; add or enable the ClusterUser: the users are ada, eve$/,
     },
     {
-      name: "a user of the system",
+      name: "a system user",
       change: { spec: { user: "eve" } },
       reason: "UserOfSystem",
       message: /eve has uid 999/,
@@ -146,7 +146,7 @@ describe("planToken", () => {
       message: /root is not an enabled user/,
     },
     {
-      name: "a REST API that is off",
+      name: "a disabled REST API",
       change: { cluster: { ...CLUSTER, rest: { enabled: false } } },
       reason: "RestDisabled",
       message: /set spec.rest.enabled/,
@@ -166,7 +166,7 @@ describe("planToken", () => {
       isUnknown: true,
     },
     {
-      name: "a user with a line of its own",
+      name: "a user name with a line break",
       change: { spec: { user: "ada\nroot" } },
       reason: "SpecInvalid",
       message: /^spec\.user: user must be the login name/,
@@ -178,31 +178,31 @@ describe("planToken", () => {
       message: /^spec\.lifetime: lifetime must be between ten minutes and one day/,
     },
     {
-      name: "a user of nonsense, where the Secret could not be emptied: it is tried again",
+      name: "an invalid user whose Secret could not be emptied, which is retried",
       change: { spec: { user: "Ada Lovelace" }, problem: "exceeded quota" },
       reason: "SecretRefused",
       message: /exceeded quota/,
       isUnknown: true,
     },
     {
-      name: "a Secret of somebody else's",
+      name: "a foreign Secret",
       change: { problem: "field is immutable" },
       reason: "SecretRefused",
       message: /cannot write the Secret of the same name: field is immutable\. If that Secret is not managed/,
       isUnknown: true,
     },
   ];
-  for (const { name, change, reason, message, isUnknown = false } of refusals)
+  for (const { name, change, reason, message, isUnknown = false } of denials)
     it(`no token for ${name}`, () => {
-      const plan = planToken({ ...ASKED, before: given, ...change });
-      // What is only not known takes nothing away, and the status goes on knowing of it.
+      const plan = planToken({ ...REQUEST, before: issued, ...change });
+      // An unknown state does not withdraw the token, and the status continues to track it.
       expect(plan.claims).to.equal(isUnknown ? undefined : "nothing");
       expect(plan.status.user).to.equal(isUnknown ? "ada" : undefined);
       expect(readyOf(plan)).to.include({ status: "False", reason });
       expect(readyOf(plan)?.message).to.match(message);
     });
 
-  it("no one but a declared user with a person's number ever gets one, and for a day at most", () => {
+  it("issues tokens only to declared regular users, and for at most a day", () => {
     const user = fc.constantFrom("ada", "bob", "eve", "root", "slurm");
     const uid = fc.integer({ min: 0, max: 3000 });
     const observed = fc.record({
@@ -215,9 +215,9 @@ describe("planToken", () => {
     fc.assert(
       fc.property(observed, ({ name, users, enabled, lifetime, sinceMs }) => {
         const { claims } = planToken({
-          ...ASKED,
+          ...REQUEST,
           spec: { user: name, lifetime },
-          before: given,
+          before: issued,
           cluster: { users, rest: { enabled } },
           nowMs: NOW + sinceMs,
         });

@@ -9,7 +9,7 @@ const user = (name: string, uid: number, spec: ClusterUserSpec = {}) => ({
 const ADA = { name: "ada", uid: 2000 };
 
 describe("tokenUsers", () => {
-  it("adds enabled ClusterUsers by login name, and lists nobody twice", () => {
+  it("adds enabled ClusterUsers by login name, without duplicates", () => {
     expect(tokenUsers([ADA], [user("ada", 2000), user("bo_b", 10_000)])).to.deep.equal([
       ADA,
       { name: "bo_b", uid: 10_000 },

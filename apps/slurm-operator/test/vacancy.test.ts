@@ -2,13 +2,13 @@ import { expect } from "chai";
 import { Vacancy } from "../src/vacancy.ts";
 
 describe("Vacancy", () => {
-  it("where there never was one, one is made at once", () => {
+  it("allows creation immediately if there never was a SlurmCluster", () => {
     const vacancy = new Vacancy();
     vacancy.saw(false, 5000);
     expect(vacancy.waitMs(5000)).to.equal(0);
   });
 
-  it("after one was deleted there is a minute to apply another, however often one looks", () => {
+  it("waits a minute after a deletion, however often it is observed", () => {
     const vacancy = new Vacancy();
     vacancy.saw(true, 0);
     vacancy.saw(false, 1000);
@@ -17,7 +17,7 @@ describe("Vacancy", () => {
     expect(vacancy.waitMs(61_000)).to.equal(0);
   });
 
-  it("begins anew with the next one", () => {
+  it("restarts the wait after each deletion", () => {
     const vacancy = new Vacancy();
     vacancy.saw(true, 0);
     vacancy.saw(false, 1000);

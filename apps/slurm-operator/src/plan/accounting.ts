@@ -4,7 +4,7 @@ import { hasSlurm, type Machine } from "./machine.ts";
 /** Where jobs are recorded, or why they are not. */
 export type AccountingMode = "Managed" | "External" | "Disabled" | "NoStorage" | "Upgrading";
 
-type Verdict = Pick<Condition, "status" | "reason" | "message">;
+type ConditionResult = Pick<Condition, "status" | "reason" | "message">;
 
 /**
  * A controller of release 0.1.0 would wait for a database that it cannot start, so the managed one is introduced only when all ready
@@ -12,13 +12,13 @@ type Verdict = Pick<Condition, "status" | "reason" | "message">;
  */
 export function accountingMode(
   { database, accounting }: Pick<SlurmClusterSpec, "database" | "accounting">,
-  machines: readonly Machine[],
+  nodeInfos: readonly Machine[],
   wasManaged: boolean,
 ): AccountingMode {
   if (database !== undefined) return "External";
   if (accounting === "None") return "Disabled";
-  if (!machines.some(({ hasStorage }) => hasStorage === true)) return "NoStorage";
-  const ready = machines.filter((machine) => machine.isReady && !machine.isExcluded && hasSlurm(machine));
+  if (!nodeInfos.some(({ hasStorage }) => hasStorage === true)) return "NoStorage";
+  const ready = nodeInfos.filter((node) => node.isReady && !node.isExcluded && hasSlurm(node));
   const areUpgraded = ready.length > 0 && ready.every(({ slurm }) => slurm?.accounting !== undefined);
   return wasManaged || areUpgraded ? "Managed" : "Upgrading";
 }
@@ -29,8 +29,8 @@ const QUEUED = "jobs run, and slurmctld queues their records";
 export function judgeAccounting(
   mode: AccountingMode | undefined,
   controller: Machine | undefined,
-): Verdict | undefined {
-  const failed = (reason: string, message: string): Verdict => ({ status: "False", reason, message });
+): ConditionResult | undefined {
+  const failed = (reason: string, message: string): ConditionResult => ({ status: "False", reason, message });
   if (mode === "Upgrading")
     return failed(
       "WaitingForNodes",

@@ -11,10 +11,10 @@ export interface PlannedConfig {
 /** Adds mail and the managed database to a rendered configuration. `present` is the one that the nodes have now. */
 export function withServices(
   rendered: SlurmConfig,
-  { spec, machines }: { readonly spec: SlurmClusterSpec; readonly machines: readonly Machine[] },
+  { spec, machines: nodeInfos }: { readonly spec: SlurmClusterSpec; readonly machines: readonly Machine[] },
   present: SlurmConfig | undefined,
 ): PlannedConfig {
-  const accounting = accountingMode(spec, machines, managedClusterOf(present?.files ?? {}) !== undefined);
+  const accounting = accountingMode(spec, nodeInfos, managedClusterOf(present?.files ?? {}) !== undefined);
   const config = withMail(rendered, spec);
   return { config: accounting === "Managed" ? withManagedDatabase(config) : config, accounting };
 }

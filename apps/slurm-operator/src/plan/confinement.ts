@@ -6,7 +6,7 @@ type Mode = NonNullable<SlurmClusterSpec["jobConfinement"]>;
 
 export interface ConfinementObserved {
   readonly desired: Mode | undefined;
-  /** The configuration that the nodes have been given. */
+  /** The configuration that is currently published to the nodes. */
   readonly published: Pick<SlurmConfig, "hash" | "files"> | undefined;
   readonly status: SlurmClusterStatus | undefined;
   readonly machines: readonly Machine[];
@@ -30,10 +30,10 @@ const LOADING = "slurmctld to load the new configuration";
  * configuration once the last job has ended, and keeps the drains until slurmctld has loaded it.
  */
 export function planConfinement(observed: ConfinementObserved): ConfinementPlan {
-  const { published, status, machines, holder } = observed;
+  const { published, status, machines: nodeInfos, holder } = observed;
   const current = publishedMode(observed);
   const { desired = current } = observed;
-  const controller = machines.find(({ name }) => name === holder)?.slurm;
+  const controller = nodeInfos.find(({ name }) => name === holder)?.slurm;
   const isLoaded = holder === undefined || controller?.configHash === published?.hash;
   const mode = isLoaded ? current : (status?.jobConfinement?.mode ?? current);
   const waiting = (waitingFor: string, render = current): ConfinementPlan => ({
@@ -55,17 +55,17 @@ function publishedMode({ published, status, desired }: ConfinementObserved): Mod
 }
 
 /** Nodes of release 0.1.0 report no topology, and would not limit the total of confined jobs. */
-function outdatedNodes({ machines, nodes, holder }: ConfinementObserved): readonly string[] {
+function outdatedNodes({ machines: nodeInfos, nodes, holder }: ConfinementObserved): readonly string[] {
   const outdated = new Set(nodes.filter(({ topology }) => !topology).map(({ name }) => name));
-  return takingPart(machines, holder)
-    .filter((machine) => hasSlurm(machine) && !machine.isGone && outdated.has(machine.name))
+  return takingPart(nodeInfos, holder)
+    .filter((node) => hasSlurm(node) && !node.isGone && outdated.has(node.name))
     .map(({ name }) => name);
 }
 
 /** No job runs, and none can start. The drains also show a job that started just after the jobs were counted. */
-function isIdle({ machines, holder }: ConfinementObserved): boolean {
-  if (holder === undefined) return !machines.some(hasSlurm);
-  const { jobs, nodes, drains = [] } = machines.find(({ name }) => name === holder)?.slurm?.controller ?? {};
+function isIdle({ machines: nodeInfos, holder }: ConfinementObserved): boolean {
+  if (holder === undefined) return !nodeInfos.some(hasSlurm);
+  const { jobs, nodes, drains = [] } = nodeInfos.find(({ name }) => name === holder)?.slurm?.controller ?? {};
   const emptied = drains.filter(({ drained }) => drained).length;
   return jobs?.running === 0 && nodes?.available === 0 && emptied >= nodes.drained;
 }

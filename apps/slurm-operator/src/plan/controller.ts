@@ -12,70 +12,73 @@ import {
   wishReplicas,
 } from "./replicas.ts";
 
-/** A recovery skips so many epochs: the lost machines may have had some that nobody here knows of, and must be older should they return. */
+/** How many epochs a recovery skips. The lost nodes may have used unknown epochs, which must be older if those nodes return. */
 const RECOVERY_EPOCHS = 10_000;
 
 export type ControllerAction =
-  /** Writes the Lease at the version that was seen; with an epoch that is new, that names a controller. */
+  /** Writes the Lease, conditional on the observed version. A new epoch nominates a controller. */
   { readonly kind: "write-lease"; readonly lease: SlurmLease; readonly reason: string };
 
 export interface ControllerObserved {
   readonly policy: SlurmClusterSpec["controller"];
   readonly machines: readonly Machine[];
-  /** Undefined if there is no such object. */
+  /** Undefined if the Lease does not exist. */
   readonly lease: SlurmLease | undefined;
-  /** Nobody renewed it for longer than it lasts, by this process's own clock. */
+  /** The Lease was not renewed within its duration, by this process's clock. */
   readonly isSilent: boolean;
-  /** For so long that a machine that is still Ready is not lost: its copy counts. */
+  /** The Lease has been expired for so long that a holder that is still Ready has not failed, and its replica counts. */
   readonly isSilentLong: boolean;
-  /** The epoch that a person wants ended, even if no majority of the copies is left to begin the next. */
+  /** The epoch that an administrator wants terminated, even if no majority of the replicas is left to start the next. */
   readonly recoverEpoch?: number;
   readonly nowMs: number;
 }
 
-/** What is to be done so that one machine, and one only, runs slurmctld. Sticky: it moves for a reason only. */
-export function planController(given: ControllerObserved): ControllerAction | undefined {
-  const observed = withCandidates(given);
-  const { lease, isSilent } = observed;
-  if (lease === undefined) return found(observed);
+/** Plans the Lease so that exactly one node runs slurmctld. The choice is sticky: the controller moves only when necessary. */
+export function planController(input: ControllerObserved): ControllerAction | undefined {
+  const observed = withCandidates(input);
+  const { lease, isSilent: isExpired } = observed;
+  if (lease === undefined) return bootstrap(observed);
   if (lease.holder === undefined) return elect(observed, lease, "the previous controller released its lease");
-  if (isSilent) return elect(observed, lease, `${lease.holder} did not renew its lease`);
-  return keep(observed, lease);
+  if (isExpired) return elect(observed, lease, `${lease.holder} did not renew its lease`);
+  return updateLease(observed, lease);
 }
 
 /** Ignores the nodes' roles if they leave no candidate: SLURM cannot run without a controller. */
 function withCandidates(observed: ControllerObserved): ControllerObserved {
-  const { machines, policy } = observed;
-  if (machines.some((machine) => hasSlurm(machine) && isCandidate(machine, policy))) return observed;
-  return { ...observed, machines: machines.map((machine) => ({ ...machine, refusesController: false })) };
+  const { machines: nodeInfos, policy } = observed;
+  if (nodeInfos.some((node) => hasSlurm(node) && isCandidate(node, policy))) return observed;
+  return { ...observed, machines: nodeInfos.map((node) => ({ ...node, refusesController: false })) };
 }
 
-/** There was none. What machines keep from before counts: the object may have been deleted. */
-function found(observed: ControllerObserved): ControllerAction | undefined {
-  const { machines } = observed;
+/** Nominates a controller when there is no Lease. Existing replicas take precedence, because the Lease may have been deleted. */
+function bootstrap(observed: ControllerObserved): ControllerAction | undefined {
+  const { machines: nodeInfos } = observed;
   const replicas = wishReplicas(observed, []);
-  const holder = best(observed, agreedReplicas(machines, replicas)) ?? best(observed, replicas);
+  const holder = best(observed, agreedReplicas(nodeInfos, replicas)) ?? best(observed, replicas);
   if (holder === undefined) return undefined;
-  const mayFound = machines.every(({ slurm }) => slurm?.controller?.replica === undefined);
+  const mayFound = nodeInfos.every(({ slurm }) => slurm?.controller?.replica === undefined);
   return nominate(observed, { holder, replicas, mayFound }, "there is no controller yet");
 }
 
-/** Another epoch, if a majority of those that keep the state can say what is newest. */
+/** Starts a new epoch, provided that a majority of the replicas is reachable to determine the newest state. */
 function elect(
   observed: ControllerObserved,
   lease: SlurmLease,
   reason: string,
 ): ControllerAction | undefined {
-  const { machines, isSilentLong, recoverEpoch } = observed;
-  const mayFound = stillMayFound(machines, lease);
-  const replicas = mayFound ? wishReplicas(observed, []) : agreedReplicas(machines, lease.replicas);
-  if (recoverEpoch === lease.epoch && !hasMajority(machines, replicas, undefined)) return recover(observed);
-  if (!hasMajority(machines, replicas, isSilentLong ? undefined : lease.holder)) return undefined;
+  const { machines: nodeInfos, isSilentLong: isLongExpired, recoverEpoch } = observed;
+  const mayFound = mayStillBootstrap(nodeInfos, lease);
+  const replicas = mayFound ? wishReplicas(observed, []) : agreedReplicas(nodeInfos, lease.replicas);
+  if (recoverEpoch === lease.epoch && !hasMajority(nodeInfos, replicas, undefined)) return recover(observed);
+  if (!hasMajority(nodeInfos, replicas, isLongExpired ? undefined : lease.holder)) return undefined;
   const holder = best(observed, replicas, lease.holder);
   return holder === undefined ? undefined : nominate(observed, { holder, replicas, mayFound }, reason);
 }
 
-/** On a person's word: the newest copy that is left, wherever it is, since nobody will fetch a newer one. */
+/**
+ * Forces a recovery at an administrator's request. Nominates the node with the newest remaining replica, as it will fetch
+ * nothing.
+ */
 function recover(observed: ControllerObserved): ControllerAction | undefined {
   const holder = ranked(observed)[0]?.name;
   if (holder === undefined) return undefined;
@@ -83,24 +86,24 @@ function recover(observed: ControllerObserved): ControllerAction | undefined {
   return nominate(observed, terms, "an administrator forced recovery without the unreachable replicas");
 }
 
-/** Above every epoch that a machine knows: the Lease may have come from an older snapshot of etcd. */
+/** Creates a Lease with an epoch above any that a node reports, because the old Lease may come from an older etcd snapshot. */
 function nominate(
-  { lease: before, machines, policy: { leaseSeconds } }: ControllerObserved,
+  { lease: before, machines: nodeInfos, policy: { leaseSeconds } }: ControllerObserved,
   terms: Pick<SlurmLease, "holder" | "replicas" | "mayFound" | "isRecovery">,
   reason: string,
 ): ControllerAction {
-  const known = machines.map(({ slurm }) => slurm?.controller?.epoch ?? 0);
+  const known = nodeInfos.map(({ slurm }) => slurm?.controller?.epoch ?? 0);
   const epoch = Math.max(before?.epoch ?? 0, ...known) + (terms.isRecovery ? RECOVERY_EPOCHS : 1);
   return { kind: "write-lease", lease: { ...terms, epoch, leaseSeconds, isReleaseWanted: false }, reason };
 }
 
-/** It runs, and stays; what is to be said to it stands in the Lease. */
-function keep(observed: ControllerObserved, present: SlurmLease): ControllerAction | undefined {
-  const { machines, recoverEpoch } = observed;
+/** Updates the Lease of a running controller: its desired replica set and any request to step down. */
+function updateLease(observed: ControllerObserved, present: SlurmLease): ControllerAction | undefined {
+  const { machines: nodeInfos, recoverEpoch } = observed;
   const { isRecovery, ...lease } = present;
-  if (isRecovery && !machines.some((machine) => hasCopyOf(machine, lease.epoch))) return undefined;
+  if (isRecovery && !nodeInfos.some((node) => hasCopyOf(node, lease.epoch))) return undefined;
   const replicas = wishReplicas(observed, lease.replicas, lease.holder);
-  const mayFound = stillMayFound(machines, lease);
+  const mayFound = mayStillBootstrap(nodeInfos, lease);
   const isReleaseWanted =
     lease.isReleaseWanted || recoverEpoch === lease.epoch || shouldMove(observed, lease);
   const next = { ...lease, replicas, mayFound, isReleaseWanted };
@@ -112,41 +115,41 @@ function keep(observed: ControllerObserved, present: SlurmLease): ControllerActi
   return { kind: "write-lease", lease: next, reason };
 }
 
-/** Whether another one is to lead that has all of this epoch: it is preferred, or the present machine is cordoned or no candidate. */
-function shouldMove({ policy, machines }: ControllerObserved, lease: SlurmLease): boolean {
-  const isFit = (machine: Machine): boolean => !machine.isCordoned && isCandidate(machine, policy);
-  const staying = agreedReplicas(machines, lease.replicas).filter(
+/** Returns whether to hand over to a replica of this epoch, because it is preferred or the holder is cordoned or no candidate. */
+function shouldMove({ policy, machines: nodeInfos }: ControllerObserved, lease: SlurmLease): boolean {
+  const isEligible = (node: Machine): boolean => !node.isCordoned && isCandidate(node, policy);
+  const staying = agreedReplicas(nodeInfos, lease.replicas).filter(
     (name) => name !== lease.holder && lease.replicas.includes(name),
   );
-  const ready = machines.filter(
-    (one) => one.isReady && isFit(one) && staying.includes(one.name) && hasCopyOf(one, lease.epoch),
+  const ready = nodeInfos.filter(
+    (one) => one.isReady && isEligible(one) && staying.includes(one.name) && hasCopyOf(one, lease.epoch),
   );
-  const holder = machines.find(({ name }) => name === lease.holder);
-  if (holder && !isFit(holder) && ready.length > 0) return true;
+  const holder = nodeInfos.find(({ name }) => name === lease.holder);
+  if (holder && !isEligible(holder) && ready.length > 0) return true;
   const rank = (name: string | undefined): number => rankOf(policy.preference, name);
   return ready.some(({ name }) => rank(name) < rank(lease.holder));
 }
 
-/** True until anybody has saved anything. */
-function stillMayFound(machines: readonly Machine[], { mayFound }: SlurmLease): boolean {
-  return mayFound && machines.every(({ slurm }) => slurm?.controller?.replica === undefined);
+/** Returns whether bootstrapping is still allowed, which it is until any node reports a replica. */
+function mayStillBootstrap(nodeInfos: readonly Machine[], { mayFound }: SlurmLease): boolean {
+  return mayFound && nodeInfos.every(({ slurm }) => slurm?.controller?.replica === undefined);
 }
 
-/** The best of the replicas that answer. The silent one, one that is cordoned or no candidate only where there is no other. */
+/** Picks the best ready replica. The expired holder, cordoned nodes and non-candidates are chosen only as a last resort. */
 function best(
   observed: ControllerObserved,
   replicas: readonly string[],
-  silent?: string,
+  expiredHolder?: string,
 ): string | undefined {
-  const able = ranked(observed).filter(({ name }) => replicas.includes(name));
-  const others = able.filter(({ name, isCordoned }) => name !== silent && !isCordoned);
-  return (others.find((one) => isCandidate(one, observed.policy)) ?? others[0] ?? able[0])?.name;
+  const available = ranked(observed).filter(({ name }) => replicas.includes(name));
+  const others = available.filter(({ name, isCordoned }) => name !== expiredHolder && !isCordoned);
+  return (others.find((one) => isCandidate(one, observed.policy)) ?? others[0] ?? available[0])?.name;
 }
 
-/** Machines that could run slurmctld now: by the newest copy, then the most preferred, then by name. */
-function ranked({ policy, machines }: ControllerObserved): readonly Machine[] {
-  return machines
-    .filter((machine) => machine.isReady && hasSlurm(machine))
+/** Returns the nodes that could run slurmctld now, ordered by newest replica, then preference, then name. */
+function ranked({ policy, machines: nodeInfos }: ControllerObserved): readonly Machine[] {
+  return nodeInfos
+    .filter((node) => node.isReady && hasSlurm(node))
     .toSorted(
       (one, other) =>
         comparePositions(other.slurm?.controller?.replica, one.slurm?.controller?.replica) ||

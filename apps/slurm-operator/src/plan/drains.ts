@@ -12,28 +12,31 @@ export function desiredDrains(
   behind: readonly string[],
 ): WishedDrain[] {
   const isOutage = isStorageOutage(all);
-  const isAnyReporting = members.some(({ isSilent }) => isSilent !== true);
-  return members.flatMap((machine) => {
+  const isAnyReporting = members.some(({ isSilent: isUnresponsive }) => isUnresponsive !== true);
+  return members.flatMap((node) => {
     const why =
-      whyDrained(machine, behind) ??
-      whyUnhealthy(machine, isAnyReporting) ??
-      whyWithoutHomes(machine, isOutage) ??
-      machine.environmentProblem;
-    return why === undefined ? [] : [{ node: machine.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
+      whyDrained(node, behind) ??
+      whyUnhealthy(node, isAnyReporting) ??
+      whyWithoutHomes(node, isOutage) ??
+      node.environmentProblem;
+    return why === undefined ? [] : [{ node: node.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
   });
 }
 
-function whyDrained(machine: Machine, behind: readonly string[]): string | undefined {
-  if (machine.isGone) return "the node has left the cluster";
-  if (machine.isCordoned) return "cordoned in Kubernetes";
-  if (machine.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
-  if (machine.refusesJobs === true) return "spec.roles does not include slurm-worker";
-  return behind.includes(machine.name) ? "does not have the newest key" : undefined;
+function whyDrained(node: Machine, behind: readonly string[]): string | undefined {
+  if (node.isGone) return "the node has left the cluster";
+  if (node.isCordoned) return "cordoned in Kubernetes";
+  if (node.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
+  if (node.refusesJobs === true) return "spec.roles does not include slurm-worker";
+  return behind.includes(node.name) ? "does not have the newest key" : undefined;
 }
 
-/** SLURM would send jobs to a dead node for minutes. If all nodes are silent, the fault is the API's. */
-function whyUnhealthy({ isSilent, slurm }: Machine, isAnyReporting: boolean): string | undefined {
-  return isSilent === true && isAnyReporting ? "the node has stopped reporting" : slurm?.healthProblem;
+/** SLURM would send jobs to a dead node for minutes. If all nodes are unresponsive, the API is at fault. */
+function whyUnhealthy(
+  { isSilent: isUnresponsive, slurm }: Machine,
+  isAnyReporting: boolean,
+): string | undefined {
+  return isUnresponsive === true && isAnyReporting ? "the node has stopped reporting" : slurm?.healthProblem;
 }
 
 function whyWithoutHomes({ storageProblem }: Machine, isOutage: boolean): string | undefined {
@@ -42,8 +45,8 @@ function whyWithoutHomes({ storageProblem }: Machine, isOutage: boolean): string
 }
 
 /** No node that is up can use the file system. A node cannot always tell this from a fault of its own. */
-function isStorageOutage(machines: readonly Machine[]): boolean {
-  return machines
+function isStorageOutage(nodeInfos: readonly Machine[]): boolean {
+  return nodeInfos
     .filter(({ isReady, hasStorage }) => isReady && hasStorage === true)
     .every(({ storageProblem }) => storageProblem === "MountFailed" || storageProblem === "Unavailable");
 }

@@ -13,10 +13,10 @@ export function requiredVersionOf({ metadata, status }: SoftwareEnvironmentObjec
 
 /** The old versions that unfinished jobs name. As with defaults, those of a deleted environment are not required. */
 export function oldVersionsInUse(
-  machines: readonly Pick<Machine, "isReady" | "slurm">[],
+  nodeInfos: readonly Pick<Machine, "isReady" | "slurm">[],
   environments: readonly SoftwareEnvironmentObject[],
 ): string[] {
-  const used = machines.flatMap(({ isReady, slurm }) =>
+  const used = nodeInfos.flatMap(({ isReady, slurm }) =>
     isReady ? (slurm?.controller?.jobEnvironments ?? []) : [],
   );
   return environments

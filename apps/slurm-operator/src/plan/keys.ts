@@ -1,17 +1,17 @@
 import type { SlurmKeys } from "@cluster-os/api";
 import type { Machine } from "./machine.ts";
 
-/** From the moment at which the instant is written to the instant itself: time for every agent to hear of it. */
+/** How far ahead the key switch is scheduled, so that every node-agent learns of it in time. */
 const NOTICE_MS = 5000;
-/** A machine that has not taken a key, or has not changed to it, for so long is waited for no longer: see {@link leftBehind}. */
+/** How long a rotation waits for a node to receive a key or to switch to it. See {@link nodesWithStaleKey}. */
 const PATIENCE_MS = 60_000;
-/** With several keys at a time, the old one stays believed for what was signed with it. */
+/** With auth/slurm, how long the old key is still accepted after the switch, for messages that were signed with it. */
 const OVERLAP_MS = 120_000;
 
-/** What is to be done with the keys; secrets are made by whoever carries it out. */
+/** A step of key management. It contains no secrets: `applyKeysAction` generates them. */
 export type KeysAction =
   | { readonly kind: "create" }
-  /** A new key is handed out; it signs nothing yet. */
+  /** Distributes a new key, which does not sign yet. */
   | { readonly kind: "stage"; readonly generation: number; readonly reason: string }
   | { readonly kind: "switch"; readonly at: string }
   | { readonly kind: "promote" };
@@ -20,7 +20,7 @@ export interface KeysObserved {
   readonly keys: SlurmKeys | undefined;
   readonly auth: "munge" | "slurm";
   readonly rotationSeconds: number;
-  /** Value of the annotation that asks for a rotation; empty if there is none. */
+  /** The value of the annotation that requests a rotation, or empty if there is none. */
   readonly asked: string;
   /** Digest of the names of all revoked nodes. */
   readonly revocations: string;
@@ -30,8 +30,8 @@ export interface KeysObserved {
 }
 
 /**
- * The next step of a rotation: stage everywhere, name an instant, and when it has passed, let the new key take the old
- * one's place. A machine that is away does not hold it up: it gets the key before its slurmd starts.
+ * Plans the next step of a rotation: stage the new key on all nodes, schedule the switch, and promote the key after the switch
+ * time. An offline node does not block the rotation, because it receives the key before its slurmd starts.
  */
 export function planKeys(observed: KeysObserved): KeysAction | undefined {
   const { keys, nowMs, patience, revocations } = observed;
@@ -42,7 +42,7 @@ export function planKeys(observed: KeysObserved): KeysAction | undefined {
     return reason === undefined ? undefined : { kind: "stage", generation: current.generation + 1, reason };
   }
   if (switchAt === undefined) {
-    // Who was revoked meanwhile may have read the one that was handed out.
+    // A node that was revoked in the meantime may have read the staged key.
     if (keys.revocations !== revocations)
       return { kind: "stage", generation: next.generation + 1, reason: "a node was revoked" };
     const late = overdue(observed);
@@ -68,38 +68,41 @@ function whyRotate(
 
 type Generations = NonNullable<NonNullable<Machine["slurm"]>["keyGenerations"]>;
 
-/** Names of the machines that answer, take part, and do not have it. */
+/** Returns the names of the ready SLURM nodes whose key generations do not satisfy `has`. */
 export function lacking(
-  machines: readonly Machine[],
+  nodeInfos: readonly Machine[],
   has: (generations: Generations) => boolean,
 ): readonly string[] {
-  return machines
+  return nodeInfos
     .filter(({ isReady, slurm }) => isReady && slurm !== undefined && !has(slurm.keyGenerations ?? {}))
     .map(({ name }) => name);
 }
 
-type Holding = Pick<KeysObserved, "keys" | "machines" | "nowMs" | "patience">;
+type KeyDistribution = Pick<KeysObserved, "keys" | "machines" | "nowMs" | "patience">;
 
 /**
- * Names of the machines that have been there for a minute since the newest key was made, and have an older one. They take no jobs until they
- * have it, and do not control. One without any key takes none anyway: its slurmd does not begin before it has the newest.
+ * Returns the nodes that still have an older key after being ready for a minute since the newest was created. They are drained
+ * and avoided as controllers. A node without any key is not listed, because its slurmd starts only once it has the newest.
  */
-export function leftBehind(observed: Holding): readonly string[] {
+export function leftBehind(observed: KeyDistribution): readonly string[] {
   const keyless = observed.machines.filter(({ slurm }) => slurm?.keyGenerations === undefined);
-  return overdue(observed).filter((name) => keyless.every((machine) => machine.name !== name));
+  return overdue(observed).filter((name) => keyless.every((node) => node.name !== name));
 }
 
-/** Names of all that do not have it after that time. No rotation waits for them: the reason of one may be that somebody has the old key. */
-function overdue({ keys, machines, nowMs, patience }: Holding): readonly string[] {
+/**
+ * Returns all nodes that lack the newest key after that time. A rotation does not wait for them, as the old key may be
+ * compromised.
+ */
+function overdue({ keys, machines: nodeInfos, nowMs, patience }: KeyDistribution): readonly string[] {
   if (keys === undefined) return [];
   const { generation, madeAt } = keys.next ?? keys.current;
-  const present = machines.filter(
+  const present = nodeInfos.filter(
     ({ since }) => nowMs - Math.max(since, Date.parse(madeAt)) >= PATIENCE_MS * patience,
   );
   return lacking(present, ({ current, next }) => current === generation || next === generation);
 }
 
-/** When planning again may find something to do though nothing happens, in milliseconds. */
+/** Returns the milliseconds until the next time-based rotation step may be due. */
 export function nextKeysLookMs({ keys, rotationSeconds, nowMs, patience }: KeysObserved): number | undefined {
   if (keys === undefined) return undefined;
   if (keys.switchAt !== undefined)

@@ -6,34 +6,34 @@ import {
   type SlurmNodeStatus,
 } from "@cluster-os/api";
 
-/** One machine that may take part, as the API shows it. */
+/** The operator's view of a node that may participate in SLURM. */
 export interface Machine {
   readonly name: string;
   readonly address: string | undefined;
   readonly labels: Readonly<Record<string, string>>;
   /** The ClusterNode is Ready, or would be but for its Kubernetes Node, which SLURM does not need. */
   readonly isReady: boolean;
-  /** Since when that is so or not so, in milliseconds of the wall clock; 0 where nobody said. */
+  /** When the Ready condition last changed, in wall-clock milliseconds, or 0 if there is no such condition. */
   readonly since: number;
-  /** A person, or Kubernetes, wants no new work on it. */
+  /** An administrator or Kubernetes has marked it unschedulable. */
   readonly isCordoned: boolean;
   /** Its node-agent has stopped renewing its Lease. */
   readonly isSilent?: boolean;
-  /** It said goodbye, or is being removed: nobody waits for its return. */
+  /** It has left the cluster or is being removed, so it is not expected to return. */
   readonly isGone: boolean;
-  /** It lacks the SlurmCluster's `nodeLabels`. A copy of the state that it has answers all the same. */
+  /** It lacks the SlurmCluster's `nodeLabels`. A state replica on it still counts. */
   readonly isExcluded: boolean;
   /** Its `spec.roles` leaves out slurm-worker. */
   readonly refusesJobs?: boolean;
   /** Its `spec.roles` leaves out slurm-controller. */
   readonly refusesController?: boolean;
-  /** What keeps it from using /home, if anything. */
+  /** What prevents it from using /home, if anything. */
   readonly storageProblem?: "MountFailed" | "Unavailable" | "Copying" | undefined;
   /** Whether it has shared storage installed and enabled. */
   readonly hasStorage?: boolean;
   /** Which software environment it lacks, as a drain reason. */
   readonly environmentProblem?: string | undefined;
-  /** What it reports of SLURM. */
+  /** Its reported SLURM status. */
   readonly slurm: SlurmNodeStatus | undefined;
 }
 
@@ -72,12 +72,14 @@ function storageOf({ status }: ClusterNodeObject): Pick<Machine, "hasStorage" | 
   return { hasStorage, storageProblem: status?.storage?.home?.state === "Copying" ? "Copying" : undefined };
 }
 
-/** Those that take part in SLURM. The controller's machine does until it has handed over, whatever its labels are. */
-export function takingPart(machines: readonly Machine[], holder: string | undefined): readonly Machine[] {
-  return machines.filter(({ name, isExcluded }) => !isExcluded || name === holder);
+/**
+ * Returns the nodes that participate in SLURM. The controller's node does so regardless of its labels until it has handed over.
+ */
+export function takingPart(nodeInfos: readonly Machine[], holder: string | undefined): readonly Machine[] {
+  return nodeInfos.filter(({ name, isExcluded }) => !isExcluded || name === holder);
 }
 
-/** Machines without the package tell nothing of SLURM: whoever named one of them would name another one soon, for ever. */
+/** Returns whether a node has cluster-os-slurm. Nominating a node without it would cause endless elections. */
 export function hasSlurm({ slurm }: Machine): boolean {
   return slurm !== undefined;
 }

@@ -4,11 +4,11 @@ import { hasSlurm, type Machine } from "./machine.ts";
 
 /**
  * The status for `mpiNetwork: Direct`. All ranks of a job must use one network, so MPI stays on the mesh unless every node has an
- * address in the same subnet. A silent node's address is not admitted, because DHCP may have given it to another computer.
+ * address in the same subnet. An unresponsive node's address is not admitted, because DHCP may have reassigned it.
  */
 export function planMpiNetwork(members: readonly Machine[]): MpiNetworkStatus {
   const nodes = members
-    .filter((machine) => hasSlurm(machine) && !machine.isGone && machine.isSilent !== true)
+    .filter((node) => hasSlurm(node) && !node.isGone && node.isSilent !== true)
     .toSorted((left, right) => compareText(left.name, right.name))
     .map(({ name, slurm }) => ({ name, lans: slurm?.lanAddresses ?? [] }));
   const all = nodes.flatMap(({ lans }) => lans);

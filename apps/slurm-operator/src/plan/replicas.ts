@@ -1,10 +1,10 @@
-/** Which machines keep the controller's state, and which are to. */
+/** Determines the current and the desired replica set for the controller's state. */
 import type { ReplicaPosition, SlurmClusterSpec } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 import { hasLabels, hasSlurm, type Machine } from "./machine.ts";
 
-/** A replica that is away for so long is replaced, in milliseconds. */
-const LOST_MS = 300_000;
+/** A replica that is not ready for this many milliseconds is replaced. */
+const REPLACE_AFTER_MS = 300_000;
 
 interface ReplicasObserved {
   readonly policy: SlurmClusterSpec["controller"];
@@ -13,69 +13,70 @@ interface ReplicasObserved {
 }
 
 /**
- * The set whose majority counts: the one that the newest copy names; `wished` while there is no copy. What the Lease names is only a
- * wish, which the replicas follow one machine at a time, and not at all without their majority.
+ * Returns the replica set whose majority counts: the one that the newest replica reports, or `desired` if there is none. The
+ * Lease holds only the desired set, which the replicas converge on one node at a time, and only while they have a majority.
  */
-export function agreedReplicas(machines: readonly Machine[], wished: readonly string[]): readonly string[] {
-  const [newest] = machines
+export function agreedReplicas(nodeInfos: readonly Machine[], desired: readonly string[]): readonly string[] {
+  const [newest] = nodeInfos
     .flatMap(({ slurm }) => slurm?.controller ?? [])
     .toSorted((one, other) => comparePositions(other.replica, one.replica));
-  return newest?.members ?? wished;
+  return newest?.members ?? desired;
 }
 
-/** Whether a machine says that it keeps something that was saved in this epoch. */
+/** Returns whether a node reports a replica from this epoch. */
 export function hasCopyOf({ slurm }: Machine, epoch: number): boolean {
   return slurm?.controller?.replica?.epoch === epoch;
 }
 
-/** Whether more than half of the replicas answer; one that fell silent lately does not, whatever it said before. */
+/** Returns whether more than half of the replicas are ready. `expiredHolder` counts only if it is the only replica. */
 export function hasMajority(
-  machines: readonly Machine[],
+  nodeInfos: readonly Machine[],
   replicas: readonly string[],
-  silent: string | undefined,
+  expiredHolder: string | undefined,
 ): boolean {
-  const answering = replicas.filter(
+  const reachable = replicas.filter(
     (name) =>
-      (name !== silent || replicas.length === 1) && machines.some((one) => one.name === name && one.isReady),
+      (name !== expiredHolder || replicas.length === 1) &&
+      nodeInfos.some((one) => one.name === name && one.isReady),
   );
-  return answering.length * 2 > replicas.length;
+  return reachable.length * 2 > replicas.length;
 }
 
-/** Those that keep the state, sorted: the present ones as long as they are not lost, then others; an odd number. */
+/** Returns the desired replica set, sorted. It retains current replicas unless they have failed, and prefers an odd size. */
 export function wishReplicas(
-  { policy, machines, nowMs }: ReplicasObserved,
+  { policy, machines: nodeInfos, nowMs }: ReplicasObserved,
   present: readonly string[],
   holder?: string,
 ): readonly string[] {
-  const candidates = machines.filter((machine) => hasSlurm(machine) && isCandidate(machine, policy));
-  const isKept = ({ name, isReady, isGone, since }: Machine): boolean =>
-    name === holder || (present.includes(name) && (isReady || (!isGone && nowMs - since < LOST_MS)));
+  const candidates = nodeInfos.filter((node) => hasSlurm(node) && isCandidate(node, policy));
+  const isRetained = ({ name, isReady, isGone, since }: Machine): boolean =>
+    name === holder || (present.includes(name) && (isReady || (!isGone && nowMs - since < REPLACE_AFTER_MS)));
   const ranked = candidates
-    .filter((machine) => isKept(machine) || machine.isReady)
+    .filter((node) => isRetained(node) || node.isReady)
     .toSorted(
       (one, other) =>
         Number(other.name === holder) - Number(one.name === holder) ||
-        Number(isKept(other)) - Number(isKept(one)) ||
+        Number(isRetained(other)) - Number(isRetained(one)) ||
         comparePositions(other.slurm?.controller?.replica, one.slurm?.controller?.replica) ||
         rankOf(policy.preference, one.name) - rankOf(policy.preference, other.name) ||
         compareText(one.name, other.name),
     );
-  // Nobody could take their places.
+  // There are no candidates to replace them.
   if (ranked.length === 0) return present;
-  const most = Math.min(policy.replicas, ranked.length);
-  // An even number survives no more losses than the odd one below it. What is there is not given up for that.
-  const count = Math.max(most - (most % 2 === 0 ? 1 : 0), Math.min(most, present.length));
+  const maxCount = Math.min(policy.replicas, ranked.length);
+  // An even set tolerates no more failures than the next smaller odd one. Existing replicas are not dropped for that reason.
+  const count = Math.max(maxCount - (maxCount % 2 === 0 ? 1 : 0), Math.min(maxCount, present.length));
   const chosen = withPreferred(ranked.slice(0, count), ranked, policy.preference, holder).map(
     ({ name }) => name,
   );
-  // A holder that is no candidate any more is the one that hands the state to those who are.
+  // A holder that is no longer a candidate must stay in the set to hand its state over.
   const isMissing = holder !== undefined && !chosen.includes(holder);
   return (isMissing ? [holder, ...chosen] : chosen).toSorted(compareText);
 }
 
 /**
- * Who is preferred to the holder has to have a copy before it may lead, and takes the place of another one for that: of one that is
- * away, or else of the least preferred.
+ * Adds the most preferred node to the set if it outranks the holder, because it needs a replica before it can lead. It replaces a
+ * replica that is not ready, or else the least preferred one.
  */
 function withPreferred(
   chosen: readonly Machine[],
@@ -100,22 +101,22 @@ function withPreferred(
   return last === undefined ? chosen : [...chosen.filter((one) => one !== last), first];
 }
 
-/** Whether the spec lets a machine run the controller. */
+/** Returns whether the spec allows a node to run the controller. */
 export function isCandidate(
-  machine: Machine,
+  node: Machine,
   { candidates, candidateLabels }: SlurmClusterSpec["controller"],
 ): boolean {
-  if (machine.isExcluded || machine.refusesController === true) return false;
-  return (candidates?.includes(machine.name) ?? true) && hasLabels(machine, candidateLabels);
+  if (node.isExcluded || node.refusesController === true) return false;
+  return (candidates?.includes(node.name) ?? true) && hasLabels(node, candidateLabels);
 }
 
-/** Lower is better; all that are not named come last. */
+/** Returns a node's rank in the preference list. Lower is better, and unlisted nodes come last. */
 export function rankOf(preference: readonly string[], name: string | undefined): number {
   const index = name === undefined ? -1 : preference.indexOf(name);
   return index === -1 ? preference.length : index;
 }
 
-/** Positive if `one` is newer; nothing is older than everything. */
+/** Positive if `one` is newer. Undefined is older than any position. */
 export function comparePositions(
   one: ReplicaPosition | undefined,
   other: ReplicaPosition | undefined,

@@ -11,64 +11,70 @@ import {
 import type { TokenClaims } from "@cluster-os/slurm";
 import { tokenUsers, type TokenUser } from "./users.ts";
 
-/** People's numbers begin here; below are the system's own users, which get no token whatever a spec says. */
+/** The first UID of regular users. System users below it get no token, regardless of the spec. */
 const FIRST_UID = 1000;
-/** What is good for less than a third of its life is replaced. */
+/** A token is renewed after this fraction of its lifetime. */
 const RENEWED_AT = 2 / 3;
-/** So many users are named to who asked for one that is not there. */
+/** How many users the message for an unknown user lists. */
 const NAMED_USERS = 8;
 
 export interface TokenObserved {
-  /** The SlurmToken's spec, as somebody wrote it. */
+  /** The SlurmToken's spec, not yet validated. */
   readonly spec: unknown;
   readonly generation: number;
   readonly before: SlurmTokenStatus | undefined;
-  /** Of the SlurmCluster; undefined where there is none, or it cannot be read. */
+  /** The SlurmCluster's spec, or undefined if it is missing or invalid. */
   readonly cluster: Pick<SlurmClusterSpec, "users" | "rest"> | undefined;
   readonly clusterUsers?: readonly ClusterUserObject[];
-  /** Generation of the SlurmCluster's keys; undefined where there are none. */
+  /** The generation of the SlurmCluster's keys, or undefined if there are none. */
   readonly keyGeneration: number | undefined;
-  /** Generation of the keys by which slurmctld believes tokens; undefined while none runs that says. */
+  /** The key generation that slurmctld verifies tokens with, or undefined while no running slurmctld reports one. */
   readonly believedGeneration: number | undefined;
   readonly nowMs: number;
-  /** Why the Secret could not be written, in the API server's words. */
+  /** The API server's error message if the Secret could not be written. */
   readonly problem?: string;
 }
 
 export interface TokenPlan {
-  /** What the Secret is to say; "nothing": it is to be empty; undefined: it is to stay as it is. */
+  /** The claims to write to the Secret. "nothing" empties the Secret, and undefined leaves it unchanged. */
   readonly claims: TokenClaims | "nothing" | undefined;
   readonly status: SlurmTokenStatus;
-  /** In how many milliseconds there is something to do though nothing changes. */
+  /** Milliseconds until the token must be renewed. */
   readonly lookAgainMs: number | undefined;
 }
 
-/** Why a token is ready, or not. */
-interface Refusal {
+/** The reason and message of the Ready condition. */
+interface ReadyReason {
   readonly reason: string;
   readonly message: string;
-  /** Nothing says that there is to be no token: the one that is there stays. */
+  /** It is unknown whether the user may have a token, so an existing one is left in place. */
   readonly isUnknown?: boolean;
 }
 
-/** The token that is there while it is as wished and young enough, else a new one, else why there is none. */
+/**
+ * Retains the existing token if it matches the spec and is not due for renewal. Otherwise issues one, or reports why it cannot.
+ */
 export function planToken(observed: TokenObserved): TokenPlan {
   const { generation, keyGeneration, nowMs, problem } = observed;
-  // Before all else: whatever the Secret was to become, it is not.
+  // Checked first, because a failed write means that the Secret does not have the planned contents.
   if (problem !== undefined) {
     const message = `cannot write the Secret of the same name: ${problem}. If that Secret is not managed by this SlurmToken, delete it or rename the SlurmToken`;
-    return refused(observed, { reason: "SecretRefused", message, isUnknown: true });
+    return notIssued(observed, { reason: "SecretRefused", message, isUnknown: true });
   }
   const spec = SlurmTokenSpecSchema.safeParse(observed.spec ?? {});
   if (!spec.success) {
     const [issue] = spec.error.issues;
     const where = ["spec", ...(issue?.path ?? [])].join(".");
-    return refused(observed, { reason: "SpecInvalid", message: `${where}: ${issue?.message ?? "invalid"}` });
+    return notIssued(observed, {
+      reason: "SpecInvalid",
+      message: `${where}: ${issue?.message ?? "invalid"}`,
+    });
   }
-  const refusal = whyNot(observed, spec.data);
-  if (refusal) return refused(observed, refusal);
+  const denial = whyNot(observed, spec.data);
+  if (denial) return notIssued(observed, denial);
   const lifetimeS = durationSeconds(spec.data.lifetime) ?? 0;
-  const claims = stillGood(observed, spec.data.user, lifetimeS) ?? fresh(spec.data.user, lifetimeS, nowMs);
+  const claims =
+    reusableClaims(observed, spec.data.user, lifetimeS) ?? fresh(spec.data.user, lifetimeS, nowMs);
   const { user, issuedAt, expiresAt } = claims;
   return {
     claims,
@@ -77,7 +83,7 @@ export function planToken(observed: TokenObserved): TokenPlan {
       issuedAt: isoOf(issuedAt),
       expiresAt: isoOf(expiresAt),
       ...(keyGeneration !== undefined && { keyGeneration }),
-      conditions: isBelieved(observed)
+      conditions: isKeyLoaded(observed)
         ? conditions(observed, "True", issued(user))
         : conditions(observed, "False", pending(user, keyGeneration)),
       observedGeneration: generation,
@@ -87,20 +93,24 @@ export function planToken(observed: TokenObserved): TokenPlan {
 }
 
 /**
- * Whether slurmctld takes what these keys sign. One that did does so wherever it moves: it is given the key before it starts. So its
- * silence is no news.
+ * Returns whether slurmctld accepts tokens of the current key generation. While it does not report, the previous result stands,
+ * because a controller that moves receives the key before it starts.
  */
-function isBelieved({ before, keyGeneration, believedGeneration }: TokenObserved): boolean {
-  if (believedGeneration !== undefined) return believedGeneration === keyGeneration;
+function isKeyLoaded({
+  before,
+  keyGeneration,
+  believedGeneration: loadedKeyGeneration,
+}: TokenObserved): boolean {
+  if (loadedKeyGeneration !== undefined) return loadedKeyGeneration === keyGeneration;
   const ready = before?.conditions?.find(({ type }) => type === "Ready");
   return before?.keyGeneration === keyGeneration && ready?.status === "True";
 }
 
-function issued(user: string): Refusal {
+function issued(user: string): ReadyReason {
   return { reason: "Issued", message: `the Secret of the same name has a token for ${user}` };
 }
 
-function pending(user: string, generation: number | undefined): Refusal {
+function pending(user: string, generation: number | undefined): ReadyReason {
   const message = `the Secret of the same name has a token for ${user}, but slurmctld has not loaded key generation ${generation} yet`;
   return { reason: "KeyPending", message };
 }
@@ -108,7 +118,7 @@ function pending(user: string, generation: number | undefined): Refusal {
 function whyNot(
   { cluster, clusterUsers = [], keyGeneration }: TokenObserved,
   { user }: SlurmTokenSpec,
-): Refusal | undefined {
+): ReadyReason | undefined {
   if (!cluster) {
     const message = "the SlurmCluster is missing or invalid";
     return { reason: "NoSlurmCluster", message, isUnknown: true };
@@ -134,12 +144,12 @@ function whyNot(
 function unknownUser(user: string, users: readonly TokenUser[]): string {
   const names = users.slice(0, NAMED_USERS).map(({ name }) => name);
   const more = users.length > NAMED_USERS ? ", ..." : "";
-  const there = names.length === 0 ? "there are no users" : `the users are ${names.join(", ")}${more}`;
-  return `${user} is not an enabled user; add or enable the ClusterUser: ${there}`;
+  const known = names.length === 0 ? "there are no users" : `the users are ${names.join(", ")}${more}`;
+  return `${user} is not an enabled user; add or enable the ClusterUser: ${known}`;
 }
 
-/** The claims of the token that is there, if those are what is wished for and it need not be replaced yet. */
-function stillGood(
+/** Returns the claims of the existing token if they match the spec and it is not due for renewal. */
+function reusableClaims(
   { before, keyGeneration, nowMs }: TokenObserved,
   user: string,
   lifetimeS: number,
@@ -147,13 +157,13 @@ function stillGood(
   const { issuedAt, expiresAt } = before ?? {};
   if (issuedAt === undefined || expiresAt === undefined) return undefined;
   const claims = { user, issuedAt: Date.parse(issuedAt) / 1000, expiresAt: Date.parse(expiresAt) / 1000 };
-  const isWished =
+  const matchesSpec =
     before?.user === user &&
     before.keyGeneration === keyGeneration &&
     claims.expiresAt - claims.issuedAt === lifetimeS;
-  // A clock that was ahead made it: it would be good for too long.
-  const isOfFuture = claims.issuedAt * 1000 > nowMs;
-  return isWished && !isOfFuture && nowMs < renewalMs(claims) ? claims : undefined;
+  // A token issued by a clock that was ahead would be valid for too long.
+  const isFromFuture = claims.issuedAt * 1000 > nowMs;
+  return matchesSpec && !isFromFuture && nowMs < renewalMs(claims) ? claims : undefined;
 }
 
 function fresh(user: string, lifetimeS: number, nowMs: number): TokenClaims {
@@ -165,14 +175,14 @@ function renewalMs({ issuedAt, expiresAt }: TokenClaims): number {
   return (issuedAt + (expiresAt - issuedAt) * RENEWED_AT) * 1000;
 }
 
-function refused(observed: TokenObserved, why: Refusal): TokenPlan {
+function notIssued(observed: TokenObserved, why: ReadyReason): TokenPlan {
   const { before, generation } = observed;
-  const { conditions: _, observedGeneration: __, ...given } = before ?? {};
+  const { conditions: _, observedGeneration: __, ...existing } = before ?? {};
   return {
     claims: why.isUnknown === true ? undefined : "nothing",
     status: {
-      // What the status knows of a token is what has it taken away in the end.
-      ...(why.isUnknown === true && given),
+      // Preserve the token's fields, because `status.user` is what causes its later removal.
+      ...(why.isUnknown === true && existing),
       conditions: conditions(observed, "False", why),
       observedGeneration: generation,
     },
@@ -180,7 +190,7 @@ function refused(observed: TokenObserved, why: Refusal): TokenPlan {
   };
 }
 
-/** The status before the first token is written, so that whoever is cut off after that knows that there is one. */
+/** Returns the status to write before the first token, so that the token is tracked even if the operator is interrupted. */
 export function beginning(observed: TokenObserved, { user }: TokenClaims): SlurmTokenStatus {
   const why = { reason: "Issuing", message: `creating a token for ${user}` };
   return {
@@ -193,13 +203,13 @@ export function beginning(observed: TokenObserved, { user }: TokenClaims): Slurm
 function conditions(
   { before, generation, nowMs }: TokenObserved,
   status: "True" | "False",
-  { reason, message }: Refusal,
+  { reason, message }: ReadyReason,
 ) {
   const condition = { type: "Ready", status, reason, message, observedGeneration: generation };
   return setCondition(before?.conditions ?? [], condition, isoOf(Math.floor(nowMs / 1000)));
 }
 
-/** RFC 3339 without fractions, as Kubernetes writes times. */
+/** Formats a time as RFC 3339 without fractions, as Kubernetes does. */
 function isoOf(unixSeconds: number): string {
   return new Date(unixSeconds * 1000).toISOString().replace(".000Z", "Z");
 }
