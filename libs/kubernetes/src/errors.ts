@@ -1,4 +1,4 @@
-/** An act of Kubernetes that failed: the message names the act, the step, and where to read on. */
+/** A failed Kubernetes operation. The message names the operation, the step and the log to read. */
 export class KubernetesError extends Error {
   override readonly name = "KubernetesError";
 }

@@ -1,4 +1,4 @@
-/** Makes this machine the Kubernetes server or worker it was elected to be. */
+/** Sets this node up as a Kubernetes server or worker, according to its elected role. */
 export { JoinCredentials } from "./credentials.ts";
 export type {
   BalancerPlacement,

@@ -1,28 +1,28 @@
-/** What a renderer has to know of the machine, found out by the driver. */
+/** The properties of the host that the renderers need, as detected by the driver. */
 export interface MachineFacts {
-  /** Version of the control groups mounted at /sys/fs/cgroup. */
+  /** The cgroup version mounted at /sys/fs/cgroup. */
   readonly cgroupVersion: 1 | 2;
-  /** Whether this process may lower OOM scores (CAP_SYS_RESOURCE); containers cannot start where runc tries in vain. */
+  /** Whether this process may lower OOM scores (CAP_SYS_RESOURCE). A container does not start if runc tries and fails. */
   readonly canLowerOomScore: boolean;
   readonly hasAppArmor: boolean;
   /** Whether this node is a container, whose disk and power are its host's. Default: false. */
   readonly isContainer?: boolean;
   /** Whether there is an /etc/resolv.conf that the kubelet can hand to pods. */
   readonly hasResolvConf: boolean;
-  /** Name servers that another machine could ask as well: no loopback, no link-local addresses. */
+  /** The host's name servers, without loopback and link-local addresses, which other nodes cannot reach. */
   readonly nameservers: readonly string[];
 }
 
 /** Number of CAP_SYS_RESOURCE (linux/capability.h). */
 const CAP_SYS_RESOURCE = 24n;
 
-/** Whether /proc/self/status, given as text, says that the process has CAP_SYS_RESOURCE in effect. */
+/** Returns whether the text of /proc/self/status lists CAP_SYS_RESOURCE as an effective capability. */
 export function canLowerOomScore(procStatus: string): boolean {
   const [, digits] = /^CapEff:\s*([0-9a-f]+)$/m.exec(procStatus) ?? [];
   return digits !== undefined && ((BigInt(`0x${digits}`) >> CAP_SYS_RESOURCE) & 1n) === 1n;
 }
 
-/** The name servers in a resolv.conf(5) that are of use to a pod, which has its own loopback and its own links. */
+/** Returns the name servers in a resolv.conf(5) that a pod can reach from its own network namespace. */
 export function reachableNameservers(resolvConf: string): readonly string[] {
   return [...resolvConf.matchAll(/^\s*nameserver\s+(\S+)/gm)]
     .map(([, address]) => address as string)

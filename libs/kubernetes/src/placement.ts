@@ -6,12 +6,12 @@ const StoredServer = z.object({
   address: z.ipv4(),
 }) satisfies z.ZodType<ServerAddress>;
 
-/** The servers the balancer leads to, as they are kept for a cold start. */
+/** The balancer's servers, as stored for a cold start. */
 export const StoredServers = z.array(StoredServer);
 
 /**
- * The placement of the last act, as it is kept for acts that are told nothing, such as a demotion. The servers are not part of it: they
- * change, and the balancer has them.
+ * The placement of the last operation, stored for operations that take none, such as a demotion. It excludes the servers, which
+ * change and are stored by the balancer.
  */
 export const StoredPlacement = z.object({
   nodeName: z.string().min(1),

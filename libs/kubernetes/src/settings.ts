@@ -1,11 +1,11 @@
 /** Names, versions and paths that the renderers and the driver share. */
 
-/** No resolver knows this registry: images come with the package, and a missing one fails at once. */
+/** This registry name does not resolve. Images come with the package, and a pull of a missing one fails at once. */
 export const IMAGE_REPOSITORY = "registry.local";
 export const PAUSE_IMAGE = `${IMAGE_REPOSITORY}/pause:3.10.1`;
 export const COREDNS_IMAGE = `${IMAGE_REPOSITORY}/cluster-os/coredns:v1.14.3`;
 
-/** The one name under which every machine reaches the API; it leads to the machine's own balancer. */
+/** The name under which every node reaches the API. It resolves to the node's local balancer. */
 export const API_NAME = "kubernetes.cluster-os.internal";
 export const BALANCER_PORT = 7443;
 export const API_SERVER_PORT = 6443;
@@ -14,15 +14,15 @@ export const API_URL = `https://${API_NAME}:${BALANCER_PORT}`;
 export const CLUSTER_DOMAIN = "cluster.local";
 export const CRI_SOCKET = "unix:///run/containerd/containerd.sock";
 
-/** What the driver renders for this machine. */
+/** Holds the files that the driver renders for this node. */
 export const STATE_FOLDER = "/var/lib/cluster-os/kubernetes";
-/** Configuration that holds secrets lies here, in memory, for as long as one act needs it. */
+/** Holds configuration files with secrets, in memory and only for the duration of one operation. */
 export const RUN_FOLDER = "/run/cluster-os/kubeadm";
 export const PATHS = {
   containerdConfig: `${STATE_FOLDER}/containerd.toml`,
   balancerConfig: `${STATE_FOLDER}/haproxy.cfg`,
   balancerScript: `${STATE_FOLDER}/haproxy.lua`,
-  /** Where a running balancer takes commands. */
+  /** The running balancer's runtime API socket. */
   balancerSocket: "/run/cluster-os-balancer/haproxy.sock",
   placement: `${STATE_FOLDER}/placement.json`,
   servers: `${STATE_FOLDER}/servers.json`,
@@ -36,29 +36,29 @@ export const PATHS = {
   cniFolder: "/etc/cni/net.d",
   cniConfig: "/etc/cni/net.d/10-cluster-os.conflist",
   kubernetes: "/etc/kubernetes",
-  /** What the package brings: all of Kubernetes as one program, and which it is. */
+  /** The packaged binary, which contains all Kubernetes components, and its version. */
   program: "/usr/lib/cluster-os/kubernetes/hyperkube",
   version: "/usr/lib/cluster-os/kubernetes/version",
-  /** What the kubelet's unit runs, and which that is. A package leaves it as it is: only an upgrade changes it. */
+  /** The binary that the kubelet's unit runs, and its version. Only an upgrade changes them; installing a package does not. */
   kubelet: "/usr/lib/cluster-os/kubernetes/running/kubelet",
   kubeletVersion: "/usr/lib/cluster-os/kubernetes/running/version",
   manifests: "/etc/kubernetes/manifests",
   adminKubeconfig: "/etc/kubernetes/admin.conf",
   kubeletKubeconfig: "/etc/kubernetes/kubelet.conf",
   caCertificate: "/etc/kubernetes/pki/ca.crt",
-  /** In kubeadm's folder of keys, because every API server mounts that and demotion wipes it. */
+  /** In kubeadm's PKI directory, because every API server mounts it and a demotion wipes it. */
   secretsEncryption: "/etc/kubernetes/pki/secrets-encryption.yaml",
   etcdPki: "/etc/kubernetes/pki/etcd",
   etcdFolder: "/var/lib/etcd",
   kubeletFolder: "/var/lib/kubelet",
-  /** What the machine itself tells the kubelet besides: the share of its jobs, which is no pod's. */
+  /** The kubelet's drop-in directory. It holds the resources that are reserved for SLURM jobs and withheld from pods. */
   kubeletAdditions: "/var/lib/cluster-os/kubelet.conf.d",
 } as const;
 
-/** What a machine was as a server while it was away, one folder for each time: for a person, and never read again. */
+/** The archive of former control-plane state, with one directory per event. It is for administrators and is never read back. */
 export const SET_ASIDE_FOLDER = "/var/lib/cluster-os/set-aside";
 
-/** systemd units the driver drives. */
+/** The systemd units that the driver manages. */
 export const UNITS = {
   containerd: "containerd.service",
   images: "cluster-os-images.service",
@@ -66,7 +66,7 @@ export const UNITS = {
   kubelet: "kubelet.service",
 } as const;
 
-/** The control plane's static pods, in the order in which a demotion stops them: etcd outlives who writes to it. */
+/** The control plane's static pods, in the order in which a demotion stops them: etcd stops after its clients. */
 export const CONTROL_PLANE_PODS = [
   "kube-apiserver",
   "kube-controller-manager",
@@ -87,12 +87,12 @@ export const LABELS_OF_SERVERS = [
  */
 const ETCD_TIMING_MS = { "heartbeat-interval": 250, "election-timeout": 1500 } as const;
 
-/** How large etcd's file may grow, in bytes: etcd's own default, said aloud. Beyond it nothing is written any more. */
+/** etcd's database quota in bytes, set explicitly to etcd's default. Above it, etcd rejects writes. */
 export const ETCD_QUOTA_BYTES = 2 * 1024 ** 3;
 
 /**
- * What etcd forgets by itself. API servers have it forget what is older than five minutes, but note in etcd that they did, so
- * that they do nothing once it is full.
+ * etcd's quota and automatic compaction. API servers compact revisions older than five minutes, but they record that in etcd, so
+ * they cannot compact once it is full.
  */
 const ETCD_SPACE = {
   "quota-backend-bytes": String(ETCD_QUOTA_BYTES),
@@ -100,7 +100,7 @@ const ETCD_SPACE = {
   "auto-compaction-retention": "30m",
 } as const;
 
-/** etcd's options on machines that are `patience` times slower than usual ones; they are the same for all of them. */
+/** Returns etcd's options for a timeout scale. They are the same on all members. */
 export function etcdOptions(patience: number): Readonly<Record<string, string>> {
   const times = Object.entries(ETCD_TIMING_MS).map(([name, ms]) => [name, String(Math.round(ms * patience))]);
   return { ...(Object.fromEntries(times) as Record<string, string>), ...ETCD_SPACE };

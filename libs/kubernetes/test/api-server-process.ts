@@ -3,12 +3,12 @@ import { createServer } from "node:https";
 import { createInterface } from "node:readline";
 
 /**
- * `api-server-process.ts ADDRESS PORT KEY CERTIFICATE LATE_MS`: what a balancer sees of an API server. It is a process of its own, so that it
- * can be stopped as a whole. Any request but one for its readiness is answered with its address.
+ * `api-server-process.ts ADDRESS PORT KEY CERTIFICATE LATE_MS`: a fake API server for the balancer. It is a separate process, so
+ * that a test can freeze it. It responds with its address to any request except /readyz and /resumed.
  */
 const [address = "", port = "", key = "", certificate = "", lateMs = ""] = process.argv.slice(2);
 
-/** "slow" on standard input: the next answer on readiness comes so late. A number: all of them come after so many milliseconds. */
+/** The line "slow" on stdin delays the next readiness response by LATE_MS. A number delays all of them by that many ms. */
 let isSlowOnce = false;
 let usualMs = 0;
 createInterface(process.stdin).on("line", (line) => {
@@ -33,5 +33,5 @@ const server = createServer(
 );
 server.on("secureConnection", (socket) => (resumed += Number(socket.isSessionReused())));
 server.keepAliveTimeout = 0;
-// A short queue, so that a stopped process soon answers nobody any more: not even that it is there.
+// A short backlog, so that a stopped process soon fails to complete even TCP handshakes.
 server.listen({ host: address, port: Number(port), backlog: 1 }, () => process.stdout.write("listens\n"));

@@ -10,9 +10,9 @@ import { FakeMachine } from "./fake-machine.ts";
 
 const ON_DEBIAN = join(import.meta.dirname, "on-debian.sh");
 
-/** A machine of which one thing is real: the balancer's unit runs haproxy, on an address of the loopback. */
+/** A fake host whose balancer unit runs a real HAProxy on a loopback address. */
 export class BalancerMachine extends FakeMachine {
-  /** A host that does much else is a slow one: what is late there is no fault. */
+  /** Scales timeouts with the load, so that a busy test host does not cause failures. */
   override readonly patience = Math.max(1, (loadavg()[0] ?? 0) / availableParallelism() / 3);
   /** Changes the script before haproxy reads it, to inject a fault. */
   editScript = (script: string): string => script;
@@ -20,7 +20,7 @@ export class BalancerMachine extends FakeMachine {
   readonly #tree: string | undefined;
   #haproxy: ReturnType<typeof startHaproxy> | undefined;
 
-  /** Files go below `root`, which haproxy's user has to reach. haproxy is that of the Debian in `tree`, or else this host's. */
+  /** Writes files below `root`, which HAProxy's user must be able to read. Uses the HAProxy in `tree`, or else the host's. */
   constructor(root: string, address: string, tree?: string) {
     super(new FakeCluster(), "n-balanced", address);
     this.#root = root;
@@ -30,7 +30,7 @@ export class BalancerMachine extends FakeMachine {
   override async writeFile(path: string, content: string, mode: number): Promise<boolean> {
     const file = join(this.#root, path);
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, this.#here(path === PATHS.balancerScript ? this.editScript(content) : content));
+    await writeFile(file, this.#relocate(path === PATHS.balancerScript ? this.editScript(content) : content));
     return super.writeFile(path, content, mode);
   }
 
@@ -49,15 +49,15 @@ export class BalancerMachine extends FakeMachine {
     await this.#haproxy;
   }
 
-  /** Everything that is one for the whole machine, as it is for this one. */
-  #here(content: string): string {
+  /** Replaces the host-wide paths and the loopback listener with this instance's own. */
+  #relocate(content: string): string {
     return content
       .replace(PATHS.balancerSocket, join(this.#root, PATHS.balancerSocket))
       .replace(PATHS.balancerScript, join(this.#root, PATHS.balancerScript))
       .replace(`bind 127.0.0.1:${BALANCER_PORT}`, `bind ${this.address}:${BALANCER_PORT + 1}`);
   }
 
-  /** As the unit does. */
+  /** Reloads or starts HAProxy as the systemd unit does. */
   async #reloadOrStart(): Promise<void> {
     if (this.#haproxy) return void this.#haproxy.kill("SIGUSR2");
     await mkdir(join(this.#root, dirname(PATHS.balancerSocket)), { recursive: true });

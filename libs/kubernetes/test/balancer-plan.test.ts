@@ -18,7 +18,7 @@ const added = (id: string, index: number): readonly string[] => {
   ];
 };
 
-describe("a change of the balancer's servers", () => {
+describe("planServers", () => {
   const cases: readonly {
     readonly name: string;
     readonly running: readonly RunningServer[];
@@ -26,31 +26,31 @@ describe("a change of the balancer's servers", () => {
     readonly commands: readonly string[] | undefined;
   }[] = [
     {
-      name: "is nothing where they are as wanted",
+      name: "returns no commands if the servers already match",
       running: [running("several", 1), running("several", 2), running("alone", 1, true)],
       wanted: [2, 1],
       commands: [],
     },
     {
-      name: "lets one in",
+      name: "adds a server",
       running: [running("several", 1), running("several", 2)],
       wanted: [1, 2, 3],
       commands: [...added(`several/${c}`, 3), isNew(`several/${c}`)],
     },
     {
-      name: "takes one out, and ends its connections",
+      name: "disables a removed server and closes its connections",
       running: [running("several", 1), running("several", 2), running("several", 3)],
       wanted: [1, 2],
       commands: [`disable server several/${c}`, `shutdown sessions server several/${c}`],
     },
     {
-      name: "lets one in again that was taken out",
+      name: "enables a disabled server again",
       running: [running("several", 1), running("several", 2), running("several", 3, true)],
       wanted: [1, 2, 3],
       commands: [`enable server several/${c}`, isNew(`several/${c}`)],
     },
     {
-      name: "leaves the connections of one that was alone",
+      name: "keeps the connections of a single server when another is added",
       running: [running("alone", 1)],
       wanted: [1, 2],
       commands: [
@@ -60,7 +60,7 @@ describe("a change of the balancer's servers", () => {
       ],
     },
     {
-      name: "ends those too once that one goes",
+      name: "closes a removed server's connections in both backends",
       running: [
         running("alone", 1, true),
         running("several", 1),
@@ -75,7 +75,7 @@ describe("a change of the balancer's servers", () => {
       ],
     },
     {
-      name: "takes a reload where a machine has another address, in another cluster",
+      name: "requires a reload if a node's address changed, as in another cluster",
       running: [{ ...running("several", 1), address: "10.90.0.7" }, running("several", 2)],
       wanted: [1, 2],
       commands: undefined,
@@ -84,13 +84,13 @@ describe("a change of the balancer's servers", () => {
   for (const { name, running: present, wanted, commands } of cases)
     it(name, () => expect(planServers(present, balancedServers(wanted.map(server)))).to.deep.equal(commands));
 
-  it("is planned from what haproxy says of its servers", () => {
-    const answer = `1
+  it("takes its input from HAProxy's server state", () => {
+    const response = `1
 # be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight
 4 alone 1 n-aaaaaaaaa1 10.86.0.1 0 1 1
 5 several 1 n-aaaaaaaaa1 10.86.0.1 2 0 1
 
 `;
-    expect(parseServersState(answer)).to.deep.equal([running("alone", 1, true), running("several", 1)]);
+    expect(parseServersState(response)).to.deep.equal([running("alone", 1, true), running("several", 1)]);
   });
 });

@@ -15,13 +15,13 @@ import { nodeName } from "./fixtures.ts";
 
 const { signal } = new AbortController();
 const BUILD_TREE = join(import.meta.dirname, "../../../tools/root-tree/build.sh");
-/** An own piece of the loopback, so that two runs do not meet. */
+/** A loopback subnet for this process, so that concurrent runs do not collide. */
 const NET = `127.${1 + (process.pid % 250)}.${Math.floor(process.pid / 250) % 250}`;
 const addressOf = (index: number): string => `${NET}.${index}`;
 
 type ServerProcess = ReturnType<typeof startProcess>;
 
-/** A connection through the balancer that stays open, and which server it came to. */
+/** An open connection through the balancer, and the server that it reached. */
 interface Connection {
   readonly server: number;
   readonly socket: TLSSocket;
@@ -30,9 +30,9 @@ interface Connection {
 describe("a real haproxy in front of API servers", function () {
   this.timeout(120_000);
   let root: string;
-  /** The Debian of the machines, if it was made. */
+  /** The nodes' Debian root tree, if it was built. */
   let tree: string | undefined;
-  let machine: BalancerMachine;
+  let host: BalancerMachine;
   let balancer: Balancer;
   const servers = new Map<number, ServerProcess>();
   const connections: Connection[] = [];
@@ -43,7 +43,7 @@ describe("a real haproxy in front of API servers", function () {
     const [program, ...args] = tree === undefined ? ["haproxy"] : ["chroot", tree, "haproxy"];
     const found = await execa(program ?? "", [...args, "-v"], { reject: false });
     if (found.exitCode !== 0 || process.getuid?.() !== 0) {
-      console.log("      skipped: it takes haproxy (make deps) and root");
+      console.log("      skipped: needs haproxy (make deps) and root");
       return this.skip();
     }
     console.log(`      ${found.stdout.split("\n")[0]}`);
@@ -55,15 +55,15 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   beforeEach(async () => {
-    machine = new BalancerMachine(root, addressOf(9), tree);
+    host = new BalancerMachine(root, addressOf(9), tree);
     await Promise.all([1, 2, 3].map(startServer));
-    balancer = new Balancer(machine);
+    balancer = new Balancer(host);
   });
 
   afterEach(async () => {
     for (const { socket } of connections.splice(0)) socket.destroy();
-    await machine.stop();
-    await Promise.all([...servers.keys()].map(endServer));
+    await host.stop();
+    await Promise.all([...servers.keys()].map(killServer));
   });
 
   after(async () => {
@@ -71,7 +71,7 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   async function startServer(index: number): Promise<void> {
-    const lateMs = (CHECKS_MS.several.answer + 500) * machine.patience;
+    const lateMs = (CHECKS_MS.several.answer + 500) * host.patience;
     const server = startProcess(
       addressOf(index),
       join(root, "key.pem"),
@@ -82,14 +82,14 @@ describe("a real haproxy in front of API servers", function () {
     await once(server.stdout, "data");
   }
 
-  async function endServer(index: number): Promise<void> {
+  async function killServer(index: number): Promise<void> {
     const server = servers.get(index);
     servers.delete(index);
     server?.kill("SIGKILL");
     await server;
   }
 
-  const point = (...indexes: readonly number[]): Promise<void> =>
+  const configure = (...indexes: readonly number[]): Promise<void> =>
     balancer.point(
       {
         meshAddress: addressOf(9),
@@ -99,21 +99,21 @@ describe("a real haproxy in front of API servers", function () {
       signal,
     );
 
-  /** Opens a connection as a client on the machine does, and leaves it open. */
+  /** Opens a connection as a local client would, and leaves it open. */
   async function open(): Promise<Connection> {
     const socket = connectTls({ host: addressOf(9), port: BALANCER_PORT + 1, rejectUnauthorized: false });
     socket.on("error", () => undefined);
     await once(socket, "secureConnect");
     socket.write("GET / HTTP/1.1\r\nHost: kubernetes\r\n\r\n");
-    const [answer] = (await once(socket, "data")) as [Buffer];
-    const connection = { socket, server: Number(/\.(\d+)$/.exec(answer.toString("utf8").trim())?.[1]) };
+    const [reply] = (await once(socket, "data")) as [Buffer];
+    const connection = { socket, server: Number(/\.(\d+)$/.exec(reply.toString("utf8").trim())?.[1]) };
     connections.push(connection);
     return connection;
   }
 
-  /** Until it has passed its first check, a server is out after one failure. */
+  /** Waits for every server's first successful check. Until then, a single failure marks a server down. */
   const allChecked = (): Promise<unknown> =>
-    waitFor(async () => (await Promise.all([1, 2, 3].map(seen))).every(({ check }) => check === "L7OK"), {
+    waitFor(async () => (await Promise.all([1, 2, 3].map(statsOf))).every(({ check }) => check === "L7OK"), {
       what: "a check of each server",
       timeoutMs: 60_000,
     });
@@ -132,9 +132,9 @@ describe("a real haproxy in front of API servers", function () {
     return byServer;
   }
 
-  interface Seen {
+  interface ServerStats {
     readonly status: string;
-    /** What its last check ended with: "L7OK", for example. */
+    /** The result of the last check, for example "L7OK". */
     readonly check: string;
     /** 0: it gets no new connections. */
     readonly weight: number;
@@ -142,10 +142,10 @@ describe("a real haproxy in front of API servers", function () {
     readonly failedChecks: number;
   }
 
-  /** A server as haproxy sees it. */
-  async function seen(index: number): Promise<Seen> {
-    const answer = String(await machine.converse(PATHS.balancerSocket, "show stat"));
-    const [names = [], ...lines] = answer.split("\n").map((line) => line.replace(/^# /, "").split(","));
+  /** Returns HAProxy's statistics for a server. */
+  async function statsOf(index: number): Promise<ServerStats> {
+    const reply = String(await host.converse(PATHS.balancerSocket, "show stat"));
+    const [names = [], ...lines] = reply.split("\n").map((line) => line.replace(/^# /, "").split(","));
     const line = lines.find((fields) => fields[1] === nodeName(index) && fields[0] === "several") ?? [];
     const field = (name: string): string => line[names.indexOf(name)] ?? "";
     return {
@@ -168,13 +168,13 @@ describe("a real haproxy in front of API servers", function () {
   }
 
   const faults: readonly { readonly name: string; readonly cause: () => Promise<unknown> }[] = [
-    { name: "refuses", cause: () => endServer(3) },
-    { name: "takes connections and is silent", cause: async () => servers.get(3)?.kill("SIGSTOP") },
+    { name: "refuses connections", cause: () => killServer(3) },
+    { name: "accepts connections but does not respond", cause: async () => servers.get(3)?.kill("SIGSTOP") },
     {
-      name: "answers nothing at all",
+      name: "drops all packets",
       cause: async () => {
         servers.get(3)?.kill("SIGSTOP");
-        // Its queue is full then, and the kernel drops whatever else comes.
+        // Fill its backlog, so that the kernel drops further connection attempts.
         for (let count = 0; count < 4; count++)
           connect({ host: addressOf(3), port: API_SERVER_PORT })
             .on("error", () => undefined)
@@ -183,69 +183,69 @@ describe("a real haproxy in front of API servers", function () {
     },
   ];
   for (const { name, cause } of faults) {
-    it(`takes out one that ${name}, and leaves connections to others alone`, async () => {
-      await point(1, 2, 3);
+    it(`marks down a server that ${name}, and keeps connections to the others`, async () => {
+      await configure(1, 2, 3);
       await allChecked();
       const sockets = await openToAll([1, 2, 3]);
-      const begun = performance.now();
+      const startedAt = performance.now();
       await cause();
-      await waitFor(async () => (await seen(3)).status === "DOWN", {
-        what: "its end in the rotation",
+      await waitFor(async () => (await statsOf(3)).status === "DOWN", {
+        what: "the server to be marked down",
         timeoutMs: 60_000,
         everyMs: 20,
       });
-      const seconds = ((performance.now() - begun) / 1000).toFixed(2);
-      console.log(`        out after ${seconds} s, at patience ${machine.patience.toFixed(1)}`);
-      await waitFor(() => sockets.get(3)?.closed, { what: "the end of its connections", timeoutMs: 60_000 });
+      const seconds = ((performance.now() - startedAt) / 1000).toFixed(2);
+      console.log(`        out after ${seconds} s, at timeout scale ${host.patience.toFixed(1)}`);
+      await waitFor(() => sockets.get(3)?.closed, { what: "its connections to close", timeoutMs: 60_000 });
       const later = await Promise.all(Array.from({ length: 6 }, open));
       expect(later.map(({ server }) => server)).to.not.include(3);
       for (const index of [1, 2]) {
         expect(sockets.get(index)?.closed).to.equal(false);
-        expect((await seen(index)).timesDown).to.equal(0);
+        expect((await statsOf(index)).timesDown).to.equal(0);
       }
     });
   }
 
-  const answerAfter = (index: number, ms: number) =>
-    servers.get(index)?.stdin.write(`${ms * machine.patience}\n`);
+  const respondAfter = (index: number, ms: number) =>
+    servers.get(index)?.stdin.write(`${ms * host.patience}\n`);
   const untilWeight = (index: number, weight: number) =>
-    waitFor(async () => (await seen(index)).weight === weight, {
+    waitFor(async () => (await statsOf(index)).weight === weight, {
       what: `weight ${weight} of server ${index}`,
       timeoutMs: 60_000,
       everyMs: 20,
     });
 
-  it("sends nobody to one that shakes hands and hangs, before any check of it has failed", async () => {
-    await point(1, 2, 3);
+  it("sends no new connections to a server that hangs after the handshake, before any check fails", async () => {
+    await configure(1, 2, 3);
     await allChecked();
     const sockets = await openToAll([1, 2, 3]);
-    const begun = performance.now();
-    answerAfter(3, 600_000);
+    const startedAt = performance.now();
+    respondAfter(3, 600_000);
     await untilWeight(3, 0);
-    console.log(`        out after ${((performance.now() - begun) / 1000).toFixed(2)} s`);
-    expect(await seen(3)).to.include({ failedChecks: 0 });
+    console.log(`        out after ${((performance.now() - startedAt) / 1000).toFixed(2)} s`);
+    expect(await statsOf(3)).to.include({ failedChecks: 0 });
     const later = await Promise.all(Array.from({ length: 6 }, open));
     expect(later.map(({ server }) => server)).to.not.include(3);
-    await waitFor(() => sockets.get(3)?.closed, { what: "the end of its connections", timeoutMs: 60_000 });
-    answerAfter(3, 0);
+    await waitFor(() => sockets.get(3)?.closed, { what: "its connections to close", timeoutMs: 60_000 });
+    respondAfter(3, 0);
     await openToAll([3]);
   });
 
-  it("uses all where all are slow, and ends no connection", async () => {
-    await point(1, 2, 3);
+  it("uses all servers and closes no connection if all are slow", async () => {
+    await configure(1, 2, 3);
     await allChecked();
     const sockets = await openToAll([1, 2, 3]);
     const slowMs = CHECKS_MS.several.late + 500;
-    answerAfter(3, slowMs);
+    respondAfter(3, slowMs);
     await untilWeight(3, 0);
-    for (const index of [1, 2]) answerAfter(index, slowMs);
+    for (const index of [1, 2]) respondAfter(index, slowMs);
     await untilWeight(3, 1);
     await openToAll([1, 2, 3]);
     expect([...sockets.values()].filter(({ closed }) => closed)).to.have.length(0);
   });
 
   it("resumes the TLS session of its checks", async () => {
-    await point(1, 2, 3);
+    await configure(1, 2, 3);
     await allChecked();
     const socket = (await openToAll([1])).get(1) as TLSSocket;
     const hasResumed = async () => {
@@ -256,78 +256,81 @@ describe("a real haproxy in front of API servers", function () {
     await waitFor(hasResumed, { what: "two resumed sessions", timeoutMs: 30_000, everyMs: 200 });
   });
 
-  it("keeps one that answers late once", async () => {
-    await point(1, 2, 3);
+  it("keeps a server that responds late once", async () => {
+    await configure(1, 2, 3);
     await allChecked();
     const sockets = await openToAll([1, 2, 3]);
     const slow = servers.get(2) as ServerProcess;
     slow.stdin.write("slow\n");
     await once(slow.stdout, "data");
-    await waitFor(async () => (await seen(2)).failedChecks > 0, {
+    await waitFor(async () => (await statsOf(2)).failedChecks > 0, {
       what: "a failed check",
       timeoutMs: 60_000,
     });
-    await waitFor(async () => (await seen(2)).status === "UP", { what: "its good name", timeoutMs: 60_000 });
-    expect(await seen(2)).to.include({ timesDown: 0 });
+    await waitFor(async () => (await statsOf(2)).status === "UP", {
+      what: "the server to be up again",
+      timeoutMs: 60_000,
+    });
+    expect(await statsOf(2)).to.include({ timesDown: 0 });
     expect(sockets.get(2)?.closed).to.equal(false);
   });
 
-  it("takes servers in and out without a reload, and ends connections only to who is out", async () => {
-    await point(1);
+  it("adds and removes servers without a reload, and closes only the connections to removed ones", async () => {
+    await configure(1);
     const first = await open();
-    await point(1, 2, 3);
+    await configure(1, 2, 3);
     const sockets = await openToAll([1, 2, 3]);
-    await point(1, 2);
+    await configure(1, 2);
     await waitFor(async () => sockets.get(3)?.closed, {
-      what: "the end of its connections",
+      what: "its connections to close",
       timeoutMs: 60_000,
     });
-    await point(2, 1, 3);
+    await configure(2, 1, 3);
     await openToAll([3]);
     expect([first.socket, sockets.get(1), sockets.get(2)].map((socket) => socket?.closed)).to.deep.equal([
       false,
       false,
       false,
     ]);
-    expect(machine.trace.filter((step) => step.includes("systemctl"))).to.have.length(1);
+    expect(host.trace.filter((step) => step.includes("systemctl"))).to.have.length(1);
   });
 
-  it("ends connections to one that was alone, when it vanishes as one of several", async () => {
-    await point(1);
+  it("closes connections from the single-server backend when that server later becomes unreachable", async () => {
+    await configure(1);
     const { socket } = await open();
-    await point(1, 2, 3);
+    await configure(1, 2, 3);
     await openToAll([1, 2, 3]);
     expect(socket.closed).to.equal(false);
-    await using _ = await vanish(addressOf(1));
-    await waitFor(async () => (await seen(1)).status === "DOWN", {
-      what: "its end in the rotation",
+    await using _ = await blackhole(addressOf(1));
+    await waitFor(async () => (await statsOf(1)).status === "DOWN", {
+      what: "the server to be marked down",
       timeoutMs: 60_000,
       everyMs: 20,
     });
-    const isOut = performance.now();
-    await waitFor(() => socket.closed, { what: "the end of its first connection", timeoutMs: 60_000 });
-    const seconds = (performance.now() - isOut) / 1000;
-    console.log(`        ended ${seconds.toFixed(1)} s after that`);
-    // Where haproxy's scripts do not see servers that were added, the kernel ends it some seconds later.
-    expect(seconds).to.be.below((tree === undefined ? 12 : 1) * machine.patience);
+    const downAt = performance.now();
+    await waitFor(() => socket.closed, { what: "its first connection to close", timeoutMs: 60_000 });
+    const seconds = (performance.now() - downAt) / 1000;
+    console.log(`        closed ${seconds.toFixed(1)} s after that`);
+    // If HAProxy's scripts cannot see added servers, the kernel closes the connection a few seconds later.
+    expect(seconds).to.be.below((tree === undefined ? 12 : 1) * host.patience);
   });
 
-  it("sends nobody to a new one that does not answer yet", async () => {
-    await point(1, 2);
+  it("sends no connections to a new server that does not respond yet", async () => {
+    await configure(1, 2);
     await openToAll([1, 2]);
     servers.get(3)?.kill("SIGSTOP");
-    await point(1, 2, 3);
+    await configure(1, 2, 3);
     const early = await Promise.all(Array.from({ length: 6 }, open));
     expect(early.map(({ server }) => server)).to.not.include(3);
     servers.get(3)?.kill("SIGCONT");
     await openToAll([3]);
   });
 
-  it("refuses while none answers, and takes connections again when one is back", async () => {
-    await point(1, 2);
+  it("refuses connections while no server responds, and accepts them when one is back", async () => {
+    await configure(1, 2);
     await openToAll([1, 2]);
     expect(await refused()).to.equal(false);
-    await Promise.all([endServer(1), endServer(2)]);
+    await Promise.all([killServer(1), killServer(2)]);
     await waitFor(refused, { what: "a refusal", timeoutMs: 60_000 });
     await startServer(2);
     await waitFor(async () => !(await refused()), { what: "a connection", timeoutMs: 60_000 });
@@ -335,23 +338,23 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   const scriptFaults = {
-    // Lua cannot yield inside gsub, so haproxy sees one long step, as it does when the machine stalls.
+    // Lua cannot yield inside gsub, so haproxy sees one long step, as it does when the host stalls.
     "a step of more than a second": `string.gsub("x", ".", function() local t = os.clock() while os.clock() - t < 1.2 do end end)`,
     "an error": `error("injected")`,
   };
   for (const [name, fault] of Object.entries(scriptFaults)) {
-    it(`takes connections again after its script met ${name} while it refused them`, async () => {
+    it(`accepts connections again after its script hit ${name} while it was refusing them`, async () => {
       const marker = `injecting ${name}`;
       const hook = "local function count_servers()";
-      machine.editScript = (script) =>
+      host.editScript = (script) =>
         script.replace(
           hook,
           `local calls = 0\n${hook}\ncalls = calls + 1\nif calls == 3 then core.Alert("${marker}") ${fault} end`,
         );
-      await point();
-      const hasMet = async () => (await readFile(join(root, "haproxy.log"), "utf8")).includes(marker);
-      await waitFor(hasMet, { what: "the fault", timeoutMs: 30_000 });
-      await point(1);
+      await configure();
+      const wasInjected = async () => (await readFile(join(root, "haproxy.log"), "utf8")).includes(marker);
+      await waitFor(wasInjected, { what: "the fault", timeoutMs: 30_000 });
+      await configure(1);
       await waitFor(async () => !(await refused()), { what: "a connection", timeoutMs: 30_000 });
       await openToAll([1]);
       expect((await open()).server).to.equal(1);
@@ -359,16 +362,16 @@ describe("a real haproxy in front of API servers", function () {
   }
 });
 
-/** Nothing reaches an address any more, and nobody is told. The rule is nft's own, and goes with it, also when the test is killed. */
-async function vanish(address: string): Promise<AsyncDisposable> {
+/** Silently drops all packets to an address. The nft process owns the rule, so it disappears even if the test is killed. */
+async function blackhole(address: string): Promise<AsyncDisposable> {
   const table = `inet balancer_test_${process.pid}`;
   const nft = execa("nft", ["-i"], { reject: false, stdout: "ignore" });
   nft.stdin.write(
     `add table ${table} { flags owner; chain out { type filter hook output priority 0; ip daddr ${address} drop; }; }\n`,
   );
-  const isThere = async () =>
+  const exists = async () =>
     (await execa("nft", ["list", "table", ...table.split(" ")], { reject: false })).stdout.includes(address);
-  await waitFor(isThere, { what: "the rule that drops all", timeoutMs: 10_000 });
+  await waitFor(exists, { what: "the drop rule", timeoutMs: 10_000 });
   return {
     [Symbol.asyncDispose]: async () => {
       nft.stdin.end();

@@ -1,16 +1,16 @@
 import { expect } from "chai";
 import type { Distribution, KubernetesStatus, NodePlacement } from "../src/index.ts";
 
-/** Machines on which a distribution can be tried: fake ones in unit tests, real ones where a binary is given. */
+/** The nodes on which a distribution is tested. */
 export interface DistributionFixture {
-  /** The distribution on the machine with this index, 1 or more. */
+  /** Returns the distribution of the node with this index, 1 or more. */
   machine(index: number): Distribution;
   placement(index: number, servers: readonly number[]): NodePlacement;
-  /** The machine loses power and does not come back. */
+  /** Powers the node off permanently. */
   kill(index: number): Promise<void>;
 }
 
-/** What every distribution promises, whatever it is made of. */
+/** Defines the contract tests that every distribution must pass. */
 export function describeDistribution(name: string, open: () => Promise<DistributionFixture>): void {
   describe(`${name} as a distribution`, () => {
     const { signal } = new AbortController();
@@ -38,18 +38,18 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
         await fixture.machine(index).setServers(fixture.placement(index, [1, 2, 3]));
     }
 
-    it("is nothing at first", async () => {
+    it("has no role at first", async () => {
       expect(await status(1)).to.include({ kind: "none", kubeletActive: false, apiReady: false });
     });
 
-    it("makes three servers, all of them voters", async () => {
+    it("sets up three servers, all of them voters", async () => {
       await threeServers();
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
       for (const index of [1, 2, 3])
         expect(await status(index)).to.include({ kind: "server", apiReady: true });
     });
 
-    it("gives a worker nothing of a server", async () => {
+    it("gives a worker no server credentials", async () => {
       await threeServers();
       const credentials = await fixture.machine(2).credentials("worker", signal);
       expect(credentials).to.have.all.keys("distribution", "role", "token", "caCertificate");
@@ -58,7 +58,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(1)).to.have.length(3);
     });
 
-    it("mints a worker's credentials anew for every act", async () => {
+    it("issues a new worker token for every join", async () => {
       await fixture.machine(1).initServer(fixture.placement(1, []), signal);
       const first = await fixture.machine(1).credentials("worker", signal);
       const second = await fixture.machine(1).credentials("worker", signal);
@@ -66,27 +66,27 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect({ ...second, token: "" }).to.deep.equal({ ...first, token: "" });
     });
 
-    it("refuses credentials of another distribution, and says what to do", async () => {
+    it("rejects credentials of another distribution, and explains the fix", async () => {
       await threeServers();
       const credentials = await fixture.machine(1).credentials("worker", signal);
       const other = credentials.distribution === "k3s" ? "kubeadm" : "k3s";
       const request = { ...fixture.placement(4, [1]), credentials: { ...credentials, distribution: other } };
-      const refusal = await fixture
+      const failure = await fixture
         .machine(4)
         .joinWorker(request as typeof request & { credentials: typeof credentials }, signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes(`kubernetes: ${other}`);
+      expect(failure).to.be.instanceOf(Error).with.property("message").that.includes(`kubernetes: ${other}`);
     });
 
-    it("makes no server out of a worker's credentials", async () => {
+    it("rejects a server join with worker credentials", async () => {
       await threeServers();
       const credentials = await fixture.machine(1).credentials("worker", signal);
       const request = { ...fixture.placement(4, [1, 2, 3]), credentials };
-      const refusal = await fixture
+      const failure = await fixture
         .machine(4)
         .joinServer(request, signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("name", "KubernetesError");
+      expect(failure).to.be.instanceOf(Error).with.property("name", "KubernetesError");
     });
 
     it("promotes a worker and demotes it again", async () => {
@@ -100,13 +100,13 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await status(4)).to.include({ kind: "worker", kubeletActive: true, apiReady: true });
     });
 
-    it("demotes the leader, and refuses to demote the last server", async () => {
+    it("demotes the leader, but not the last server", async () => {
       await fixture.machine(1).initServer(fixture.placement(1, []), signal);
-      const refusal = await fixture
+      const failure = await fixture
         .machine(1)
         .demote(signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("no other server");
+      expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no other server");
       await join(2, "server", [1]);
       await fixture.machine(1).setServers(fixture.placement(1, [1, 2]));
       await fixture.machine(1).demote(signal);
@@ -114,7 +114,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect((await status(2)).leader).to.equal(nodeNames(2)[0]);
     });
 
-    it("replaces a server that is gone for good", async () => {
+    it("replaces a permanently failed server", async () => {
       await threeServers();
       await fixture.kill(3);
       for (const index of [1, 2]) await fixture.machine(index).setServers(fixture.placement(index, [1, 2]));
@@ -125,28 +125,28 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(2)).to.have.members(nodeNames(1, 2, 4));
     });
 
-    it("buries who is lost, and nobody who has come back since that was decided", async () => {
+    it("removes a failed server, unless it has come back since the decision", async () => {
       await threeServers();
       const [name3 = ""] = nodeNames(3);
-      const lost = async () => {
+      const failedMember = async () => {
         const { etcdMembers } = await status(1);
         return { nodeName: name3, memberId: etcdMembers.find(({ name }) => name === name3)?.id ?? "" };
       };
-      const decided = await lost();
-      expect(await fixture.machine(1).bury(decided, signal), "it answers").to.equal(false);
+      const decided = await failedMember();
+      expect(await fixture.machine(1).bury(decided, signal), "it responds").to.equal(false);
       await fixture.machine(2).removeMember(name3, signal);
       await fixture.machine(3).reset(signal);
       await join(3, "server", [1, 2]);
       expect(await fixture.machine(1).bury(decided, signal), "it joined again").to.equal(false);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
-      const again = await lost();
+      const again = await failedMember();
       await fixture.kill(3);
-      expect(await fixture.machine(1).bury(again, signal), "it is lost").to.equal(true);
-      expect(await fixture.machine(1).bury(again, signal), "it is gone").to.equal(false);
+      expect(await fixture.machine(1).bury(again, signal), "it has failed").to.equal(true);
+      expect(await fixture.machine(1).bury(again, signal), "it is already removed").to.equal(false);
       expect(await voters(1)).to.have.members(nodeNames(1, 2));
     });
 
-    it("takes a vote away and leaves the machine in Kubernetes", async () => {
+    it("removes a voter and keeps its Node", async () => {
       await threeServers();
       await join(4, "worker", [1, 2, 3]);
       const credentials = await fixture.machine(1).credentials("server", signal);
@@ -157,7 +157,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
-    it("sets a removed server's state aside, and can be promoted again", async () => {
+    it("archives a removed server's state, and can promote it again", async () => {
       await threeServers();
       await fixture.machine(1).removeVoter(nodeNames(3)[0] as string, signal);
       await fixture.machine(3).setAside(signal);
@@ -172,7 +172,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
-    it("gives its vote back before it is wiped", async () => {
+    it("withdraws its etcd member before a reset", async () => {
       await threeServers();
       const { servers } = fixture.placement(3, [1, 2, 3]);
       await fixture.machine(3).withdraw(servers, signal);
@@ -181,30 +181,30 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(1)).to.have.members(nodeNames(1, 2));
     });
 
-    it("keeps its vote while no other voter consents", async () => {
+    it("does not withdraw while no other voter responds", async () => {
       await threeServers();
       await fixture.kill(1);
       await fixture.kill(2);
-      const refusal = await fixture
+      const failure = await fixture
         .machine(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("its data is kept");
+      expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("its data is kept");
       expect(await voters(3)).to.include(nodeNames(3)[0]);
     });
 
-    it("keeps its vote while the others would have no quorum without it", async () => {
+    it("does not withdraw while the others would have no quorum without it", async () => {
       await threeServers();
       await fixture.kill(1);
-      const refusal = await fixture
+      const failure = await fixture
         .machine(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("no quorum without it");
+      expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no quorum without it");
       expect(await voters(2)).to.have.members(nodeNames(1, 2, 3));
     });
 
-    it("has no vote to give back that is none of others'", async () => {
+    it("does nothing on withdraw if the node is not an etcd member", async () => {
       const { servers } = fixture.placement(4, [1, 2, 3]);
       await fixture.machine(4).withdraw(servers, signal);
       await threeServers();
@@ -213,7 +213,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
-    it("begins again after a reset", async () => {
+    it("can be initialized again after a reset", async () => {
       await fixture.machine(1).initServer(fixture.placement(1, []), signal);
       await fixture.machine(1).reset(signal);
       expect(await status(1)).to.include({ kind: "none", kubeletActive: false });
@@ -222,12 +222,12 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       expect(await status(1)).to.include({ kind: "server", apiReady: true });
     });
 
-    it("resumes what it was, and only that", async () => {
-      const refusal = await fixture
+    it("resumes its existing role, and fails without one", async () => {
+      const failure = await fixture
         .machine(1)
         .resume(fixture.placement(1, []), signal)
         .catch((error: unknown) => error);
-      expect(refusal).to.be.instanceOf(Error).with.property("message").that.includes("nothing to resume");
+      expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("nothing to resume");
       await fixture.machine(1).initServer(fixture.placement(1, []), signal);
       await fixture.machine(1).resume(fixture.placement(1, [1]), signal);
       expect(await status(1)).to.include({ kind: "server", kubeletActive: true });

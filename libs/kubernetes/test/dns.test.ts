@@ -19,7 +19,7 @@ describe("the Corefile", () => {
     expect(withNodeDns(corefile, dns)).to.equal(corefile);
   });
 
-  it("loses nodes and name servers that are gone", () => {
+  it("drops removed nodes and name servers", () => {
     const corefile = withNodeDns(withNodeDns(WITHOUT_SECTION, dns), { nodes: [], nameservers: [] });
     expect(corefile).to.not.include("n-a").and.not.include("192.168.1.1");
   });

@@ -16,27 +16,37 @@ const { signal } = new AbortController();
 describe("the health of etcd's members", () => {
   const status = (...errors: readonly string[]) => MemberStatus.parse({ header: { member_id: "7" }, errors });
   const cases = [
-    { name: "one without a complaint", errors: [], isWell: true, outOfRoom: [] },
-    { name: "one that knows no leader", errors: ["etcdserver: no leader"], isWell: false, outOfRoom: [] },
-    { name: "one of another's alarm", errors: ["memberID:8 alarm:CORRUPT "], isWell: true, outOfRoom: [] },
-    { name: "one that is corrupt", errors: ["memberID:7 alarm:CORRUPT "], isWell: false, outOfRoom: [] },
-    { name: "one without room", errors: ["memberID:7 alarm:NOSPACE "], isWell: true, outOfRoom: ["7"] },
+    { name: "a member without errors", errors: [], isWell: true, outOfRoom: [] },
+    { name: "a member without a leader", errors: ["etcdserver: no leader"], isWell: false, outOfRoom: [] },
     {
-      name: "one that tells of two without",
+      name: "a member that reports another's alarm",
+      errors: ["memberID:8 alarm:CORRUPT "],
+      isWell: true,
+      outOfRoom: [],
+    },
+    { name: "a corrupt member", errors: ["memberID:7 alarm:CORRUPT "], isWell: false, outOfRoom: [] },
+    {
+      name: "a member that is out of space",
+      errors: ["memberID:7 alarm:NOSPACE "],
+      isWell: true,
+      outOfRoom: ["7"],
+    },
+    {
+      name: "a member that reports two others as out of space",
       errors: ["memberID:8 alarm:NOSPACE ", "memberID:9  alarm:NOSPACE"],
       isWell: true,
       outOfRoom: ["8", "9"],
     },
   ];
-  for (const { name, errors, isWell: well, outOfRoom } of cases) {
-    it(`${name} is ${well ? "well" : "not well"}`, () => {
-      expect(isWell(status(...errors))).to.equal(well);
+  for (const { name, errors, isWell: isHealthy, outOfRoom } of cases) {
+    it(`${name} is ${isHealthy ? "healthy" : "unhealthy"}`, () => {
+      expect(isWell(status(...errors))).to.equal(isHealthy);
       expect(membersOutOfRoom(status(...errors))).to.deep.equal(outOfRoom);
     });
   }
 });
 
-describe("a real etcd of three that is full", function () {
+describe("a real three-member etcd that is full", function () {
   this.timeout(180_000);
   let root: string;
   let members: readonly EtcdProcess[];
@@ -69,20 +79,20 @@ describe("a real etcd of three that is full", function () {
     if (root) await rm(root, { recursive: true, force: true });
   });
 
-  /** As the server on that member's machine asks. */
+  /** Opens the client that this member's server would use. */
   async function open({ client }: EtcdProcess): Promise<Etcd> {
     const host = {
       readFile: () => Promise.resolve("x"),
       request: async ({ url, body = "" }: { readonly url: string; readonly body?: string }) => {
-        const answer = await fetch(url, { method: "POST", body });
-        return { status: answer.status, body: await answer.text() };
+        const response = await fetch(url, { method: "POST", body });
+        return { status: response.status, body: await response.text() };
       },
       download: () => Promise.reject(new Error("nothing is downloaded here")),
     };
     return (await Etcd.open(host, { ...KUBEADM_ETCD, url: `http://127.0.0.1:${client}` })) as Etcd;
   }
 
-  /** Why a value of so many kilobytes was not written; undefined if it was. */
+  /** Writes a value of this size, and returns etcd's error message, or undefined on success. */
   async function write(key: string, kilobytes: number): Promise<unknown> {
     const value = Buffer.alloc(kilobytes * 1024, key).toString("base64");
     const { message } = await ask((members[0] as EtcdProcess).client, "kv/put", { key: btoa(key), value });
@@ -90,35 +100,35 @@ describe("a real etcd of three that is full", function () {
   }
 
   async function fill(nextKey: () => string): Promise<void> {
-    let refusal: unknown;
-    for (let count = 0; refusal === undefined && count < 200; count += 1)
-      refusal = await write(nextKey(), 200);
-    expect(refusal).to.include("database space exceeded");
+    let rejection: unknown;
+    for (let count = 0; rejection === undefined && count < 200; count += 1)
+      rejection = await write(nextKey(), 200);
+    expect(rejection).to.include("database space exceeded");
   }
 
-  const makeRoomEverywhere = async (): Promise<void> => {
+  const reclaimOnAllServers = async (): Promise<void> => {
     for (const server of servers) await makeRoom(server, silentLogger, signal);
   };
 
-  /** After another round of each server: members forget in their own time. */
+  /** Reclaims space on each server again before the write, because members compact asynchronously. */
   const isWritable = async (): Promise<boolean> => {
-    await makeRoomEverywhere();
+    await reclaimOnAllServers();
     return (await write("after", 200)) === undefined;
   };
 
-  it("has members that are well, each of which tells of it", async () => {
+  it("has healthy members that all report the alarm", async () => {
     await fill(() => "always the same");
     for (const server of servers) {
-      // Each applies the alarm in its own time, and a second member may be full by then.
-      const tells = async (): Promise<boolean> => {
+      // Members apply the alarm asynchronously, and a second member may be full by then.
+      const reportsAlarm = async (): Promise<boolean> => {
         const status = await server.status(signal);
         return status !== undefined && isWell(status) && membersOutOfRoom(status).length > 0;
       };
-      await waitFor(tells, { what: "the alarm", timeoutMs: 60_000 });
+      await waitFor(reportsAlarm, { what: "the alarm", timeoutMs: 60_000 });
     }
   });
 
-  it("takes writes again once servers have freed what is outdated", async () => {
+  it("accepts writes again after the servers reclaim the space of old revisions", async () => {
     await waitFor(isWritable, { what: "a write", timeoutMs: 60_000 });
     for (const server of servers) {
       const status = await server.status(signal);
@@ -126,14 +136,14 @@ describe("a real etcd of three that is full", function () {
     }
   });
 
-  it("stays full of what is in use, until somebody deletes some of it", async () => {
+  it("stays full of live data until a client deletes some", async () => {
     let count = 0;
     const isFullOfKeys = async (): Promise<boolean> => {
       await fill(() => `key ${count++}`);
-      await makeRoomEverywhere();
+      await reclaimOnAllServers();
       return (await write("after", 1)) !== undefined;
     };
-    // The first time a part of it may be outdated.
+    // The first fill may include old revisions.
     await waitFor(isFullOfKeys, { what: "nothing left to free", timeoutMs: 60_000 });
     const all = { key: btoa("key "), range_end: btoa("key!") };
     await ask((members[0] as EtcdProcess).client, "kv/deleterange", all);

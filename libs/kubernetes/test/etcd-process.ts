@@ -1,6 +1,6 @@
 import { execa } from "execa";
 
-/** An etcd for a test, with these options beside what every test wants; `command` is what etcd's arguments follow. */
+/** Starts an etcd for a test, with `options` added to the defaults. `command` is the command line before etcd's flags. */
 export function startEtcdProcess(command: readonly string[], options: Readonly<Record<string, string>>) {
   const all = { ...options, "unsafe-no-fsync": "true", "log-level": "warn" };
   const [program = "", ...words] = command;
@@ -9,7 +9,7 @@ export function startEtcdProcess(command: readonly string[], options: Readonly<R
     stdin: "ignore",
     stdout: "ignore",
     stderr: "ignore",
-    // Killed on purpose, so its end is never an error.
+    // Tests kill it on purpose, so its exit is never an error.
     reject: false,
   });
 }

@@ -11,78 +11,78 @@ interface Member {
   isLearner?: boolean;
 }
 
-/** A machine as the cluster sees it. */
+/** A node as the fake cluster sees it. */
 export interface FakeNode {
   readonly name: string;
   readonly address: string;
-  /** Whether its API server answers. */
+  /** Whether its API server responds. */
   readonly isServing: boolean;
-  /** Whether its member of etcd answers, and on which port. */
+  /** Whether its etcd member responds, and on which port. */
   readonly hasEtcd: boolean;
   readonly etcdPort: string;
-  /** How its member of etcd is named. */
+  /** The name of its etcd member. */
   readonly memberName: string;
 }
 
-/** The API and etcd that fake machines share, as far as the driver talks to them. */
+/** The Kubernetes API and etcd that fake hosts share. Only the calls that the driver makes are implemented. */
 export class FakeCluster {
   readonly machines = new Map<string, FakeNode>();
   /** Address by node name. */
   readonly nodes = new Map<string, string>();
   /** Nodes whose kubelet reports. */
   readonly ready = new Set<string>();
-  /** How often something was written of each node. */
+  /** The resource version of each Node. */
   readonly versions = new Map<string, number>();
   readonly labels = new Map<string, ReadonlySet<string>>();
   readonly objects = new Map<string, unknown>();
   readonly annotations = new Map<string, ReadonlySet<string>>();
   /** `namespace/name` of pods, by node. */
   readonly pods = new Map<string, string[]>();
-  /** What kubeadm keeps in the API that servers are to run. */
+  /** The Kubernetes version in kubeadm's ConfigMap. */
   version = "v1.34.4";
   gates: Gates = {
     ControlPlaneKubeletLocalMode: false,
     NodeLocalCRISocket: true,
   };
-  /** What API servers are told besides. */
+  /** The `apiServer` section of kubeadm's ClusterConfiguration. */
   apiServer: unknown = undefined;
   members: Member[] = [];
   leader = "";
   #nextId = 1;
 
-  found(machine: FakeNode): void {
-    this.members = [this.#member(machine.address, machine.memberName)];
+  found(host: FakeNode): void {
+    this.members = [this.#member(host.address, host.memberName)];
     this.leader = this.members[0]?.ID ?? "";
   }
 
-  /** A member that has not started yet. */
-  announce(machine: FakeNode): void {
+  /** Adds a learner that has not started yet. */
+  announce(host: FakeNode): void {
     if (this.members.some(({ isLearner }) => isLearner)) throw new Error("too many learner members");
-    this.members.push(this.#member(machine.address));
+    this.members.push(this.#member(host.address));
   }
 
-  started(machine: FakeNode): void {
-    const member = this.members.find(({ peerURLs }) => peerURLs.includes(`https://${machine.address}:2380`));
+  started(host: FakeNode): void {
+    const member = this.members.find(({ peerURLs }) => peerURLs.includes(`https://${host.address}:2380`));
     if (!member) throw new Error("etcd started without having been announced");
-    member.name = machine.memberName;
-    member.clientURLs = [`https://${machine.address}:2379`];
+    member.name = host.memberName;
+    member.clientURLs = [`https://${host.address}:2379`];
   }
 
   answer(from: FakeNode, request: HttpsRequest): HttpsResponse {
     const { hostname, port, pathname, searchParams } = new URL(request.url);
     const body = (request.body === undefined ? {} : JSON.parse(request.body)) as Record<string, unknown>;
     if (port !== "6443" && port !== "7443") {
-      const machine = hostname === "127.0.0.1" ? from : this.machines.get(hostname);
-      if (!machine?.hasEtcd || machine.etcdPort !== port) throw new Error("connection refused");
-      return this.#etcd(machine, pathname, body);
+      const host = hostname === "127.0.0.1" ? from : this.machines.get(hostname);
+      if (!host?.hasEtcd || host.etcdPort !== port) throw new Error("connection refused");
+      return this.#etcd(host, pathname, body);
     }
-    const isThere = port === "6443" ? this.machines.get(hostname)?.isServing : this.#isAnyServing();
-    if (!isThere) throw new Error("connection refused");
+    const isReachable = port === "6443" ? this.machines.get(hostname)?.isServing : this.#isAnyServing();
+    if (!isReachable) throw new Error("connection refused");
     return this.#api(request.method, pathname, searchParams, body);
   }
 
   #isAnyServing(): boolean {
-    return [...this.machines.values()].some((machine) => machine.isServing);
+    return [...this.machines.values()].some((host) => host.isServing);
   }
 
   #member(address: string, name?: string): Member {
@@ -94,7 +94,7 @@ export class FakeCluster {
       : { ...member, name, clientURLs: [`https://${address}:2379`] };
   }
 
-  #etcd(machine: FakeNode, path: string, body: Record<string, unknown>): HttpsResponse {
+  #etcd(host: FakeNode, path: string, body: Record<string, unknown>): HttpsResponse {
     const named = this.members.find(({ ID }) => ID === body["ID"] || ID === body["targetID"]);
     switch (path) {
       case "/v3/cluster/member/list":
@@ -117,7 +117,7 @@ export class FakeCluster {
         this.leader = named?.ID ?? "";
         return ok({});
       case "/v3/maintenance/status": {
-        const own = this.members.find(({ name }) => name === machine.memberName);
+        const own = this.members.find(({ name }) => name === host.memberName);
         return own
           ? ok({ header: { member_id: own.ID }, leader: this.leader })
           : { status: 503, body: "removed" };

@@ -16,7 +16,7 @@ const failed: CommandResult = { exitCode: 1, stdout: "", stderr: "no" };
 const AGENT_UNIT = new URL("../../../infra/systemd/k3s-agent.service", import.meta.url);
 const isAgentAwaited = /^Type=notify$/m.test(readFileSync(AGENT_UNIT, "utf8"));
 
-/** A machine whose files are real ones below a temporary folder, and whose k3s is a fake. */
+/** A host with real files below a temporary directory, and a fake k3s. */
 export class FakeK3sMachine implements Host, FakeK3sNode {
   /** With 0, the driver gives up after its first check. */
   patience = 1;
@@ -30,7 +30,7 @@ export class FakeK3sMachine implements Host, FakeK3sNode {
   readonly active = new Set<string>();
   /** Units that are not up yet. Each tries again whenever its state is queried. */
   readonly activating = new Set<string>();
-  /** What k3s said when it did not start. */
+  /** The errors that k3s logged when it failed to start. */
   readonly journal: string[] = [];
   readonly etcdPort = "2382";
   facts: MachineFacts = realMachine;
@@ -83,7 +83,7 @@ export class FakeK3sMachine implements Host, FakeK3sNode {
   }
 
   patchFile(): Promise<void> {
-    return Promise.reject(new Error("k3s has its etcd for itself"));
+    return Promise.reject(new Error("the k3s driver must not patch etcd's files"));
   }
 
   async download(request: HttpsRequest, { path }: { readonly path: string }): Promise<void> {
@@ -128,8 +128,8 @@ export class FakeK3sMachine implements Host, FakeK3sNode {
     await linuxHost.makeFolder(this.#at(path), mode);
   }
 
-  list(folder: string): Promise<readonly string[]> {
-    return linuxHost.list(this.#at(folder));
+  list(directory: string): Promise<readonly string[]> {
+    return linuxHost.list(this.#at(directory));
   }
 
   async remove(path: string): Promise<void> {
@@ -147,9 +147,9 @@ export class FakeK3sMachine implements Host, FakeK3sNode {
     await linuxHost.link(this.#at(from), this.#at(to));
   }
 
-  async empty(folder: string): Promise<void> {
-    this.#note(`empty ${folder}`);
-    await linuxHost.empty(this.#at(folder));
+  async empty(directory: string): Promise<void> {
+    this.#note(`empty ${directory}`);
+    await linuxHost.empty(this.#at(directory));
   }
 
   inspect(): Promise<MachineFacts> {
@@ -160,7 +160,7 @@ export class FakeK3sMachine implements Host, FakeK3sNode {
     return join(this.root, path);
   }
 
-  /** Looking twice is no other step than looking once. */
+  /** Records a step. Consecutive repeats, as from polling, are recorded once. */
   #note(step: string): void {
     if (this.trace.at(-1) !== step) this.trace.push(step);
   }

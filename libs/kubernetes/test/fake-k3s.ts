@@ -18,12 +18,12 @@ export interface FakeK3sNode extends FakeNode {
 const ETCD_DATA = `${K3S.server}/db/etcd/member/snap/db`;
 const RESET_FLAG = `${K3S.server}/db/reset-flag`;
 
-/** The token servers share in the cluster of these fakes, once one was founded. */
+/** The shared server token of each fake cluster, once it is initialized. */
 const serverTokens = new WeakMap<FakeCluster, string>();
 
 /**
- * What k3s does when it starts, as far as the driver can see it, on the files below `root`. It models what was read in
- * k3s's source, and was never compared with the real program. Throws what k3s would log.
+ * Simulates the effects of a k3s start that the driver can see, on the files below `root`. The model is based on k3s's source and
+ * was never compared with the real binary. Throws the errors that k3s would log.
  */
 export function startFakeK3s(
   kind: "server" | "agent",
@@ -32,7 +32,7 @@ export function startFakeK3s(
   cluster: FakeCluster,
 ): void {
   const config = parse(readFileSync(join(root, K3S.config), "utf8")) as Config;
-  refuseUnknownOptions(kind, config);
+  rejectUnknownOptions(kind, config);
   if (kind === "server") startServer(node, root, cluster, config);
   else startAgent(node, root, cluster, config);
   write(root, `${K3S.agent}/server-ca.crt`, CA_CERTIFICATE);
@@ -44,14 +44,14 @@ export function startFakeK3s(
   if (kind === "server") cluster.labels.set(node.name, new Set(K3S_SERVER_LABELS));
 }
 
-/** At each start (docs.k3s.io, "k3s certificate"). */
+/** k3s renews expiring certificates at each start (docs.k3s.io, "k3s certificate"). */
 function renewIfNeeded(root: string, path: string): void {
   if (expiryOf(root, path) - NOW < 120 * 86_400_000) write(root, path, NEW_CERTIFICATE);
 }
 
 function expiryOf(root: string, path: string): number {
-  const place = join(root, path);
-  return existsSync(place) ? Date.parse(new X509Certificate(readFileSync(place)).validTo) : 0;
+  const fullPath = join(root, path);
+  return existsSync(fullPath) ? Date.parse(new X509Certificate(readFileSync(fullPath)).validTo) : 0;
 }
 
 /** `k3s server --cluster-reset` (pkg/cli/server/server.go, pkg/cluster/managed.go). A snapshot is the list of Nodes. */
@@ -81,13 +81,13 @@ export function resetFakeK3s(
  * A server that reaches no other reads its keys from its own data. Until k3s pull request 13368 it did so through a temporary etcd,
  * which got every etcd-arg but no certificate (pkg/cluster/bootstrap.go, reconcileEtcd).
  */
-function readOwnData({ release }: FakeK3sNode, config: Config): void {
+function readLocalData({ release }: FakeK3sNode, config: Config): void {
   const hasTemporaryEtcd = release.localeCompare("v1.34.4", "en", { numeric: true }) < 0;
   if (hasTemporaryEtcd && (config["etcd-arg"] as string[]).some((arg) => arg.includes("=https://")))
     throw new Error("the temporary etcd has no certificate for an HTTPS address");
 }
 
-function refuseUnknownOptions(kind: "server" | "agent", config: Config): void {
+function rejectUnknownOptions(kind: "server" | "agent", config: Config): void {
   const { server, agent, agentOnly } = DOCUMENTED;
   const known = new Set(kind === "server" ? [...server, ...agent] : [...agent, ...agentOnly]);
   for (const key of Object.keys(config)) {
@@ -106,7 +106,7 @@ function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, conf
   } else {
     if (token !== `${prefix()}server:${serverTokens.get(cluster)}`) throw new Error("not authorized");
     if (!hasData) joinEtcd(node, cluster);
-    else if (!node.reachesServer()) readOwnData(node, config);
+    else if (!node.reachesServer()) readLocalData(node, config);
   }
   rmSync(join(root, RESET_FLAG), { force: true });
   write(root, ETCD_DATA, node.memberName);
@@ -134,7 +134,7 @@ function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, conf
   write(root, K3S.kubeconfig, stringify(kubeconfig));
 }
 
-/** As k3s joins etcd: announced, started, and made a voter by the leader. */
+/** Joins etcd as k3s does: the member is added as a learner, started, and promoted by the leader. */
 function joinEtcd(node: FakeK3sNode, cluster: FakeCluster): void {
   if (!node.reachesServer()) throw new Error("failed to get CA certs");
   cluster.announce(node);
@@ -142,7 +142,7 @@ function joinEtcd(node: FakeK3sNode, cluster: FakeCluster): void {
   for (const member of cluster.members) delete member.isLearner;
 }
 
-/** An agent asks a server for certificates at each start. Its old one counts only while its Node exists (pkg/nodepassword). */
+/** An agent requests certificates at each start. Its old one is accepted only while its Node exists (pkg/nodepassword). */
 function startAgent(node: FakeK3sNode, root: string, cluster: FakeCluster, config: Config): void {
   const token = readToken(root, config["token-file"]);
   if (!node.reachesServer()) throw new Error("failed to get CA certs");

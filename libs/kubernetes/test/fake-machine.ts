@@ -18,8 +18,8 @@ function manifestOf(name: string, version: string): string {
 }
 
 /**
- * A machine made of a map of files. It does what kubeadm, systemd and containerd do as far as the driver can see it, and
- * keeps a trace of what the driver did. Commands are matched by their beginning; `failing` lists those that fail.
+ * A host with an in-memory file system. It simulates the effects of kubeadm, systemd and containerd that the driver can see, and
+ * records a trace of the driver's steps. A command fails if it starts with an entry of `failing`.
  */
 export class FakeMachine implements Host, FakeNode {
   readonly patience: number = 1;
@@ -34,17 +34,17 @@ export class FakeMachine implements Host, FakeNode {
   /** What kubeadm writes when it fails. */
   lastWords = "advice\nerror: it broke\nmore advice\n";
   readonly active = new Set<string>();
-  /** Containers that were told to end. */
+  /** The containers that were sent a signal. */
   readonly ended = new Set<string>();
-  /** Names of containers in somebody's own pods. */
+  /** The names of containers in users' pods. */
   readonly strangers: string[] = [];
   facts: MachineFacts = labMachine;
   /** What the kubelet's unit ran when it was last started. */
   kubelet: string | undefined;
-  /** Told after each command how many there were since it was set. */
-  set afterCommand(hear: (count: number) => unknown) {
+  /** Sets a listener that is called after each command, with the number of commands since it was set. */
+  set afterCommand(listener: (count: number) => unknown) {
     const before = this.commands.length;
-    this.#afterCommand = () => void hear(this.commands.length - before);
+    this.#afterCommand = () => void listener(this.commands.length - before);
   }
   #afterCommand: () => void = () => undefined;
   readonly name: string;
@@ -88,7 +88,7 @@ export class FakeMachine implements Host, FakeNode {
       case "kubeadm":
         return this.#kubeadm(command.args);
       case "etcd":
-        return this.#fillEtcd(command, signal);
+        return this.#runEtcd(command, signal);
       case "ctr":
         return this.#ctr(command.args);
       case "iptables":
@@ -110,7 +110,7 @@ export class FakeMachine implements Host, FakeNode {
     return Promise.resolve();
   }
 
-  /** Its balancer is no haproxy, so that each change of servers is a reload. */
+  /** There is no HAProxy socket, so every change of servers causes a reload. */
   converse(_socketPath: string, _line: string): Promise<string | undefined> {
     return Promise.resolve(undefined);
   }
@@ -145,9 +145,9 @@ export class FakeMachine implements Host, FakeNode {
     this.files.set(to, this.files.get(from) ?? "");
   }
 
-  async list(folder: string): Promise<readonly string[]> {
-    const names = [...this.files.keys()].filter((path) => path.startsWith(`${folder}/`));
-    return [...new Set(names.map((path) => path.slice(folder.length + 1).split("/")[0] as string))].sort();
+  async list(directory: string): Promise<readonly string[]> {
+    const names = [...this.files.keys()].filter((path) => path.startsWith(`${directory}/`));
+    return [...new Set(names.map((path) => path.slice(directory.length + 1).split("/")[0] as string))].sort();
   }
 
   async remove(path: string): Promise<void> {
@@ -166,16 +166,16 @@ export class FakeMachine implements Host, FakeNode {
     }
   }
 
-  async empty(folder: string): Promise<void> {
-    this.#note(`empty ${folder}`);
-    for (const known of this.files.keys()) if (known.startsWith(`${folder}/`)) this.files.delete(known);
+  async empty(directory: string): Promise<void> {
+    this.#note(`empty ${directory}`);
+    for (const known of this.files.keys()) if (known.startsWith(`${directory}/`)) this.files.delete(known);
   }
 
   inspect(): Promise<MachineFacts> {
     return Promise.resolve(this.facts);
   }
 
-  /** Looking twice is no other step than looking once. */
+  /** Records a step. Consecutive repeats, as from polling, are recorded once. */
   #note(step: string): void {
     if (this.trace.at(-1) !== step) this.trace.push(step);
   }
@@ -198,7 +198,7 @@ export class FakeMachine implements Host, FakeNode {
       return done;
     }
     if (args.includes("tasks")) {
-      const all = [...names, ...this.strangers.map((name) => `somebodys-${name}`)];
+      const all = [...names, ...this.strangers.map((name) => `user-${name}`)];
       return { ...done, stdout: ["TASK PID STATUS", ...all.map((name) => `${name} 7 RUNNING`)].join("\n") };
     }
     const wanted = args
@@ -206,12 +206,12 @@ export class FakeMachine implements Host, FakeNode {
       .flatMap((filter) => {
         const name = filter.split("==").at(-1) ?? "";
         const own = names.filter((id) => id?.startsWith(name));
-        return filter.includes("==kube-system,") ? own : [...own, `somebodys-${name}`];
+        return filter.includes("==kube-system,") ? own : [...own, `user-${name}`];
       });
     return { ...done, stdout: wanted.join("\n") };
   }
 
-  /** Another manifest is another container. */
+  /** Returns a static pod's container ID, which changes with the manifest's certificate stamp. */
   #containerOf(pod: string): string | undefined {
     const manifest = this.files.get(`${PATHS.manifests}/${pod}.yaml`);
     const stamp = /cluster-os.dev\/certificates: "?(\w+)/.exec(manifest ?? "")?.[1];
@@ -254,7 +254,7 @@ export class FakeMachine implements Host, FakeNode {
     this.#cluster.nodes.set(this.name, this.address);
   }
 
-  /** All that kubeadm makes for a server, with this certificate. */
+  /** Writes all of a server's certificates and kubeconfigs as kubeadm would, with this certificate. */
   issueCertificates(pem: string): void {
     const encoded = Buffer.from(pem).toString("base64");
     const kubeconfig = stringify({
@@ -292,8 +292,8 @@ export class FakeMachine implements Host, FakeNode {
     this.#cluster.found(this);
   }
 
-  /** etcd runs until it is told to stop. */
-  async #fillEtcd({ logPath }: Command, signal: AbortSignal): Promise<CommandResult> {
+  /** Simulates an etcd process that runs until it is aborted. */
+  async #runEtcd({ logPath }: Command, signal: AbortSignal): Promise<CommandResult> {
     this.#cluster.started(this);
     this.files.set(logPath as string, '{"level":"info","msg":"applied snapshot"}\n');
     await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));

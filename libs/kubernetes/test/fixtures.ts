@@ -31,7 +31,7 @@ export const realMachine: MachineFacts = {
   nameservers: ["192.168.1.1"],
 };
 
-/** A machine in the lab: control groups v1, few capabilities, no outside world. */
+/** A lab machine: cgroup v1, few capabilities and no external network. */
 export const labMachine: MachineFacts = {
   cgroupVersion: 1,
   canLowerOomScore: false,
@@ -41,15 +41,15 @@ export const labMachine: MachineFacts = {
   nameservers: [],
 };
 
-/** When it is in tests: certificates of {@link certificateEnding} are older and younger than this. */
+/** The current time in tests. The certificates of {@link certificateExpiring} expire before and after it. */
 export const NOW = Date.UTC(2026, 10, 21);
 
-/** A certificate in PEM that begins with the year 2026. */
+/** Returns a PEM certificate that is valid from the start of 2026 until `day`. */
 export function certificateEnding(day: "2026-11-20" | "2026-12-30" | "2027-03-01" | "2027-11-21"): string {
   return readFileSync(join(import.meta.dirname, `data/certificates/ends-${day}.crt`), "utf8");
 }
 
-/** As it is made on the day of the tests, for a year. */
+/** A certificate that expires one year after {@link NOW}, like a newly issued one. */
 export const NEW_CERTIFICATE = certificateEnding("2027-11-21");
 
 export const CA_CERTIFICATE = "-----BEGIN CERTIFICATE-----\nMIIfake\n-----END CERTIFICATE-----\n";

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 
-/** Ports of the loopback on which nobody listens at this moment. */
+/** Returns loopback ports that are currently unused. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   const ports = await Promise.all(

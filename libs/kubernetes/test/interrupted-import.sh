@@ -1,11 +1,11 @@
 #!/bin/sh
 # interrupted-import.sh TREE IMPORT-IMAGES: interrupts an import into the containerd of the Debian in TREE, empties the
-# unpacked file as a power cut can, and imports again in "another boot". Prints what each later import says, and the file.
+# unpacked file as a power cut can, and imports again in "another boot". Prints the output of each later import, and the file.
 set -eu
 case "${STAGE:-}" in
   "") exec env STAGE=mount unshare --mount --net --pid --fork --kill-child "$0" "$@" ;;
   mount)
-    for folder in run tmp opt var/lib; do mount -t tmpfs tmpfs "$1/$folder"; done
+    for directory in run tmp opt var/lib; do mount -t tmpfs tmpfs "$1/$directory"; done
     mount --rbind /dev "$1/dev"
     mount -t proc proc "$1/proc"
     cp "$0" "$1/tmp/test"
@@ -39,7 +39,7 @@ until ctr version >/dev/null 2>&1; do kill -0 $! && sleep 0.1; done
 printf '#!/bin/sh\n[ "$1" != --file-system ]\n' >cut/sync
 chmod +x cut/sync
 PATH=/tmp/cut:$PATH ./import-images /tmp/images >/dev/null || true
-# What else holds the layer on a node: the CRI plugin's name for the image, and the lease of an import that was killed.
+# Other references to the layer on a node: the CRI plugin's name for the image, and the lease of an import that was killed.
 ctr -n k8s.io images tag registry.local/test:1 "sha256:$(sha256sum config | cut -d ' ' -f 1)" >/dev/null
 ctr -n k8s.io leases create --id killed >/dev/null
 ctr -n k8s.io leases create --id pod --expires 0 >/dev/null

@@ -9,12 +9,12 @@ import { DOCUMENTED } from "./k3s-documented.ts";
 const binary = process.env["K3S_BINARY"];
 
 /**
- * What only k3s itself can say. It is no package of any registry that builds use, so this runs where somebody gives the
- * program: K3S_BINARY=/path/to/k3s.
+ * Checks that need the real k3s binary. No registry that the build uses provides it, so they run only if K3S_BINARY=/path/to/k3s
+ * is set.
  */
-describe("k3s itself", () => {
+describe("the real k3s binary", () => {
   if (binary === undefined || binary === "") {
-    it.skip("was NOT run: set K3S_BINARY to its program", () => undefined);
+    it.skip("was NOT run: set K3S_BINARY to its path", () => undefined);
     return;
   }
 
@@ -23,7 +23,7 @@ describe("k3s itself", () => {
     expect(status, stderr).to.equal(0);
     return stdout;
   };
-  /** Names of options, as the program's help lists them. */
+  /** Returns the option names in the command's help output. */
   const optionsOf = (command: string): ReadonlySet<string> =>
     new Set(
       [...run(command, "--help").matchAll(/^\s+(?:-\w, )?--?([\w-]+)/gm)].map(([, name]) => name as string),
@@ -37,16 +37,16 @@ describe("k3s itself", () => {
     ["server", [renderServerConfig(placement(1), "found"), renderServerConfig(placement(2), "join")]],
     ["agent", [renderAgentConfig(placement(4))]],
   ] as const) {
-    it(`knows every option that its ${command} is given`, () => {
+    it(`accepts every option in the ${command} configuration`, () => {
       const known = optionsOf(command);
       for (const text of texts)
         for (const key of Object.keys(parse(text) as object)) expect([...known], key).to.include(key);
     });
   }
 
-  it("has the options of the list that these tests go by", () => {
+  it("has all documented options that these tests rely on", () => {
     const [server, agent] = [optionsOf("server"), optionsOf("agent")];
-    // Hidden ones are in no help.
+    // Hidden options are not in the help output.
     const hidden = ["disable-agent", "etcd-s3", "prefer-bundled-bin"];
     for (const name of DOCUMENTED.server.filter((one) => !hidden.includes(one)))
       expect([...server], name).to.include(name);

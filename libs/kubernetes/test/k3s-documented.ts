@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** What k3s' documentation says there is, with where it says so. */
+/** The options and files that the k3s documentation lists, with their sources. */
 export interface Documented {
   readonly server: readonly string[];
   readonly agent: readonly string[];

@@ -25,7 +25,7 @@ function reboot(index: number): Promise<void> {
   return resume(index);
 }
 
-/** Two servers, a worker whose join token has expired, and the unused machine 3. */
+/** Two servers, a worker whose join token has expired, and the unused host 3. */
 async function form(): Promise<void> {
   ({ cluster, host, on } = setUp([1, 2, 3, WORKER]));
   await on(1).initServer(placement(1), signal);
@@ -167,7 +167,7 @@ describe("recovery of a k3s cluster", () => {
 describe("a changed k3s configuration", () => {
   beforeEach(form);
 
-  it("does not restart a running server before its turn", async () => {
+  it("does not restart a running server until restart is called", async () => {
     await resume(1);
     const before = await on(1).isRestartPending?.();
     host(1).patience = 2;
@@ -193,7 +193,7 @@ describe("a changed k3s configuration", () => {
 });
 
 describe("k3s behind a balancer that is not listening yet", () => {
-  it("founds a cluster", async () => {
+  it("initializes a cluster", async () => {
     ({ cluster, host, on } = setUp([1]));
     host(1).refusals = 1;
     await on(1).initServer(placement(1), signal);

@@ -6,7 +6,7 @@ import { FakeK3sMachine } from "./fake-k3s-machine.ts";
 import { nodeName, NOW, server } from "./fixtures.ts";
 
 const clock = { now: () => 0, wallTime: () => NOW };
-const machines: FakeK3sMachine[] = [];
+const allHosts: FakeK3sMachine[] = [];
 
 export interface SetUp {
   readonly cluster: FakeCluster;
@@ -19,10 +19,10 @@ export function setUp(indexes: readonly number[]): SetUp {
   const hosts = new Map(
     indexes.map((index) => [index, new FakeK3sMachine(cluster, nodeName(index), server(index).address)]),
   );
-  machines.push(...hosts.values());
+  allHosts.push(...hosts.values());
   const host = (index: number): FakeK3sMachine => hosts.get(index) as FakeK3sMachine;
   const distributions = new Map<string, Distribution>();
-  // A power cut also ends the driver's process.
+  // A power cut also kills the driver's process.
   const on = (index: number): Distribution => {
     const key = `${index} ${host(index).powerCuts}`;
     const options = { clock, rng: seededRng(index), logger: silentLogger, meshInterface: "cos0" };
@@ -34,7 +34,7 @@ export function setUp(indexes: readonly number[]): SetUp {
 }
 
 export function discardMachines(): void {
-  for (const machine of machines.splice(0)) machine.discard();
+  for (const fake of allHosts.splice(0)) fake.discard();
 }
 
 export async function failureOf(work: Promise<unknown>): Promise<Error> {

@@ -13,7 +13,7 @@ import { DOCUMENTED } from "./k3s-documented.ts";
 
 const parsed = (text: string): Record<string, unknown> => parse(text) as Record<string, unknown>;
 
-describe("k3s' files of a node", () => {
+describe("a node's k3s files", () => {
   const files: readonly { readonly name: string; readonly render: () => string }[] = [
     { name: "k3s/server-found.yaml", render: () => renderServerConfig(placement(1), "found") },
     { name: "k3s/server-join.yaml", render: () => renderServerConfig(placement(2, [1]), "join") },
@@ -25,17 +25,17 @@ describe("k3s' files of a node", () => {
   for (const { name, render } of files) it(name, () => expectGolden(name, render()));
 });
 
-describe("k3s' documented options", () => {
+describe("the documented k3s options", () => {
   const server = [...DOCUMENTED.server, ...DOCUMENTED.agent];
   const agent = [...DOCUMENTED.agent, ...DOCUMENTED.agentOnly];
 
   for (const start of ["found", "join"] as const) {
-    it(`have all that a server is told to ${start}`, () => {
+    it(`include all options of a server in "${start}" mode`, () => {
       expect(server).to.include.members(Object.keys(parsed(renderServerConfig(placement(1), start))));
     });
   }
 
-  it("have all that an agent is told, and none of it is a server's", () => {
+  it("include all options of an agent, which has no server options", () => {
     const keys = Object.keys(parsed(renderAgentConfig(placement(4))));
     expect(agent).to.include.members(keys);
     expect(keys.filter((key) => DOCUMENTED.server.includes(key))).to.deep.equal([]);
@@ -51,12 +51,12 @@ describe("k3s' documented options", () => {
     expect(second["disable"]).to.deep.equal(first["disable"]);
   });
 
-  it("have every component that is switched off", () => {
+  it("include every disabled component", () => {
     const { disable } = parsed(renderServerConfig(placement(1), "found")) as { disable: string[] };
     expect(DOCUMENTED.disableable).to.include.members(disable);
   });
 
-  it("are in files that are documented, too", () => {
+  it("include every k3s path that the driver uses", () => {
     const paths = Object.keys(DOCUMENTED.files);
     const own = [
       ...[
@@ -85,14 +85,14 @@ describe("k3s' documented options", () => {
   });
 });
 
-describe("k3s' configuration", () => {
+describe("the k3s configuration", () => {
   const all = [
     renderServerConfig(placement(1), "found"),
     renderServerConfig(placement(2), "join"),
     renderAgentConfig(placement(4)),
   ];
 
-  it("holds no secret, only where one lies", () => {
+  it("contains paths of secrets, but no secrets", () => {
     for (const text of all) {
       const keys = Object.keys(parsed(text));
       expect(keys).to.include("token-file");
@@ -100,7 +100,7 @@ describe("k3s' configuration", () => {
     }
   });
 
-  it("founds a cluster once: a server that belongs to one is told where the others are", () => {
+  it("initializes a cluster only once: a joining server has no cluster-init", () => {
     expect(parsed(all[0] as string))
       .to.include({ "cluster-init": true })
       .and.not.have.property("server");
@@ -111,7 +111,7 @@ describe("k3s' configuration", () => {
     for (const text of all) expect(text).to.not.include("fsync");
   });
 
-  it("names no server in the internet where a machine has none of its own", () => {
+  it("lists no public name server if the host has none", () => {
     expect(renderResolvConf(labMachine)).to.equal("");
   });
 });

@@ -12,7 +12,7 @@ const { signal } = new AbortController();
 
 after(discardMachines);
 
-describeDistribution("k3s on machines with a fake k3s", () => {
+describeDistribution("k3s on hosts with a fake k3s", () => {
   const { cluster, host, on } = setUp([1, 2, 3, 4]);
   return Promise.resolve({
     machine: on,
@@ -24,15 +24,15 @@ describeDistribution("k3s on machines with a fake k3s", () => {
   });
 });
 
-describe("the steps of k3s' driver", () => {
-  /** What the driver did on one machine during `act`, as text. */
-  async function traceOf(machine: FakeK3sMachine, act: () => Promise<unknown>): Promise<string> {
-    machine.trace.length = 0;
-    await act();
-    return `${machine.trace.join("\n")}\n`;
+describe("the steps of the k3s driver", () => {
+  /** Returns the driver's steps on one host during `operation`, as text. */
+  async function traceOf(node: FakeK3sMachine, operation: () => Promise<unknown>): Promise<string> {
+    node.trace.length = 0;
+    await operation();
+    return `${node.trace.join("\n")}\n`;
   }
 
-  it("are the known ones, from the first server to the last", async () => {
+  it("match the golden traces for every operation", async () => {
     const { cluster, host, on } = setUp([1, 2, 4]);
     expectGolden("steps/k3s-init.txt", await traceOf(host(1), () => on(1).initServer(placement(1), signal)));
     const join2 = { ...placement(2, [1]), credentials: await on(1).credentials("server", signal) };
@@ -66,7 +66,7 @@ describe("the steps of k3s' driver", () => {
     expectGolden("steps/k3s-reset.txt", await traceOf(host(2), () => on(2).reset(signal)));
   });
 
-  it("put no secret on a command line, and none where others can read it", async () => {
+  it("put no secret on a command line or in a file that other users can read", async () => {
     const { host, on } = setUp([1, 2, 4]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
@@ -77,10 +77,10 @@ describe("the steps of k3s' driver", () => {
       ({ distribution: _, role: __, caCertificate: ___, ...rest }) => Object.values<string>(rest),
     );
     expect(secrets).to.have.length(3);
-    for (const machine of [host(1), host(2), host(4)]) {
-      for (const { file, args } of machine.commands)
+    for (const node of [host(1), host(2), host(4)]) {
+      for (const { file, args } of node.commands)
         for (const secret of secrets) expect([file, ...args].join(" ")).to.not.include(secret);
-      expect(await machine.readFile(K3S.config)).to.not.match(new RegExp(secrets.join("|")));
+      expect(await node.readFile(K3S.config)).to.not.match(new RegExp(secrets.join("|")));
     }
     for (const path of [K3S.serverToken, K3S.agentToken]) expect(host(2).modeOf(path), path).to.equal(0o600);
     expect(host(4).modeOf(K3S.joinToken)).to.equal(0o600);
@@ -88,7 +88,7 @@ describe("the steps of k3s' driver", () => {
     expect(host(1).modeOf(PATHS.adminKubeconfig)).to.equal(0o600);
   });
 
-  it("leave nothing of a server on a machine that becomes a worker", async () => {
+  it("leave no server state on a demoted node", async () => {
     const { cluster, host, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
@@ -102,7 +102,7 @@ describe("the steps of k3s' driver", () => {
     expect([...host(2).active].filter((unit) => unit.startsWith("k3s"))).to.deep.equal(["k3s-agent.service"]);
   });
 
-  it("found a cluster once, even where a server's data are lost", async () => {
+  it("initialize a cluster only once, even if a server loses its data", async () => {
     const { host, on } = setUp([1]);
     await on(1).initServer(placement(1), signal);
     const config = parse((await host(1).readFile(K3S.config)) ?? "") as Record<string, unknown>;
@@ -111,7 +111,7 @@ describe("the steps of k3s' driver", () => {
     expect(await host(1).readFile(K3S.config)).to.not.include("cluster-init");
   });
 
-  it("keep the images' archives through a reset", async () => {
+  it("keep the image archives during a reset", async () => {
     const { host, on } = setUp([1]);
     await host(1).writeFile(`${K3S.images}/kube.tar`, "layers", 0o644);
     await on(1).initServer(placement(1), signal);
@@ -120,7 +120,7 @@ describe("the steps of k3s' driver", () => {
     expect(await host(1).list("/etc/rancher/k3s")).to.deep.equal([]);
   });
 
-  it("give the administrator's access by whichever server answers", async () => {
+  it("point the administrator's kubeconfig at the balancer", async () => {
     const { host, on } = setUp([1]);
     await on(1).initServer(placement(1), signal);
     expect(await host(1).readFile(K3S.kubeconfig)).to.include("https://10.86.0.1:6443");
@@ -144,7 +144,7 @@ describe("a failure of k3s", () => {
 });
 
 describe("a kubeconfig of k3s", () => {
-  it("is signed by the cluster, and the request goes when it is served", async () => {
+  it("is signed by the cluster, and its signing request is deleted afterwards", async () => {
     const { cluster, host, on } = setUp([1]);
     await on(1).initServer(placement(1), signal);
     const path = "/var/lib/cluster-os/kubernetes/bootstrap.conf";
@@ -166,7 +166,7 @@ describe("a kubeconfig of k3s", () => {
 });
 
 describe("certificates of k3s", () => {
-  it("are renewed by a new start, before k3s' own 120 days are over, on servers and workers", async () => {
+  it("are renewed by a restart within k3s's 120-day window, on servers and workers", async () => {
     const { host, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("worker", signal);

@@ -16,7 +16,7 @@ interface SetUp {
   readonly cluster: FakeCluster;
   readonly host: (index: number) => FakeMachine;
   readonly on: (index: number) => Distribution;
-  /** The driver as after a restart of bootstrap: it knows only what is on the disk. */
+  /** Returns a new driver, as after a restart of bootstrap. It knows only what is on disk. */
   readonly restarted: (index: number) => Distribution;
 }
 
@@ -38,7 +38,7 @@ function setUp(indexes: readonly number[]): SetUp {
   return { cluster, host, restarted, on: (index) => distributions.get(index) as Distribution };
 }
 
-describeDistribution("kubeadm on fake machines", () => {
+describeDistribution("kubeadm on fake hosts", () => {
   const { cluster, host, on } = setUp([1, 2, 3, 4]);
   return Promise.resolve({
     machine: on,
@@ -51,15 +51,15 @@ describeDistribution("kubeadm on fake machines", () => {
   });
 });
 
-describe("the steps of kubeadm's driver", () => {
-  /** What the driver did on one machine during `act`, as text. */
-  async function traceOf(machine: FakeMachine, act: () => Promise<unknown>): Promise<string> {
-    machine.trace.length = 0;
-    await act();
-    return `${machine.trace.join("\n")}\n`;
+describe("the steps of the kubeadm driver", () => {
+  /** Returns the driver's steps on one host during `operation`, as text. */
+  async function traceOf(node: FakeMachine, operation: () => Promise<unknown>): Promise<string> {
+    node.trace.length = 0;
+    await operation();
+    return `${node.trace.join("\n")}\n`;
   }
 
-  it("are the known ones, from the first server to the last", async () => {
+  it("match the golden traces for every operation", async () => {
     const { cluster, host, on, restarted } = setUp([1, 2, 4]);
     expectGolden("steps/init.txt", await traceOf(host(1), () => on(1).initServer(placement(1), signal)));
     const mint = (): Promise<string> => traceOf(host(1), () => on(1).credentials("server", signal));
@@ -87,7 +87,7 @@ describe("the steps of kubeadm's driver", () => {
     expectGolden("steps/reset.txt", await traceOf(host(2), () => on(2).reset(signal)));
   });
 
-  it("write nothing a second time, though there are other servers by then", async () => {
+  it("rewrite nothing on resume, even after the server list has changed", async () => {
     const { host, on, restarted } = setUp([1]);
     await on(1).initServer(placement(1), signal);
     await on(1).setServers(placement(1, [1, 2]));
@@ -97,8 +97,8 @@ describe("the steps of kubeadm's driver", () => {
   });
 
   for (const [what, serves, option] of [
-    ["leave out what etcd would wait for where none serves, as after a power cut", false, "false"],
-    ["have etcd compare its data where another one serves", true, "true"],
+    ["disable etcd's corruption check if no other member is serving, as after a power cut", false, "false"],
+    ["enable etcd's corruption check if another member is serving", true, "true"],
   ] as const)
     it(what, async () => {
       const { cluster, host, on, restarted } = setUp([1, 2]);
@@ -117,7 +117,7 @@ describe("the steps of kubeadm's driver", () => {
       expect(host(1).files.get(path)).to.equal(manifest(option));
     });
 
-  it("are none at all where nothing is to be done", async () => {
+  it("are empty if nothing has changed", async () => {
     const { host, on } = setUp([1]);
     await on(1).prepare(signal);
     await on(1).setServers(placement(1, [1, 2]));
@@ -128,7 +128,7 @@ describe("the steps of kubeadm's driver", () => {
     expect(await traceOf(host(1), again)).to.equal("\n");
   });
 
-  it("try again what haproxy did not take, after a restart of bootstrap too", async () => {
+  it("retry a failed HAProxy reload, even after a restart of bootstrap", async () => {
     const { host, on, restarted } = setUp([1]);
     await on(1).setServers(placement(1, [1]));
     host(1).failing.push("systemctl reload-or-restart");
@@ -138,7 +138,7 @@ describe("the steps of kubeadm's driver", () => {
     expect(trace).to.include("run systemctl reload-or-restart cluster-os-balancer.service\n");
   });
 
-  it("put no secret on a command line, and none in a file that outlives the act or that others can read", async () => {
+  it("put no secret on a command line, in a leftover file or in a file that other users can read", async () => {
     const { host, on } = setUp([1, 2, 4]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
@@ -149,23 +149,23 @@ describe("the steps of kubeadm's driver", () => {
       ({ distribution: _, role: __, caCertificate: ___, ...secret }) => Object.values<string>(secret),
     );
     expect(secrets).to.have.length(4);
-    for (const machine of [host(1), host(2), host(4)]) {
-      for (const { file, args } of machine.commands) {
+    for (const node of [host(1), host(2), host(4)]) {
+      for (const { file, args } of node.commands) {
         for (const secret of secrets) expect([file, ...args].join(" ")).to.not.include(secret);
       }
-      for (const [path, content] of machine.files) {
+      for (const [path, content] of node.files) {
         expect(path.startsWith(RUN_FOLDER), path).to.equal(false);
         if (secrets.some((secret) => content.includes(secret))) {
           expect(path).to.equal(PATHS.secretsEncryption);
-          expect(machine.modes.get(path)).to.equal(0o600);
+          expect(node.modes.get(path)).to.equal(0o600);
         }
       }
-      for (const [path, mode] of machine.modes)
+      for (const [path, mode] of node.modes)
         if (path.startsWith(RUN_FOLDER)) expect(mode, path).to.equal(0o600);
     }
   });
 
-  it("remove foreign networks before the kubelet starts", async () => {
+  it("remove other CNI configurations before the kubelet starts", async () => {
     const { host, on } = setUp([1]);
     host(1).files.set("/etc/cni/net.d/87-podman.conflist", "{}");
     await on(1).initServer(placement(1), signal);
@@ -174,7 +174,7 @@ describe("the steps of kubeadm's driver", () => {
 });
 
 describe("a failure of kubeadm", () => {
-  it("names the act, what kubeadm said, and the log", async () => {
+  it("names the operation, kubeadm's error and the log", async () => {
     const { host, on } = setUp([1]);
     host(1).failing.push("kubeadm init --config");
     const failure = await failureOf(on(1).initServer(placement(1), signal));
@@ -183,7 +183,7 @@ describe("a failure of kubeadm", () => {
     );
   });
 
-  it("tells what its checks found wrong, of the last time only", async () => {
+  it("reports the failed preflight checks of the last run only", async () => {
     const { host, on } = setUp([1]);
     const checks = (...found: readonly string[]): string =>
       [
@@ -203,7 +203,7 @@ describe("a failure of kubeadm", () => {
     expect(later.message).to.include("at init: error execution phase preflight: unable to ask (full log");
   });
 
-  it("takes a learner that did not get through out of etcd", async () => {
+  it("removes the failed join's learner from etcd", async () => {
     const { cluster, host, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     host(2).failing.push("kubeadm init phase etcd");
@@ -212,14 +212,14 @@ describe("a failure of kubeadm", () => {
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1)]);
   });
 
-  it("is none while etcd refuses a new member because a voter has just come back", async () => {
+  it("does not occur if etcd briefly rejects a new member because a voter has just returned", async () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
-    const answer = cluster.answer.bind(cluster);
+    const handle = cluster.answer.bind(cluster);
     let refusals = 2;
     cluster.answer = (from, request) => {
-      if (!request.url.endsWith("/v3/cluster/member/add") || refusals === 0) return answer(from, request);
+      if (!request.url.endsWith("/v3/cluster/member/add") || refusals === 0) return handle(from, request);
       refusals -= 1;
       return { status: 503, body: '{"code":14,"message":"etcdserver: unhealthy cluster"}' };
     };
@@ -228,44 +228,44 @@ describe("a failure of kubeadm", () => {
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1), nodeName(2)]);
   });
 
-  it("is none once this machine has a vote and the API is only slow", async () => {
+  it("does not occur if the API is slow after the node has become a voter", async () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
-    const answer = cluster.answer.bind(cluster);
-    let silences = 1;
+    const handle = cluster.answer.bind(cluster);
+    let timeouts = 1;
     cluster.answer = (from, request) => {
       const isLabels = request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`);
-      if (isLabels && silences > 0) {
-        silences -= 1;
+      if (isLabels && timeouts > 0) {
+        timeouts -= 1;
         throw new Error("got no response");
       }
-      return answer(from, request);
+      return handle(from, request);
     };
     await on(2).joinServer({ ...placement(2, [1]), credentials }, signal);
-    expect(silences).to.equal(0);
+    expect(timeouts).to.equal(0);
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1), nodeName(2)]);
   });
 
-  it("after the vote costs nobody the majority: it is given back before the data is wiped", async () => {
+  it("after the promotion preserves the quorum: the member is withdrawn before the reset", async () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
-    const cut = new AbortController();
-    const answer = cluster.answer.bind(cluster);
+    const interruption = new AbortController();
+    const handle = cluster.answer.bind(cluster);
     cluster.answer = (from, request) => {
-      if (request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`)) cut.abort();
-      return answer(from, request);
+      if (request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`)) interruption.abort();
+      return handle(from, request);
     };
-    await failureOf(on(2).joinServer({ ...placement(2, [1]), credentials }, cut.signal));
-    cluster.answer = answer;
+    await failureOf(on(2).joinServer({ ...placement(2, [1]), credentials }, interruption.signal));
+    cluster.answer = handle;
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1), nodeName(2)]);
     await on(2).withdraw([server(1), server(2)], signal);
     await on(2).reset(signal);
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1)]);
   });
 
-  it("does not keep reset from wiping", async () => {
+  it("does not stop a reset from wiping the node", async () => {
     const { host, on } = setUp([1]);
     await on(1).initServer(placement(1), signal);
     host(1).failing.push("kubeadm reset");
@@ -274,8 +274,8 @@ describe("a failure of kubeadm", () => {
   });
 });
 
-describe("a refusal", () => {
-  it("of a machine that etcd still lists from an earlier life says what to do", async () => {
+describe("an error", () => {
+  it("for a node that is still an etcd member from an earlier installation explains the fix", async () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     cluster.members.push({
@@ -289,7 +289,7 @@ describe("a refusal", () => {
     expect(failure.message).to.include("it has to be removed first");
   });
 
-  it("to wipe a folder in which something is mounted names it", async () => {
+  it("for a reset with a remaining mount names the mount", async () => {
     const { host, on } = setUp([1]);
     host(1).files.set(
       "/proc/self/mountinfo",
@@ -299,12 +299,12 @@ describe("a refusal", () => {
     expect(failure.message).to.include("/var/lib/kubelet/pods/a/volumes/v is still mounted");
   });
 
-  it("of credentials on a machine that is no server", async () => {
+  it("is thrown for credentials on a node that is not a server", async () => {
     const { on } = setUp([1]);
     expect((await failureOf(on(1).credentials("worker", signal))).message).to.include("not a server");
   });
 
-  it("of systemd names the unit's log", async () => {
+  it("from systemd names the unit's log", async () => {
     const { host, on } = setUp([1]);
     host(1).failing.push("systemctl start cluster-os-images");
     const failure = await failureOf(on(1).prepare(signal));
@@ -313,7 +313,7 @@ describe("a refusal", () => {
 });
 
 describe("status", () => {
-  it("shows a member that does not answer as not healthy", async () => {
+  it("reports an unresponsive member as unhealthy", async () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     await on(2).joinServer(
@@ -348,9 +348,9 @@ describe("a kubeconfig", () => {
   });
 });
 
-describe("a lost machine that is buried", () => {
+describe("the removal of a failed server", () => {
   for (const isReady of [true, false]) {
-    it(`${isReady ? "keeps" : "loses"} its Node where that is written to right then, ${isReady ? "by itself" : "by somebody else"}`, async () => {
+    it(`${isReady ? "keeps" : "deletes"} its Node if it is changed concurrently ${isReady ? "by its kubelet" : "by another client"}`, async () => {
       const { cluster, on } = setUp([1, 2]);
       await on(1).initServer(placement(1), signal);
       const credentials = await on(1).credentials("server", signal);
@@ -358,13 +358,13 @@ describe("a lost machine that is buried", () => {
       const { etcdMembers } = await on(1).status(signal);
       const memberId = etcdMembers.find(({ name }) => name === nodeName(2))?.id ?? "";
       cluster.machines.delete(server(2).address);
-      const answer = cluster.answer.bind(cluster);
+      const handle = cluster.answer.bind(cluster);
       cluster.answer = (from, request) => {
         if (request.url.endsWith("/member/remove")) {
           cluster.versions.set(nodeName(2), 1);
           if (isReady) cluster.ready.add(nodeName(2));
         }
-        return answer(from, request);
+        return handle(from, request);
       };
       expect(await on(1).bury({ nodeName: nodeName(2), memberId }, signal)).to.equal(!isReady);
       expect(cluster.nodes.has(nodeName(2))).to.equal(isReady);
@@ -372,7 +372,7 @@ describe("a lost machine that is buried", () => {
   }
 });
 
-describe("certificates of a server that kubeadm made", () => {
+describe("the certificates of a kubeadm server", () => {
   const old = certificateEnding("2027-03-01");
   const manifest = `${PATHS.manifests}/etcd.yaml`;
 
@@ -384,7 +384,7 @@ describe("certificates of a server that kubeadm made", () => {
     return set;
   }
 
-  it("are current, due, urgent or expired by the one that ends first", async () => {
+  it("are current, due, urgent or expired according to the earliest expiry", async () => {
     const { host, on } = await oldServer();
     const states = [];
     for (const day of ["2027-11-21", "2027-03-01", "2026-12-30", "2026-11-20"] as const) {
@@ -397,7 +397,7 @@ describe("certificates of a server that kubeadm made", () => {
     expect(await on(1).certificates()).to.equal("expired");
   });
 
-  it("are made anew, and each program is started with them, one after the other", async () => {
+  it("are renewed, and the components are restarted in order", async () => {
     const { host, on } = await oldServer();
     expect(await on(1).certificates()).to.equal("due");
     await on(1).renewCertificates(signal);
@@ -406,7 +406,7 @@ describe("certificates of a server that kubeadm made", () => {
     for (const command of host(1).commands) expect(command.args.join(" ")).to.not.include("a key");
   });
 
-  it("are what they were when kubeadm fails", async () => {
+  it("are unchanged if kubeadm fails", async () => {
     const { host, on } = await oldServer();
     const before = new Map(host(1).files);
     host(1).failing.push("kubeadm certs");
@@ -416,7 +416,7 @@ describe("certificates of a server that kubeadm made", () => {
     expect(await on(1).certificates()).to.equal("due");
   });
 
-  it("are put back after a loss of power in the middle, before they are made anew", async () => {
+  it("are restored from the backup after a power cut, and then renewed", async () => {
     const { host, restarted } = await oldServer();
     const stop = new AbortController();
     host(1).afterCommand = () => stop.abort(new Error("power"));
@@ -425,25 +425,25 @@ describe("certificates of a server that kubeadm made", () => {
       stop.signal.aborted ? Promise.reject(new Error("power")) : write(path, content, mode);
     await failureOf(restarted(1).renewCertificates(stop.signal));
     host(1).writeFile = write;
-    // What is left of a file that was being written.
+    // A partly written file.
     host(1).files.set(`${PATHS.etcdPki}/peer.crt`, "half a certi");
     expect(await restarted(1).certificates()).to.equal("begun");
     host(1).trace.length = 0;
     await restarted(1).renewCertificates(signal);
-    const [putBack, renewed] = [`write ${PATHS.etcdPki}/peer.crt 644`, "run kubeadm certs renew all"];
-    const steps = host(1).trace.filter((step) => step === putBack || step.startsWith(renewed));
+    const [restored, renewed] = [`write ${PATHS.etcdPki}/peer.crt 644`, "run kubeadm certs renew all"];
+    const steps = host(1).trace.filter((step) => step === restored || step.startsWith(renewed));
     expect(steps.map((step) => step.startsWith(renewed))).to.deep.equal([false, true]);
     expect(await restarted(1).certificates()).to.equal("current");
   });
 
-  it("are renewed wherever an earlier renewal stopped, and the end is the same", async () => {
+  it("reach the same state after an interruption at any step of the renewal", async () => {
     const whole = await oldServer();
     await whole.on(1).renewCertificates(signal);
     const steps = whole.host(1).trace.filter((step) => step.startsWith("run ")).length;
-    for (let cut = 1; cut <= steps; cut += 1) {
+    for (let interruption = 1; interruption <= steps; interruption += 1) {
       const { host, on, restarted } = await oldServer();
       const stop = new AbortController();
-      host(1).afterCommand = (count) => count === cut && stop.abort(new Error("power"));
+      host(1).afterCommand = (count) => count === interruption && stop.abort(new Error("power"));
       await on(1)
         .renewCertificates(stop.signal)
         .catch(() => undefined);
@@ -458,20 +458,20 @@ describe("certificates of a server that kubeadm made", () => {
     }
   });
 
-  it("are taken up although somebody runs an etcd of their own beside", async () => {
+  it("are renewed even if a user's pod has a container named etcd", async () => {
     const { host, on } = await oldServer();
     host(1).strangers.push("etcd", "kube-apiserver");
     await on(1).renewCertificates(signal);
     expect(await on(1).certificates()).to.equal("current");
   });
 
-  it("that end too soon all the same are told of", async () => {
+  it("cause an error if they are still due after the renewal", async () => {
     const { host, on } = await oldServer();
     host(1).issueCertificates = () => undefined;
     expect((await failureOf(on(1).renewCertificates(signal))).message).to.include("still due");
   });
 
-  it("are the kubelet's own affair on a worker", async () => {
+  it("are left to the kubelet on a worker", async () => {
     const { on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("worker", signal);
@@ -489,33 +489,33 @@ async function failureOf(work: Promise<unknown>): Promise<Error> {
   throw new Error("it did not fail");
 }
 
-describe("a kubelet's certificate, with kubeadm's driver", () => {
+describe("a kubelet's certificate with the kubeadm driver", () => {
   const CERTIFICATE = `${PATHS.kubeletFolder}/pki/kubelet-client-current.pem`;
   const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
-  const ENDED = certificateEnding("2026-11-20");
+  const EXPIRED = certificateEnding("2026-11-20");
 
   async function serverAndWorker(): Promise<SetUp> {
-    const made = setUp([1, 2]);
-    await made.on(1).initServer(placement(1), signal);
-    const credentials = await made.on(1).credentials("worker", signal);
-    await made.on(2).joinWorker({ ...placement(2, [1]), credentials }, signal);
-    return made;
+    const result = setUp([1, 2]);
+    await result.on(1).initServer(placement(1), signal);
+    const credentials = await result.on(1).credentials("worker", signal);
+    await result.on(2).joinWorker({ ...placement(2, [1]), credentials }, signal);
+    return result;
   }
 
-  it("is good until it has ended, and while there is none", async () => {
+  it("is good until it expires, and while it does not exist", async () => {
     const { on, host } = await serverAndWorker();
     expect(await on(2).kubeletAccess()).to.equal("good");
     host(2).files.set(CERTIFICATE, NEW_CERTIFICATE);
     expect(await on(2).kubeletAccess()).to.equal("good");
-    for (const content of [ENDED, "half a certif"]) {
+    for (const content of [EXPIRED, "half a certif"]) {
       host(2).files.set(CERTIFICATE, content);
       expect(await on(2).kubeletAccess()).to.equal("ended");
     }
   });
 
-  it("of a worker is asked for with a token of a server's, which is gone once there is another", async () => {
+  it("is requested on a worker with a server's token, which is deleted once it is issued", async () => {
     const { on, host } = await serverAndWorker();
-    host(2).files.set(CERTIFICATE, ENDED);
+    host(2).files.set(CERTIFICATE, EXPIRED);
     const credentials = await on(1).credentials("worker", signal);
     host(2).trace.length = 0;
     await on(2).readmit({ ...placement(2, [1]), credentials }, signal);
@@ -528,28 +528,28 @@ describe("a kubelet's certificate, with kubeadm's driver", () => {
     expect(await on(2).kubeletAccess()).to.equal("good");
   });
 
-  it("of a server is asked for with what it makes itself", async () => {
+  it("is requested on a server with self-issued credentials", async () => {
     const { on, host } = await serverAndWorker();
-    host(1).files.set(CERTIFICATE, ENDED);
+    host(1).files.set(CERTIFICATE, EXPIRED);
     host(1).files.set("/etc/kubernetes/pki/ca.key", "a key");
     await on(1).readmit(placement(1), signal);
-    const made = host(1).commands.findLast(({ file }) => file === "kubeadm");
-    expect(made?.args).to.include.members(["--client-name", `system:bootstrap:${nodeName(1)}`]);
-    expect(made?.args).to.include.members(["--org", "system:bootstrappers:kubeadm:default-node-token"]);
+    const result = host(1).commands.findLast(({ file }) => file === "kubeadm");
+    expect(result?.args).to.include.members(["--client-name", `system:bootstrap:${nodeName(1)}`]);
+    expect(result?.args).to.include.members(["--org", "system:bootstrappers:kubeadm:default-node-token"]);
     expect(host(1).modes.get(BOOTSTRAP)).to.equal(0o600);
     expect(await on(1).kubeletAccess()).to.equal("asking");
   });
 
-  it("of a worker is none that it could make itself", async () => {
+  it("cannot be self-issued on a worker", async () => {
     const { on, host } = await serverAndWorker();
-    host(2).files.set(CERTIFICATE, ENDED);
-    const said = await on(2)
+    host(2).files.set(CERTIFICATE, EXPIRED);
+    const message = await on(2)
       .readmit(placement(2, [1]), signal)
       .then(() => "nothing", String);
-    expect(said).to.include("only a server");
+    expect(message).to.include("only a server");
   });
 
-  it("that cannot be read is out of the kubelet's way when it asks", async () => {
+  it("is deleted before the request if it is unreadable", async () => {
     const { on, host } = await serverAndWorker();
     host(2).files.set(CERTIFICATE, "half a certif");
     await on(2).readmit(

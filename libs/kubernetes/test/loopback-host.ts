@@ -11,7 +11,7 @@ import { startEtcdProcess } from "./etcd-process.ts";
 
 const done: CommandResult = { exitCode: 0, stdout: "", stderr: "" };
 
-/** A member of etcd as a test runs it, on ports of the loopback. */
+/** An etcd member that a test runs on loopback ports. */
 export interface EtcdProcess {
   readonly name: string;
   readonly client: number;
@@ -20,7 +20,7 @@ export interface EtcdProcess {
 
 export function startEtcd(
   hyperkube: string,
-  folder: string,
+  directory: string,
   self: EtcdProcess,
   all: readonly EtcdProcess[],
   more: Readonly<Record<string, string>> = {},
@@ -29,7 +29,7 @@ export function startEtcd(
   const client = `http://127.0.0.1:${self.client}`;
   const options = {
     name: self.name,
-    "data-dir": folder,
+    "data-dir": directory,
     "listen-client-urls": client,
     "advertise-client-urls": client,
     "listen-peer-urls": peer,
@@ -40,7 +40,7 @@ export function startEtcd(
   return startEtcdProcess([hyperkube, "etcd"], options);
 }
 
-/** Asks etcd's JSON gateway. */
+/** Sends a request to etcd's JSON gateway. */
 export async function ask(port: number, call: string, body: object): Promise<Record<string, unknown>> {
   const response = await fetch(`http://127.0.0.1:${port}/v3/${call}`, {
     method: "POST",
@@ -51,8 +51,8 @@ export async function ask(port: number, call: string, body: object): Promise<Rec
 }
 
 /**
- * A server whose files lie below a folder, and whose kubelet starts and ends a real etcd as its manifest comes and goes.
- * Everything else of it is made up.
+ * A server whose files are below a test directory, and whose fake kubelet starts and stops a real etcd when its manifest is added
+ * or removed. Everything else is stubbed.
  */
 export class LoopbackHost implements Host {
   readonly patience = 1;
@@ -70,12 +70,12 @@ export class LoopbackHost implements Host {
 
   at = (path: string): string => join(this.#root, path);
   readFile = (path: string) => linuxHost.readFile(this.at(path));
-  list = (folder: string) => linuxHost.list(this.at(folder));
+  list = (directory: string) => linuxHost.list(this.at(directory));
   makeFolder = (path: string, mode: number) => linuxHost.makeFolder(this.at(path), mode);
   move = (from: string, to: string) => linuxHost.move(this.at(from), this.at(to));
   link = (from: string, to: string) => linuxHost.link(this.at(from), this.at(to));
   patchFile: Host["patchFile"] = (path, patch) => linuxHost.patchFile(this.at(path), patch);
-  empty = (folder: string) => linuxHost.empty(this.at(folder));
+  empty = (directory: string) => linuxHost.empty(this.at(directory));
   setKernelParameter = () => Promise.resolve(true);
   converse = () => Promise.resolve(undefined);
 
@@ -112,7 +112,7 @@ export class LoopbackHost implements Host {
     return { exitCode, stdout, stderr };
   }
 
-  /** What the kubelet does once it has seen the manifests. */
+  /** Starts or stops etcd according to its manifest, as the kubelet would. */
   async settle(): Promise<void> {
     const isWanted = existsSync(this.at(`${PATHS.manifests}/etcd.yaml`));
     if (isWanted && !this.#etcd) {
@@ -134,7 +134,7 @@ export class LoopbackHost implements Host {
     await this.#etcd;
   }
 
-  /** The API server is as ready as etcd. */
+  /** Reports the API server as ready if etcd is healthy. */
   async request(): Promise<HttpsResponse> {
     const response = await fetch(`http://127.0.0.1:${this.#member.client}/health`);
     const { health } = (await response.json()) as { health: string };

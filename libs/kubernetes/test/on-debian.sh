@@ -1,12 +1,12 @@
 #!/bin/sh
-# on-debian.sh TREE FOLDER PROGRAM ...: becomes PROGRAM of the Debian in TREE, which stays as it is, with this host's network and FOLDER, a
-# folder below /tmp. Needs root.
+# on-debian.sh TREE DIRECTORY PROGRAM ...: executes PROGRAM in the Debian root tree TREE, which is not modified, with this host's
+# network and DIRECTORY, which must be below /tmp. Needs root.
 set -eu
 if [ "${ON_DEBIAN:-}" != inside ]; then exec env ON_DEBIAN=inside unshare --mount --propagation private "$0" "$@"; fi
-tree=$1 folder=$2
+tree=$1 directory=$2
 shift 2
 mount -t tmpfs tmpfs "$tree/tmp"
-mkdir -p "$tree$folder"
-mount --bind "$folder" "$tree$folder"
+mkdir -p "$tree$directory"
+mount --bind "$directory" "$tree$directory"
 mount --rbind /dev "$tree/dev"
 exec chroot "$tree" "$@"

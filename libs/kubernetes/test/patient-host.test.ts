@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { patientHost, type Command, type Host } from "../src/drivers/index.ts";
 
-describe("a patient host", () => {
+describe("scaleHostTimeouts", () => {
   const signal = new AbortController().signal;
   const commands: Command[] = [];
   const host = {
@@ -13,13 +13,13 @@ describe("a patient host", () => {
     readFile: () => Promise.resolve("content"),
   } as unknown as Host;
 
-  it("gives each command more time, and is the same machine otherwise", async () => {
-    const patient = patientHost(host, 6);
-    await patient.run({ file: "true", args: [], timeoutMs: 1000 }, signal);
+  it("scales each command's timeout, and changes nothing else", async () => {
+    const scaled = patientHost(host, 6);
+    await scaled.run({ file: "true", args: [], timeoutMs: 1000 }, signal);
     expect(commands.map(({ timeoutMs }) => timeoutMs)).to.deep.equal([6000]);
-    expect(patient.patience).to.equal(6);
-    expect(await patient.readFile("/x")).to.equal("content");
+    expect(scaled.patience).to.equal(6);
+    expect(await scaled.readFile("/x")).to.equal("content");
   });
 
-  it("of usual hardware is that host itself", () => expect(patientHost(host, 1)).to.equal(host));
+  it("returns the host itself for a scale of 1", () => expect(patientHost(host, 1)).to.equal(host));
 });

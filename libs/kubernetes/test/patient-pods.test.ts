@@ -31,10 +31,10 @@ const deployment = {
   },
 };
 
-describe("patientPods", () => {
-  it("gives pods' probes more time, looks less often, and tells the program", () => {
-    const [patient] = patientPods([deployment], 2.5);
-    const { template, replicas } = (patient as typeof deployment).spec;
+describe("scalePodTimeouts", () => {
+  it("scales probes and tolerations, and sets the environment variable", () => {
+    const [scaled] = patientPods([deployment], 2.5);
+    const { template, replicas } = (scaled as typeof deployment).spec;
     expect(replicas).to.equal(2);
     expect(template.metadata).to.deep.equal(deployment.spec.template.metadata);
     expect(template.spec.serviceAccountName).to.equal("operator");
@@ -60,18 +60,18 @@ describe("patientPods", () => {
     ]);
   });
 
-  it("changes nothing on usual machines, nor what makes no pods", () => {
+  it("changes nothing for a scale of 1, or in objects without pods", () => {
     const objects = [deployment, { kind: "ConfigMap", data: { a: "b" } }];
     expect(patientPods(objects, 1)).to.equal(objects);
     expect(patientPods(objects, 4)[1]).to.equal(objects[1]);
   });
 
-  it("speaks of the variable that the chart has", async () => {
+  it("uses the variable that the chart declares", async () => {
     const chart = join(import.meta.dirname, "../../../infra/charts/cluster-os/templates/deployment.yaml");
     expect(await readFile(chart, "utf8")).to.include(`- name: ${PATIENCE_VARIABLE}\n`);
   });
 
-  it("reaches the cluster's DNS", () => {
+  it("applies to the cluster DNS", () => {
     const dns = patientPods(renderClusterDns(chooseAddressPlan([]), []), 10);
     const texts = dns.map((object) => JSON.stringify(object)).filter((text) => text.includes("Probe"));
     expect(texts).to.have.length(1);

@@ -35,12 +35,12 @@ describe("certificates of a server", () => {
     [60, 365, "urgent"],
     [0, 365, "expired"],
     [4, 30, "urgent"],
-    // Somebody has raised the life to ten years.
+    // The administrator has raised the lifetime to ten years.
     [364, 3650, "due"],
     [60, 3650, "urgent"],
   ];
   for (const [leftDays, lifeDays, state] of cases)
-    it(`with ${leftDays} days left, where new ones live for ${lifeDays}, are ${state}`, () => {
+    it(`with ${leftDays} days left and a configured lifetime of ${lifeDays} days are ${state}`, () => {
       const day = 86_400_000;
       expect(judgeCertificates([leftDays * day], { wallTime: 0, lifeMs: lifeDays * day })).to.equal(state);
     });
@@ -54,23 +54,28 @@ describe("members of etcd", () => {
     readonly of: { readonly nodeName: string; readonly address: string | undefined };
     readonly expected: string | undefined;
   }[] = [
-    { name: "a started one by its name", members: [member(1), member(2)], of: at(2), expected: "2" },
-    { name: "an announced one by its address", members: [member(1), unstarted], of: at(3), expected: "3" },
-    { name: "a worker is none", members: [member(1)], of: at(4), expected: undefined },
+    { name: "are found by name once started", members: [member(1), member(2)], of: at(2), expected: "2" },
     {
-      name: "an announced one of another machine is not taken",
+      name: "are found by address before they start",
+      members: [member(1), unstarted],
+      of: at(3),
+      expected: "3",
+    },
+    { name: "do not include a worker", members: [member(1)], of: at(4), expected: undefined },
+    {
+      name: "do not match another node's unstarted member",
       members: [unstarted],
       of: at(4),
       expected: undefined,
     },
     {
-      name: "without an address only the name counts",
+      name: "are found only by name if there is no address",
       members: [unstarted, member(2)],
       of: { nodeName: nodeName(2), address: undefined },
       expected: "2",
     },
     {
-      name: "a machine that took over an address is not the named member there",
+      name: "do not match a node that reuses a named member's address",
       members: [member(1)],
       of: { nodeName: nodeName(9), address: "10.86.0.1" },
       expected: undefined,
@@ -88,33 +93,33 @@ describe("members of etcd", () => {
     expect(MemberList.parse({}).members).to.deep.equal([]);
   });
 
-  it("are all named to one that joins, itself last", () => {
+  it("are all in a joining node's initial cluster, with that node last", () => {
     expect(
       initialCluster([member(1), member(2), unstarted], { nodeName: nodeName(3), address: "10.86.0.3" }),
     ).to.equal([1, 2, 3].map((index) => `${nodeName(index)}=https://10.86.0.${index}:2380`).join(","));
   });
 
-  it("hand over to a healthy voter, never to a learner or to the one that leaves", () => {
+  it("transfer the leadership to a healthy voter, never to a learner or the leaving member", () => {
     const members = [member(1), member(2, { isLearner: true }), member(3), member(4)];
     expect(successor(members, new Set(["1", "2", "4"]), member(1))?.ID).to.equal("4");
     expect(successor(members, new Set(["1", "2"]), member(1))).to.equal(undefined);
   });
 
   for (const [name, members, healthy, expected] of [
-    ["the only one", [1], [1], false],
-    ["one of two, beside a healthy one", [1, 2], [1, 2], true],
+    ["the only voter", [1], [1], false],
+    ["one of two, if the other is healthy", [1, 2], [1, 2], true],
     ["one of three, all healthy", [1, 2, 3], [1, 2, 3], true],
-    ["one of three, beside a dead one", [1, 2, 3], [1, 2], false],
-    ["one of four, beside a dead one", [1, 2, 3, 4], [1, 2, 3], true],
-    ["one of five, beside two dead ones", [1, 2, 3, 4, 5], [1, 2, 3], false],
+    ["one of three, if another is dead", [1, 2, 3], [1, 2], false],
+    ["one of four, if another is dead", [1, 2, 3, 4], [1, 2, 3], true],
+    ["one of five, if two others are dead", [1, 2, 3, 4, 5], [1, 2, 3], false],
   ] as const) {
-    it(`can${expected ? "" : "not"} do without ${name}`, () => {
+    it(`can${expected ? "" : "not"} keep a quorum without ${name}`, () => {
       const all = [...members.map((index) => member(index)), member(9, { isLearner: true })];
       expect(isMajorityWithout(all, new Set([...healthy, 9].map(String)), member(1))).to.equal(expected);
     });
   }
 
-  it("copy over mutually authenticated connections", () => {
+  it("replicate over mutually authenticated connections", () => {
     const text = etcdArguments(placement(2), "x").join(" ");
     expect(text).to.include("--peer-client-cert-auth=true").and.include("--client-cert-auth=true");
     expect(text).to.not.include("http://");
@@ -122,7 +127,7 @@ describe("members of etcd", () => {
 });
 
 describe("the balancer's list", () => {
-  it("has a server once, however often it is added, and loses it whole", () => {
+  it("contains a server once, however often it is added, and removes it completely", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 5 })), (indexes) => {
         const list = indexes.map(server).reduce(withServer, []);
@@ -138,7 +143,7 @@ describe("the balancer's list", () => {
 });
 
 describe("the packet filter", () => {
-  it("lets pods through and lends the machine's address only outside the mesh", () => {
+  it("forwards pod traffic and masquerades it only outside the mesh", () => {
     const rules = firewallRules(placement(2), "cos0").map(({ table, chain, match }) =>
       [
         table,
@@ -155,7 +160,7 @@ describe("the packet filter", () => {
 });
 
 describe("mounts", () => {
-  it("are found below a folder only, deepest first, with their real names", () => {
+  it("are found only below the directory, deepest first, with unescaped names", () => {
     const info = [
       "21 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw",
       "30 21 8:1 /k /var/lib/kubelet rw - ext4 /dev/sda1 rw",
@@ -171,14 +176,14 @@ describe("mounts", () => {
   });
 });
 
-describe("what a machine can", () => {
-  it("reads CAP_SYS_RESOURCE out of /proc/self/status", () => {
+describe("host facts", () => {
+  it("read CAP_SYS_RESOURCE from /proc/self/status", () => {
     expect(canLowerOomScore("Name:\tnode\nCapEff:\t000001ffffffffff\n")).to.equal(true);
     expect(canLowerOomScore("Name:\tnode\nCapEff:\t000001fffeffffff\n")).to.equal(false);
     expect(canLowerOomScore("Name:\tnode\n")).to.equal(false);
   });
 
-  it("names only name servers that a pod could ask too", () => {
+  it("include only the name servers that a pod can reach", () => {
     const text =
       "# by hand\nnameserver 127.0.0.53\nnameserver 192.168.1.1\nnameserver fe80::1%eth0\nsearch lan\nnameserver 2001:db8::1\n";
     expect(reachableNameservers(text)).to.deep.equal(["192.168.1.1", "2001:db8::1"]);

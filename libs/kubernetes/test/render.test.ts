@@ -87,15 +87,15 @@ describe("files of a node", () => {
   ];
   for (const { name, render } of files) it(name, () => expectGolden(name, render()));
 
-  for (const [name, machine] of [
+  for (const [name, facts] of [
     ["real", realMachine],
     ["lab", labMachine],
   ] as const) {
-    it(`patches of a ${name} machine`, () => {
-      expectGolden(`patches-${name}.txt`, patchesText(renderPatches(placement(2), machine)));
+    it(`patches of a ${name} host`, () => {
+      expectGolden(`patches-${name}.txt`, patchesText(renderPatches(placement(2), facts)));
     });
   }
-  it("patches of a slow machine", () => {
+  it("patches of a slow host", () => {
     expectGolden("patches-slow.txt", patchesText(renderPatches(placement(2), realMachine, 10)));
   });
 });
@@ -106,18 +106,18 @@ function patchesText(patches: Readonly<Record<string, string>>): string {
     .join("");
 }
 
-describe("what an upgrade makes of the configuration that all servers have in common", () => {
+describe("the migration of the cluster-wide configuration in an upgrade", () => {
   const toleration = "default-unreachable-toleration-seconds";
   interface Common {
     readonly apiServer: { readonly extraArgs: readonly { readonly name: string; readonly value: string }[] };
   }
 
-  it("nothing, of one that this version made", () => {
+  it("does not change a configuration from this version", () => {
     const [, configuration] = parseAllDocuments(renderInitConfiguration(VERSION, placement(1), token, 3));
     expect(renewedConfiguration(String(configuration), VERSION, 3)).to.equal(undefined);
   });
 
-  it("one with what API servers are told since; what somebody wrote stays", () => {
+  it("adds missing API server arguments, and keeps an administrator's values", () => {
     const own = { name: toleration, value: "7" };
     const before = yamlDocuments({ clusterName: "old", apiServer: { extraArgs: [own], certSANs: ["a"] } });
     const after = parse(renewedConfiguration(before, VERSION, 1) ?? "") as Common;
@@ -136,8 +136,8 @@ describe("what an upgrade makes of the configuration that all servers have in co
   });
 });
 
-describe("what holds for the whole cluster", () => {
-  it("holds nothing of one machine's control groups", () => {
+describe("the cluster-wide configuration", () => {
+  it("contains no per-node cgroup settings", () => {
     const documents = parseAllDocuments(renderInitConfiguration(VERSION, placement(1), token)).map(
       (document) => document.toJS() as { readonly kind: string },
     );
@@ -146,7 +146,7 @@ describe("what holds for the whole cluster", () => {
     expect(kubelet).to.not.have.property("failCgroupV1");
   });
 
-  it("gives slow machines time: steps, etcd's elections, the controllers' leases", () => {
+  it("scales kubeadm's timeouts, etcd's election timeout and the controllers' leases", () => {
     const text = renderInitConfiguration(VERSION, placement(1), token, 6);
     for (const part of [
       "controlPlaneComponentHealthCheck: 12m0s",
@@ -156,7 +156,7 @@ describe("what holds for the whole cluster", () => {
       expect(text.replaceAll('"', "")).to.include(part);
   });
 
-  it("has slow machines' kubelets look at their containers as much less often", () => {
+  it("scales the kubelet's housekeeping interval", () => {
     expect(renderInitConfiguration(VERSION, placement(1), token)).to.not.include("housekeeping");
     const join = renderJoinConfiguration(placement(4), token, "/run/discovery.conf", undefined, 6);
     expect(join).to.include("- name: housekeeping-interval\n      value: 1m0s\n");
@@ -165,29 +165,29 @@ describe("what holds for the whole cluster", () => {
     expect(renderInitConfiguration(VERSION, placement(1), token)).to.not.include("fsync");
   });
 
-  it("leaves names of other domains alone where nobody outside can be asked", () => {
+  it("does not forward external names if there is no upstream name server", () => {
     expect(JSON.stringify(renderClusterDns(plan, []))).to.not.include("forward");
   });
 });
 
 describe("the balancer", () => {
-  it("waits longer, and looks less often, on slow machines", () => {
+  it("scales its timeouts and check intervals", () => {
     const text = renderBalancer(placement(2, [1]), 10);
     expect(text).to.include("timeout connect 10000ms");
     expect(text).to.include("timeout check 30000ms");
     expect(text).to.include("inter 10000ms fastinter 5000ms downinter 5000ms");
   });
 
-  it("takes one of several out within three seconds, however it fails", () => {
-    // A look has just ended well when it fails; the next two (fall 2) get no connection, and wait for that as long as they may.
+  it("marks one of several servers down within three seconds, however it fails", () => {
+    // Worst case: the server fails just after a successful check, and the next two (fall 2) both time out while connecting.
     const { every, again, late } = CHECKS_MS.several;
     expect(every + every + again + every).to.be.lessThan(3000);
-    expect(every + late, "one that shakes hands and hangs").to.be.lessThan(3000);
+    expect(every + late, "a server that hangs after the handshake").to.be.lessThan(3000);
     const text = renderBalancer(placement(1, [1, 2, 3]));
     expect(text.match(new RegExp(`inter ${every}ms fastinter ${again}ms .* fall 2 `, "g"))).to.have.length(3);
   });
 
-  it("is where the chart sends the operators' pods", () => {
+  it("listens on the port that the chart configures for the operators' pods", () => {
     const deployment = "../../../infra/charts/cluster-os/templates/deployment.yaml";
     const chart = readFileSync(join(import.meta.dirname, deployment), "utf8");
     expect(/name: KUBERNETES_SERVICE_PORT\s+value: "([0-9]+)"/.exec(chart)?.[1]).to.equal(
@@ -207,18 +207,18 @@ describe("the balancer", () => {
 describe("/etc/hosts", () => {
   const cases: readonly { readonly name: string; readonly before: string; readonly after: string }[] = [
     {
-      name: "gets the name",
+      name: "gets the API name",
       before: "127.0.0.1 localhost\n",
       after: "127.0.0.1 localhost\n127.0.0.1 kubernetes.cluster-os.internal\n",
     },
     {
-      name: "keeps it where it is",
+      name: "keeps an existing entry in place",
       before: "127.0.0.1 kubernetes.cluster-os.internal\n10.86.0.1 slurmctl",
       after: "127.0.0.1 kubernetes.cluster-os.internal\n10.86.0.1 slurmctl",
     },
-    { name: "is made where there is none", before: "", after: "127.0.0.1 kubernetes.cluster-os.internal\n" },
+    { name: "is created if it is missing", before: "", after: "127.0.0.1 kubernetes.cluster-os.internal\n" },
     {
-      name: "loses an older entry, and no other line",
+      name: "drops an outdated entry, and no other line",
       before:
         "10.0.0.9 kubernetes.cluster-os.internal old\n# 10.0.0.9 kubernetes.cluster-os.internal\n\n::1 localhost",
       after:
@@ -243,14 +243,14 @@ describe("addresses and keys", () => {
     expect(dnsAddress({ ...plan, services: "192.168.255.248/12" })).to.equal("192.169.0.2");
   });
 
-  it("reads the key that encrypts Secrets back", () => {
+  it("reads back the key that encrypts Secrets", () => {
     expect(readSecretsKey(renderSecretsEncryption(serverCredentials.secretsKey))).to.equal(
       serverCredentials.secretsKey,
     );
     expect(() => readSecretsKey("kind: Other\n")).to.throw();
   });
 
-  it("writes a discovery file that kubeadm takes without a context", () => {
+  it("writes a discovery file that kubeadm accepts without a context", () => {
     const { clusters } = parse(renderDiscoveryKubeconfig(CA_CERTIFICATE)) as { clusters: { name: string }[] };
     expect(clusters.map(({ name }) => name)).to.deep.equal([""]);
   });

@@ -55,25 +55,25 @@ async function setUp(open: typeof kubeadmDistribution, pid?: number) {
   node.pid = pid;
   node.files.set(PATHS.placement, JSON.stringify(placement(1)));
   node.files.set(K3S.joinToken, "token");
-  const said: string[] = [];
-  const say = (text: string) => void said.push(text);
+  const messages: string[] = [];
+  const record = (text: string) => void messages.push(text);
   let now = 0;
   const distribution = open({
-    // The witness does not copy the methods of a class.
-    host: { ...witnessedHost(node, say), ...bound(node) },
+    // observedHost spreads the object, which does not copy class methods.
+    host: { ...witnessedHost(node, record), ...bound(node) },
     clock: { now: () => now, wallTime: () => NOW },
     rng: seededRng(1),
-    logger: { ...silentLogger, info: say, warn: say },
+    logger: { ...silentLogger, info: record, warn: record },
     meshInterface: "cos0",
   });
-  /** What was logged or changed in 50 s. */
+  /** Runs repairs for 50 s, and returns what was logged or changed. */
   const repair = async (...openPorts: OpenPorts[]) => {
-    said.length = 0;
-    for (let round = 0; round < 5; round += 1) {
+    messages.length = 0;
+    for (let pass = 0; pass < 5; pass += 1) {
       now += 10_000;
       await distribution.repair(openPorts, signal);
     }
-    return [...said];
+    return [...messages];
   };
   await repair();
   const wait = (ms: number) => void (now += ms);
@@ -87,7 +87,7 @@ const DISTRIBUTIONS = [
 
 for (const { open, units } of DISTRIBUTIONS) {
   describe(`host repair by ${open.name}`, () => {
-    it("restores what another program changed, and then rests", async () => {
+    it("restores what another program changed, and then changes nothing", async () => {
       const { node, repair } = await setUp(open);
       const cni = node.files.get(PATHS.cniConfig);
       node.files.delete(PATHS.cniConfig);
@@ -165,7 +165,7 @@ describe("host repair with the real iptables, in a network namespace", function 
       console.log("      skipped: needs root");
       return this.skip();
     }
-    // It prints only once it is in the new namespace, and ends with its standard input.
+    // It prints only once it is in the new namespace, and exits when its standard input closes.
     const child = spawn("unshare", ["--net", "sh", "-c", "echo; read _"]);
     holder = child;
     await once(child.stdout, "data");
@@ -178,7 +178,7 @@ describe("host repair with the real iptables, in a network namespace", function 
       .filter((line) => line.startsWith("-A"))
       .sort();
 
-  it("restores all rules after `nft flush ruleset`, and then rests", async () => {
+  it("restores all rules after `nft flush ruleset`, and then changes nothing", async () => {
     const { node, repair } = await setUp(kubeadmDistribution, holder?.pid);
     await repair(WEB);
     const before = await rulesOf(node);
@@ -201,7 +201,7 @@ describe("host repair with the real iptables, in a network namespace", function 
     expect((await mangle("-S")).stdout).to.not.include("CANARY");
   });
 
-  it("leads exactly the declared ports to kube-proxy's node ports", async () => {
+  it("routes exactly the declared ports to kube-proxy's node ports", async () => {
     const { node, repair } = await setUp(kubeadmDistribution, holder?.pid);
     const portsWith = async (...openPorts: OpenPorts[]) => {
       await repair(...openPorts);

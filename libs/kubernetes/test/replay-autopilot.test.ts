@@ -7,60 +7,63 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { coverageOf, KINDS } from "./replay/acts.ts";
 
-/** Small ones that hold everything between them; `nx run kubernetes:replay-autopilot` replays as many as wanted. */
+/** Short runs that together cover every action and fault. `nx run kubernetes:replay-autopilot` replays any number. */
 const SEEDS = [1, 2, 3, 4, 5, 7, 8, 11, 16, 17];
 const MINUTES = 5;
 const PROGRAM = join(import.meta.dirname, "replay/main.ts");
 
-describe("histories of the simulated control plane", () => {
-  it("hold every act and fault, in the sample that is replayed", () => {
+describe("simulation runs of the control plane", () => {
+  it("cover every action and fault in the replayed sample", () => {
     const counts = SEEDS.map((seed) => coverageOf(recordHistory({ seed, durationS: MINUTES * 60 })));
     const missing = KINDS.filter((kind) => counts.every((count) => count[kind] === 0));
     expect(missing).to.deep.equal([]);
   });
 });
 
-describe("a real etcd beside the model of it", function () {
+describe("a real etcd compared with its model", function () {
   this.timeout(300_000);
-  let folder: string;
+  let directory: string;
 
   before(async function () {
     const found = await findHyperkube();
     const isRoot = process.geteuid?.() === 0;
     if ("missing" in found || !isRoot) {
-      const why = "missing" in found ? found.missing : "it makes network namespaces: run it as root";
+      const why = "missing" in found ? found.missing : "needs root to create network namespaces";
       console.log(`      skipped: ${why}`);
       return this.skip();
     }
-    folder = await mkdtemp(join(tmpdir(), "histories-"));
+    directory = await mkdtemp(join(tmpdir(), "histories-"));
   });
 
   after(async () => {
-    if (folder) await rm(folder, { recursive: true });
+    if (directory) await rm(directory, { recursive: true });
   });
 
-  it(`agrees with it in every moment of the seeds ${SEEDS.join(", ")}`, async () => {
+  it(`matches the model at every moment of the seeds ${SEEDS.join(", ")}`, async () => {
     const { all, exitCode } = await run("--only", SEEDS.join(), "--minutes", String(MINUTES));
     expect(exitCode, all).to.equal(0);
   });
 
-  it("disagrees with a history in which the model is wrong", async () => {
+  it("reports the runs in which the model is wrong", async () => {
     const wrong = [
-      { seed: 1, moments: [WELL, lost(3), afterRemoval(2, [1, 3])] },
-      { seed: 2, moments: [WELL, { ...lost(2, 3), machines: [machine(true), OFF, OFF] }] },
-      { seed: 3, moments: [WELL, { ...WELL, machines: [machine(false), machine(true), machine(true)] }] },
-      { seed: 4, moments: [WELL, { ...WELL, members: WELL.members.map(learner) }] },
-      { seed: 5, moments: [WELL, lost(3), announcing(4)] },
+      { seed: 1, moments: [HEALTHY, poweredOff(3), afterRemoval(2, [1, 3])] },
+      { seed: 2, moments: [HEALTHY, { ...poweredOff(2, 3), machines: [machine(true), OFF, OFF] }] },
+      {
+        seed: 3,
+        moments: [HEALTHY, { ...HEALTHY, machines: [machine(false), machine(true), machine(true)] }],
+      },
+      { seed: 4, moments: [HEALTHY, { ...HEALTHY, members: HEALTHY.members.map(learner) }] },
+      { seed: 5, moments: [HEALTHY, poweredOff(3), addingLearner(4)] },
     ];
-    const file = join(folder, "wrong.json");
+    const file = join(directory, "wrong.json");
     await writeFile(file, JSON.stringify(wrong));
     const { all, exitCode } = await run("--file", file, "--limit", "15", "--jobs", "5");
     expect(exitCode).to.equal(1);
-    expect(all).to.match(/seed 1, moment 2 .*consent to remove machine 2.*unhealthy cluster/);
-    expect(all).to.match(/seed 2, moment 1 .*a majority for machine 1/);
-    expect(all).to.match(/seed 3, moment 1 .*machine 1 acknowledged a write without a majority/);
-    expect(all).to.match(/seed 4, moment 1 .*etcd lists 1, 2, 3 instead of 1 \(learns\)/);
-    expect(all).to.match(/seed 5, moment 2 .*consent to announce machine 4.*unhealthy cluster/);
+    expect(all).to.match(/seed 1, moment 2 .*to accept "remove" for node 2.*unhealthy cluster/);
+    expect(all).to.match(/seed 2, moment 1 .*a majority for node 1/);
+    expect(all).to.match(/seed 3, moment 1 .*node 1 acknowledged a write without a majority/);
+    expect(all).to.match(/seed 4, moment 1 .*etcd lists 1, 2, 3 instead of 1 \(learner\)/);
+    expect(all).to.match(/seed 5, moment 2 .*to accept "announce" for node 4.*unhealthy cluster/);
   });
 });
 
@@ -73,8 +76,8 @@ function run(...args: readonly string[]) {
 
 const OFF: RecordedMachine = { power: "off", group: 0, hasMember: true, isServed: false };
 const IDLE: RecordedMachine = { power: "on", group: 0, hasMember: false, isServed: false };
-/** Three that serve, and one that could. */
-const WELL: Moment = {
+/** Three servers and one spare node. */
+const HEALTHY: Moment = {
   atS: 0,
   changes: [],
   members: [1, 2, 3].map((rank) => ({ rank, isLearner: false })),
@@ -85,12 +88,16 @@ function machine(isServed: boolean): RecordedMachine {
   return { power: "on", group: 0, hasMember: true, isServed };
 }
 
-/** These lost their power, of those that serve. */
-function lost(...ranks: readonly number[]): Moment {
-  return { ...WELL, atS: 1, machines: WELL.machines.map((one, at) => (ranks.includes(at + 1) ? OFF : one)) };
+/** Returns the moment after these servers have lost power. */
+function poweredOff(...ranks: readonly number[]): Moment {
+  return {
+    ...HEALTHY,
+    atS: 1,
+    machines: HEALTHY.machines.map((one, at) => (ranks.includes(at + 1) ? OFF : one)),
+  };
 }
 
-/** A live voter is removed although another one is lost. */
+/** Returns the moment after a live voter is removed although another voter is down. */
 function afterRemoval(rank: number, left: readonly number[]): Moment {
   return {
     atS: 2,
@@ -100,10 +107,10 @@ function afterRemoval(rank: number, left: readonly number[]): Moment {
   };
 }
 
-/** A new one is let in although a voter is lost. */
-function announcing(rank: number): Moment {
-  const members = [...WELL.members, { rank, isLearner: true }];
-  return { ...lost(3), atS: 2, changes: [{ kind: "announce", rank }], members };
+/** Returns the moment after a learner is added although a voter is down. */
+function addingLearner(rank: number): Moment {
+  const members = [...HEALTHY.members, { rank, isLearner: true }];
+  return { ...poweredOff(3), atS: 2, changes: [{ kind: "announce", rank }], members };
 }
 
 function learner({ rank }: Moment["members"][number]) {

@@ -17,7 +17,7 @@ import { ask, LoopbackHost, prepareFolder, startEtcd, type EtcdProcess } from ".
 const { signal } = new AbortController();
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-describe("restoring a real etcd that lost its majority", function () {
+describe("restoring a real etcd that lost its quorum", function () {
   this.timeout(120_000);
   let root: string;
   let host: LoopbackHost;
@@ -28,20 +28,20 @@ describe("restoring a real etcd that lost its majority", function () {
 
   const put = (key: string, value: string) => ask(port, "kv/put", { key: base64(key), value: base64(value) });
   const get = async (key: string, revision?: number) => {
-    const answer = (await ask(port, "kv/range", { key: base64(key), ...(revision && { revision }) })) as {
+    const response = (await ask(port, "kv/range", { key: base64(key), ...(revision && { revision }) })) as {
       header?: { revision: string };
       kvs?: { value: string }[];
       message?: string;
     };
     return {
-      revision: Number(answer.header?.revision ?? 0),
-      value: answer.kvs?.[0] && Buffer.from(answer.kvs[0].value, "base64").toString("utf8"),
-      error: answer.message,
+      revision: Number(response.header?.revision ?? 0),
+      value: response.kvs?.[0] && Buffer.from(response.kvs[0].value, "base64").toString("utf8"),
+      error: response.message,
     };
   };
 
-  /** Has the survivor lead. */
-  async function lead(): Promise<void> {
+  /** Makes the surviving member the leader. */
+  async function electSurvivor(): Promise<void> {
     const { header } = (await ask(port, "maintenance/status", {})) as { header: { member_id: string } };
     const isLeader = async (): Promise<boolean> => {
       for (const client of clients)
@@ -84,7 +84,7 @@ describe("restoring a real etcd that lost its majority", function () {
       logger: silentLogger,
       meshInterface: "cos0",
     });
-    await waitFor(async () => "header" in (await put("before", "everybody agreed")), {
+    await waitFor(async () => "header" in (await put("before", "committed")), {
       what: "etcd",
       timeoutMs: 60_000,
     });
@@ -99,7 +99,7 @@ describe("restoring a real etcd that lost its majority", function () {
 
   let lastRevision = 0;
 
-  it("takes a snapshot that ends with the hash of what it holds, for root alone", async () => {
+  it("saves a snapshot that ends with its hash, with mode 0600", async () => {
     await distribution.snapshot("/snapshots/first", signal);
     const content = await readFile(host.at("/snapshots/first"));
     const hash = createHash("sha256").update(content.subarray(0, -32)).digest();
@@ -107,19 +107,19 @@ describe("restoring a real etcd that lost its majority", function () {
     expect((await stat(host.at("/snapshots/first"))).mode & 0o777).to.equal(0o600);
   });
 
-  it("begins anew from the survivor's data: everything is there, and no old revision is believed", async () => {
+  it("restores from the survivor's data: keeps all writes and compacts the old revisions", async () => {
     await put("after", "the snapshot");
     lastRevision = (await get("before")).revision;
-    await lead();
+    await electSurvivor();
     for (const etcd of others) etcd.kill("SIGSTOP");
-    // This reaches the survivor's log, and nobody is left who could tell it that the others have it too.
-    await put("last", "nobody says that it is agreed on").catch(() => undefined);
+    // This write reaches the survivor's log, but no other member is left to commit it.
+    await put("last", "uncommitted").catch(() => undefined);
     for (const etcd of others) etcd.kill("SIGKILL");
     await Promise.all(others);
     await distribution.restore({ id: "1000000", source: { kind: "own" } }, signal);
-    expect(await get("before")).to.include({ value: "everybody agreed" });
+    expect(await get("before")).to.include({ value: "committed" });
     expect(await get("after")).to.include({ value: "the snapshot" });
-    expect(await get("last")).to.include({ value: "nobody says that it is agreed on" });
+    expect(await get("last")).to.include({ value: "uncommitted" });
     expect((await get("before")).revision).to.be.at.least(lastRevision + REVISION_BUMP);
     expect((await get("before", lastRevision)).error).to.include("compacted");
     const { members } = (await ask(port, "cluster/member/list", {})) as { members: { name: string }[] };
@@ -127,40 +127,40 @@ describe("restoring a real etcd that lost its majority", function () {
     expect(await put("now", "it writes again")).to.have.property("header");
   });
 
-  it("keeps what was there, whole", async () => {
+  it("archives the previous data completely", async () => {
     const [stamp] = await host.list(SET_ASIDE_FOLDER);
     expect(await host.list(`${SET_ASIDE_FOLDER}/${stamp}/etcd/member`)).to.include.members(["snap", "wal"]);
   });
 
-  it("asked again under the same ID, does nothing more", async () => {
+  it("does nothing when called again with the same ID", async () => {
     const { revision } = await get("now");
     await distribution.restore({ id: "1000000", source: { kind: "own" } }, signal);
     expect((await get("now")).revision).to.equal(revision);
   });
 
-  it("begins anew from a snapshot: what was written since is gone", async () => {
+  it("restores from a snapshot, which drops later writes", async () => {
     const source = { kind: "snapshot", path: "/var/lib/first" } as const;
     await host.move("/snapshots/first", source.path);
     await distribution.restore({ id: "2000000", source }, signal);
-    expect(await get("before")).to.include({ value: "everybody agreed" });
+    expect(await get("before")).to.include({ value: "committed" });
     expect((await get("after")).value).to.equal(undefined);
   });
 
-  it("refuses a snapshot that is not as it was taken, and nothing is lost by it", async () => {
+  it("rejects a corrupt snapshot and loses no data", async () => {
     await host.writeFile("/var/lib/broken", "not a snapshot", 0o600);
     const source = { kind: "snapshot", path: "/var/lib/broken" } as const;
     const error = await distribution
       .restore({ id: "3000000", source }, signal)
-      .catch((refusal: unknown) => refusal);
+      .catch((failure: unknown) => failure);
     expect(String(error)).to.include("etcdutl snapshot status");
-    expect(await get("before")).to.include({ value: "everybody agreed" });
+    expect(await get("before")).to.include({ value: "committed" });
   });
 
-  it("whose data is damaged says so and moves nothing, and begins from a snapshot instead", async () => {
+  it("reports damaged data without moving it, and restores from a snapshot instead", async () => {
     const before = await host.list(SET_ASIDE_FOLDER);
-    // What it has in memory would mend its file.
+    // Stop etcd first, or it would repair the file from memory.
     await host.stop();
-    // Both pages that tell where everything is.
+    // Zero both of the database's meta pages.
     await host.patchFile(`${PATHS.etcdFolder}/member/snap/db`, () => ({
       offset: 0,
       bytes: new Uint8Array(8192),
@@ -172,6 +172,6 @@ describe("restoring a real etcd that lost its majority", function () {
     expect(await host.list(SET_ASIDE_FOLDER)).to.deep.equal(before);
     const source = { kind: "snapshot", path: "/var/lib/first" } as const;
     await distribution.restore({ id: "4000000 first", source }, signal);
-    expect(await get("before")).to.include({ value: "everybody agreed" });
+    expect(await get("before")).to.include({ value: "committed" });
   });
 });

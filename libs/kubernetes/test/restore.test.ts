@@ -19,48 +19,52 @@ describe("planRestore", () => {
     isRestored: false,
   };
   const cases: readonly [string, Partial<RestoreObserved>, string][] = [
-    ["a server's manifests are kept first", {}, "keep-manifests"],
-    ["also where some are kept already", { kept: ["etcd"] }, "keep-manifests"],
-    ["then its control plane ends", { kept: pods }, "stop"],
-    ["all of it", { kept: pods, manifests: ["etcd"] }, "stop"],
-    ["a pod of somebody else's goes on", { kept: pods, manifests: ["their-pod"] }, "keep-source"],
-    ["what is to be restored is kept before anything is moved", { kept: pods, manifests: [] }, "keep-source"],
-    ["then the data goes aside", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
-    ["and is made anew", { kept: pods, manifests: [], hasSource: true, hasData: false }, "restore"],
-    ["what was half made goes aside as well", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
-    ["what is made starts", { kept: pods, manifests: [], hasSource: true, isRestored: true }, "start"],
-    ["and is not made twice", { isRestored: true }, "start"],
-    ["a worker has nothing to restore", { manifests: [] }, "refuse"],
-    ["nor has half a server", { manifests: ["etcd"] }, "refuse"],
+    ["saves a server's manifests first", {}, "keep-manifests"],
+    ["saves them if only some are saved", { kept: ["etcd"] }, "keep-manifests"],
+    ["then stops the control plane", { kept: pods }, "stop"],
+    ["stops every control-plane pod", { kept: pods, manifests: ["etcd"] }, "stop"],
+    ["leaves other static pods running", { kept: pods, manifests: ["their-pod"] }, "keep-source"],
+    ["saves the source before it moves anything", { kept: pods, manifests: [] }, "keep-source"],
+    ["then archives the data", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
+    ["then restores the data", { kept: pods, manifests: [], hasSource: true, hasData: false }, "restore"],
+    ["archives partly restored data too", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
+    [
+      "starts the control plane after the restore",
+      { kept: pods, manifests: [], hasSource: true, isRestored: true },
+      "start",
+    ],
+    ["does not restore twice", { isRestored: true }, "start"],
+    ["rejects a worker", { manifests: [] }, "refuse"],
+    ["rejects an incomplete server", { manifests: ["etcd"] }, "refuse"],
   ];
   for (const [name, change, step] of cases)
     it(name, () => expect(planRestore({ ...server, ...change }).kind).to.equal(step));
 });
 
-/** The process was killed here. */
+/** The error that simulates a killed process. */
 class Killed extends Error {}
 
-/** A server whose driver is cut at the n-th thing that it does to the machine. */
-class CutMachine extends FakeMachine {
+/** A server whose driver is killed at its n-th operation on the host. */
+class CrashingHost extends FakeMachine {
   killAt = Infinity;
-  /** What etcdutl makes nothing of. */
+  /** The file content that etcdutl rejects as invalid. */
   unreadable: string | undefined;
-  /** Ends with the process. */
-  #life = new AbortController();
+  /** Aborted when the process is killed. */
+  #process = new AbortController();
   #count = 0;
 
   revive(killAt = Infinity): AbortSignal {
     this.#count = 0;
     this.killAt = killAt;
-    this.#life = new AbortController();
-    return this.#life.signal;
+    this.#process = new AbortController();
+    return this.#process.signal;
   }
 
-  async #cut<T>(act: () => Promise<T>): Promise<T> {
-    if (this.#count >= this.killAt) this.#life.abort(new Killed());
-    this.#life.signal.throwIfAborted();
+  async #step<T>(operation: () => Promise<T>): Promise<T> {
+    if (this.#count >= this.killAt) this.#process.abort(new Killed());
+    this.#process.signal.throwIfAborted();
     this.#count += 1;
-    return act();
+    return operation();
   }
 
   get count(): number {
@@ -68,7 +72,7 @@ class CutMachine extends FakeMachine {
   }
 
   override run(...args: Parameters<FakeMachine["run"]>) {
-    return this.#cut(async () => {
+    return this.#step(async () => {
       const [{ file, args: words }] = args;
       if (file === "cp") this.files.set(words.at(-1) ?? "", `copy of ${this.files.get(words.at(-2) ?? "")}`);
       if (file === "etcdutl" && words.includes("restore"))
@@ -83,98 +87,98 @@ class CutMachine extends FakeMachine {
   }
 
   override writeFile(...args: Parameters<FakeMachine["writeFile"]>) {
-    return this.#cut(() => super.writeFile(...args));
+    return this.#step(() => super.writeFile(...args));
   }
 
   override remove(path: string) {
-    return this.#cut(() => super.remove(path));
+    return this.#step(() => super.remove(path));
   }
 
   override move(from: string, to: string) {
-    return this.#cut(() => super.move(from, to));
+    return this.#step(() => super.move(from, to));
   }
 }
 
-describe("a restoration by kubeadm's driver", () => {
+describe("a restore with the kubeadm driver", () => {
   const DATA = `${PATHS.etcdFolder}/member/snap/db`;
 
   async function server() {
-    const machine = new CutMachine(new FakeCluster(), nodeName(1), "10.86.0.1");
+    const host = new CrashingHost(new FakeCluster(), nodeName(1), "10.86.0.1");
     const distribution = kubeadmDistribution({
-      host: machine,
+      host: host,
       clock: { now: () => performance.now(), wallTime: () => 0 },
       rng: seededRng(1),
       logger: silentLogger,
       meshInterface: "cos0",
     });
     await distribution.initServer(placement(1), signal);
-    machine.files.set(DATA, "data");
-    return { machine, distribution };
+    host.files.set(DATA, "data");
+    return { host, distribution };
   }
-  const manifests = (machine: FakeMachine) => machine.list(PATHS.manifests);
-  const aside = (machine: FakeMachine) =>
-    [...machine.files].filter(([path]) => path.startsWith("/var/lib/cluster-os/set-aside/"));
+  const manifests = (host: FakeMachine) => host.list(PATHS.manifests);
+  const archived = (host: FakeMachine) =>
+    [...host.files].filter(([path]) => path.startsWith("/var/lib/cluster-os/set-aside/"));
 
-  it("makes etcd anew from its own data, and keeps what was there", async () => {
-    const { machine, distribution } = await server();
-    const before = await manifests(machine);
+  it("recreates etcd from its own data, and archives the previous data", async () => {
+    const { host, distribution } = await server();
+    const before = await manifests(host);
     await distribution.restore({ id: "1", source: { kind: "own" } }, signal);
-    expect(machine.files.get(DATA)).to.equal("made of copy of data");
-    expect(aside(machine).map(([, content]) => content)).to.deep.equal(["data"]);
-    expect(await manifests(machine)).to.deep.equal(before);
-    const etcdutl = machine.commands.find(({ args }) => args.includes("restore"));
+    expect(host.files.get(DATA)).to.equal("made of copy of data");
+    expect(archived(host).map(([, content]) => content)).to.deep.equal(["data"]);
+    expect(await manifests(host)).to.deep.equal(before);
+    const etcdutl = host.commands.find(({ args }) => args.includes("restore"));
     expect(etcdutl?.args).to.include.members(["--mark-compacted", "--skip-hash-check"]);
     expect(etcdutl?.args).to.include("--bump-revision=1000000000");
   });
 
   it("checks the hash of a snapshot", async () => {
-    const { machine, distribution } = await server();
-    machine.files.set("/snapshot", "snapshot");
+    const { host, distribution } = await server();
+    host.files.set("/snapshot", "snapshot");
     await distribution.restore({ id: "1", source: { kind: "snapshot", path: "/snapshot" } }, signal);
-    expect(machine.files.get(DATA)).to.equal("made of copy of snapshot");
-    expect(machine.commands.find(({ args }) => args.includes("restore"))?.args).to.not.include(
+    expect(host.files.get(DATA)).to.equal("made of copy of snapshot");
+    expect(host.commands.find(({ args }) => args.includes("restore"))?.args).to.not.include(
       "--skip-hash-check",
     );
   });
 
-  it("is done once under one ID, and again under another", async () => {
-    const { machine, distribution } = await server();
+  it("runs once per ID", async () => {
+    const { host, distribution } = await server();
     for (const id of ["1", "1", "2"]) await distribution.restore({ id, source: { kind: "own" } }, signal);
-    expect(machine.files.get(DATA)).to.equal("made of copy of made of copy of data");
+    expect(host.files.get(DATA)).to.equal("made of copy of made of copy of data");
   });
 
-  it("begins anew from a snapshot where its own data cannot be read, which no try moves", async () => {
-    const { machine, distribution } = await server();
-    machine.unreadable = "copy of data";
+  it("leaves unreadable data in place on every attempt, and restores from a snapshot instead", async () => {
+    const { host, distribution } = await server();
+    host.unreadable = "copy of data";
     const own = { id: "1 own", source: { kind: "own" } } as const;
     for (let time = 0; time < 2; time += 1)
       expect(await distribution.restore(own, signal).catch(String)).to.include("damaged");
-    expect(aside(machine)).to.deep.equal([]);
-    machine.files.set("/snapshot", "snapshot");
+    expect(archived(host)).to.deep.equal([]);
+    host.files.set("/snapshot", "snapshot");
     const source = { kind: "snapshot", path: "/snapshot" } as const;
     await distribution.restore({ id: "1 20261121T110000Z", source }, signal);
-    expect(machine.files.get(DATA)).to.equal("made of copy of snapshot");
-    expect(aside(machine).some(([, content]) => content === "data")).to.equal(true);
-    expect(await manifests(machine)).to.have.length(4);
+    expect(host.files.get(DATA)).to.equal("made of copy of snapshot");
+    expect(archived(host).some(([, content]) => content === "data")).to.equal(true);
+    expect(await manifests(host)).to.have.length(4);
   });
 
-  it("cut off at any step and asked for again, ends the same", async () => {
-    const { machine, distribution } = await server();
-    const asItWas = [...machine.files];
-    await distribution.restore({ id: "1", source: { kind: "own" } }, machine.revive());
-    const steps = machine.count;
+  it("reaches the same state after an interruption at any step", async () => {
+    const { host, distribution } = await server();
+    const initialFiles = [...host.files];
+    await distribution.restore({ id: "1", source: { kind: "own" } }, host.revive());
+    const steps = host.count;
     expect(steps).to.be.greaterThan(15);
     for (let killAt = 0; killAt < steps; killAt += 1) {
-      machine.files.clear();
-      for (const [path, content] of asItWas) machine.files.set(path, content);
-      const cut = await distribution
-        .restore({ id: "1", source: { kind: "own" } }, machine.revive(killAt))
+      host.files.clear();
+      for (const [path, content] of initialFiles) host.files.set(path, content);
+      const failure = await distribution
+        .restore({ id: "1", source: { kind: "own" } }, host.revive(killAt))
         .catch((error: unknown) => error);
-      expect(cut, `cut at ${killAt}`).to.be.instanceOf(Error);
-      await distribution.restore({ id: "1", source: { kind: "own" } }, machine.revive());
-      expect(machine.files.get(DATA), `cut at ${killAt}`).to.equal("made of copy of data");
-      expect(await manifests(machine)).to.have.length(4);
-      expect(aside(machine).some(([, content]) => content === "data")).to.equal(true);
+      expect(failure, `killed at ${killAt}`).to.be.instanceOf(Error);
+      await distribution.restore({ id: "1", source: { kind: "own" } }, host.revive());
+      expect(host.files.get(DATA), `killed at ${killAt}`).to.equal("made of copy of data");
+      expect(await manifests(host)).to.have.length(4);
+      expect(archived(host).some(([, content]) => content === "data")).to.equal(true);
     }
   });
 });

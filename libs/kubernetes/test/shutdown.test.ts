@@ -13,7 +13,7 @@ import { FakeMachine } from "./fake-machine.ts";
 import { nodeName, placement, realMachine, server } from "./fixtures.ts";
 
 const { signal } = new AbortController();
-const machine = () => new FakeMachine(new FakeCluster(), nodeName(1), server(1).address);
+const fakeHost = () => new FakeMachine(new FakeCluster(), nodeName(1), server(1).address);
 
 describe("graceful node shutdown with k3s", () => {
   for (const [name, existing, expected] of [
@@ -21,7 +21,7 @@ describe("graceful node shutdown with k3s", () => {
     ["stays off for an upgraded node", "failSwapOn: false\n", undefined],
   ] as const) {
     it(`${name}, also after a restart`, async () => {
-      const host = Object.assign(machine(), { facts: realMachine });
+      const host = Object.assign(fakeHost(), { facts: realMachine });
       if (existing) host.files.set(K3S.kubeletDropIn, existing);
       const context = { host, meshInterface: "cos0" } as unknown as Context;
       for (let start = 0; start < 2; start += 1) await placeK3s(context, placement(1), signal);
@@ -44,10 +44,10 @@ describe("pods that a shutdown stopped", () => {
     second: { metadata: {}, items: [pod("rejected", { reason: "NodeShutdown" }), pod("other", {})] },
   };
 
-  it("are deleted from every page, once per interval, and an API that is away is no error", async () => {
+  it("are deleted from every page, once per interval, and an unavailable API is not an error", async () => {
     const deleted: string[] = [];
     const world = { now: 0, status: 503 };
-    const host = Object.assign(machine(), {
+    const host = Object.assign(fakeHost(), {
       request: ({ method, url }: HttpsRequest) => {
         const { pathname, searchParams } = new URL(url);
         if (method === "DELETE") deleted.push(pathname);

@@ -11,16 +11,16 @@ import { expectGolden } from "./golden.ts";
 const { signal } = new AbortController();
 const NEW = "v1.35.4";
 
-interface Machine {
+interface TestNode {
   readonly host: FakeMachine;
-  /** The driver as after a restart of bootstrap. */
+  /** Returns a new driver, as after a restart of bootstrap. */
   readonly open: () => Distribution;
 }
 
 /** Two servers and a worker. */
-async function cluster(): Promise<{ readonly cluster: FakeCluster; readonly machines: readonly Machine[] }> {
+async function cluster(): Promise<{ readonly cluster: FakeCluster; readonly nodes: readonly TestNode[] }> {
   const fake = new FakeCluster();
-  const machines = [1, 2, 3].map((index) => {
+  const nodes = [1, 2, 3].map((index) => {
     const host = new FakeMachine(fake, nodeName(index), server(index).address);
     const open = (): Distribution =>
       kubeadmDistribution({
@@ -32,7 +32,7 @@ async function cluster(): Promise<{ readonly cluster: FakeCluster; readonly mach
       });
     return { host, open };
   });
-  const [first, second, third] = machines.map(({ open }) => open()) as [
+  const [first, second, third] = nodes.map(({ open }) => open()) as [
     Distribution,
     Distribution,
     Distribution,
@@ -46,30 +46,30 @@ async function cluster(): Promise<{ readonly cluster: FakeCluster; readonly mach
     { ...placement(3, [1, 2]), credentials: await first.credentials("worker", signal) },
     signal,
   );
-  return { cluster: fake, machines };
+  return { cluster: fake, nodes };
 }
 
-/** dpkg has put another package's files there. */
-function install({ host }: Machine): void {
+/** Simulates dpkg installing a newer package. */
+function install({ host }: TestNode): void {
   host.files.set(PATHS.version, `${NEW}\n`);
   host.files.set(PATHS.program, `hyperkube ${NEW}`);
   host.trace.length = 0;
   host.commands.length = 0;
 }
 
-const kubeadmOf = ({ host }: Machine): readonly string[] =>
+const kubeadmOf = ({ host }: TestNode): readonly string[] =>
   host.commands.filter(({ file }) => file === "kubeadm").map(({ args }) => args.slice(0, 2).join(" "));
 
-/** Both parts, as who drives an upgrade has them done. */
-async function upgradeWhole(machine: Machine): Promise<void> {
-  await machine.open().upgrade("control-plane", signal);
-  await machine.open().upgrade("kubelet", signal);
+/** Upgrades both parts in the order that a rollout uses. */
+async function upgradeBothParts(node: TestNode): Promise<void> {
+  await node.open().upgrade("control-plane", signal);
+  await node.open().upgrade("kubelet", signal);
 }
 
-describe("an upgrade by kubeadm's driver", () => {
-  it("changes nothing that runs when the package is installed, not even when the kubelet starts anew", async () => {
-    const { machines } = await cluster();
-    const [first] = machines as [Machine];
+describe("an upgrade with the kubeadm driver", () => {
+  it("changes no running version when the package is installed, even if the kubelet restarts", async () => {
+    const { nodes } = await cluster();
+    const [first] = nodes as [TestNode];
     install(first);
     await first.open().resume(placement(1), signal);
     expect(first.host.kubelet).to.equal("hyperkube v1.34.4");
@@ -80,20 +80,20 @@ describe("an upgrade by kubeadm's driver", () => {
     });
   });
 
-  it("has the first server change what all have in common, and every other machine follow", async () => {
-    const { cluster: fake, machines } = await cluster();
-    for (const machine of machines) {
-      install(machine);
-      await upgradeWhole(machine);
+  it("runs `upgrade apply` on the first server and `upgrade node` on all other nodes", async () => {
+    const { cluster: fake, nodes } = await cluster();
+    for (const node of nodes) {
+      install(node);
+      await upgradeBothParts(node);
     }
-    expect(machines.map(kubeadmOf)).to.deep.equal([
+    expect(nodes.map(kubeadmOf)).to.deep.equal([
       ["upgrade apply", "upgrade node"],
       ["upgrade node", "upgrade node"],
       ["upgrade node"],
     ]);
     expect(fake.version).to.equal(NEW);
     expect(fake.gates).to.deep.equal({ NodeLocalCRISocket: true });
-    // A cluster of before they were given any.
+    // The cluster was created before the API servers had extra arguments.
     expect(fake.apiServer).to.deep.equal({
       extraArgs: [
         { name: "default-not-ready-toleration-seconds", value: "20" },
@@ -102,17 +102,17 @@ describe("an upgrade by kubeadm's driver", () => {
         { name: "runtime-config", value: "admissionregistration.k8s.io/v1beta1=true" },
       ],
     });
-    for (const { host } of machines) expect(host.kubelet).to.equal(`hyperkube ${NEW}`);
+    for (const { host } of nodes) expect(host.kubelet).to.equal(`hyperkube ${NEW}`);
     for (const [at, name] of ["server", "next-server", "worker"].entries())
-      expectGolden(`steps/upgrade-${name}.txt`, `${machines[at]?.host.trace.join("\n")}\n`);
-    const versions = await Promise.all(machines.map(({ open }) => open().versions()));
+      expectGolden(`steps/upgrade-${name}.txt`, `${nodes[at]?.host.trace.join("\n")}\n`);
+    const versions = await Promise.all(nodes.map(({ open }) => open().versions()));
     const server = { installed: NEW, controlPlane: NEW, kubelet: NEW };
     expect(versions).to.deep.equal([server, server, { ...server, controlPlane: undefined }]);
   });
 
-  it("leaves the kubelet as it is with the control plane, and the other way round", async () => {
-    const { machines } = await cluster();
-    const [first, , worker] = machines as [Machine, Machine, Machine];
+  it("upgrades only the requested part", async () => {
+    const { nodes } = await cluster();
+    const [first, , worker] = nodes as [TestNode, TestNode, TestNode];
     install(first);
     await first.open().upgrade("control-plane", signal);
     expect(first.host.kubelet).to.equal("hyperkube v1.34.4");
@@ -121,54 +121,54 @@ describe("an upgrade by kubeadm's driver", () => {
     expect(worker.host.trace).to.deep.equal([]);
   });
 
-  it("does nothing where it was done", async () => {
-    const { machines } = await cluster();
-    for (const machine of machines) {
-      install(machine);
-      await upgradeWhole(machine);
-      machine.host.trace.length = 0;
-      await upgradeWhole(machine);
-      expect(machine.host.trace).to.deep.equal([]);
+  it("does nothing on an upgraded node", async () => {
+    const { nodes } = await cluster();
+    for (const node of nodes) {
+      install(node);
+      await upgradeBothParts(node);
+      node.host.trace.length = 0;
+      await upgradeBothParts(node);
+      expect(node.host.trace).to.deep.equal([]);
     }
   });
 
-  it("goes on wherever it stopped, as the same kind of act, and the end is the same", async () => {
+  it("resumes after an interruption at any step with the same subcommand, and reaches the same state", async () => {
     const whole = await cluster();
-    const [machine] = whole.machines as [Machine];
-    install(machine);
-    await upgradeWhole(machine);
-    const commands = machine.host.commands.length;
+    const [node] = whole.nodes as [TestNode];
+    install(node);
+    await upgradeBothParts(node);
+    const commands = node.host.commands.length;
     expect(commands).to.be.above(3);
     for (let cut = 1; cut <= commands; cut += 1) {
-      const { machines } = await cluster();
-      const [first] = machines as [Machine];
+      const { nodes } = await cluster();
+      const [first] = nodes as [TestNode];
       install(first);
       const stop = new AbortController();
       first.host.afterCommand = (count) => count === cut && stop.abort(new Error("power"));
-      const cutOff = (part: UpgradePart): Promise<void> =>
+      const tryUpgrade = (part: UpgradePart): Promise<void> =>
         first
           .open()
           .upgrade(part, stop.signal)
           .catch(() => undefined);
-      await cutOff("control-plane");
+      await tryUpgrade("control-plane");
       const isInKubelet = !stop.signal.aborted;
-      if (!stop.signal.aborted) await cutOff("kubelet");
+      if (!stop.signal.aborted) await tryUpgrade("kubelet");
       first.host.afterCommand = () => undefined;
       await first.open().upgrade("control-plane", signal);
       expect(kubeadmOf(first)[0]).to.equal("upgrade apply");
-      // Not even once the cluster says that it has the new version: what only the first server does may be half done.
-      const ofControlPlane = kubeadmOf(first).slice(0, isInKubelet ? 1 : undefined);
-      expect(new Set(ofControlPlane)).to.deep.equal(new Set(["upgrade apply"]));
+      // It stays `apply` even once the cluster has the new version, because the first server's steps may be incomplete.
+      const controlPlaneCommands = kubeadmOf(first).slice(0, isInKubelet ? 1 : undefined);
+      expect(new Set(controlPlaneCommands)).to.deep.equal(new Set(["upgrade apply"]));
       await first.open().upgrade("kubelet", signal);
       expect(kubeadmOf(first).at(-1)).to.equal("upgrade node");
       expect(first.host.kubelet).to.equal(`hyperkube ${NEW}`);
-      expect([...first.host.files].sort()).to.deep.equal([...machine.host.files].sort());
+      expect([...first.host.files].sort()).to.deep.equal([...node.host.files].sort());
     }
   });
 
-  it("leaves the kubelet what it is when kubeadm fails, and says where more is to be read", async () => {
-    const { machines } = await cluster();
-    const [first] = machines as [Machine];
+  it("keeps the old kubelet if kubeadm fails, and names the log", async () => {
+    const { nodes } = await cluster();
+    const [first] = nodes as [TestNode];
     install(first);
     first.host.failing.push("kubeadm upgrade");
     for (const part of ["control-plane", "kubelet"] as const) {
@@ -185,26 +185,26 @@ describe("an upgrade by kubeadm's driver", () => {
     expect(first.host.trace.join("\n")).to.not.include("restart kubelet.service");
   });
 
-  it("never goes back, not even where only a control plane is newer than the package", async () => {
-    const { machines } = await cluster();
-    const [first] = machines as [Machine];
+  it("never downgrades, even if only the control plane is newer than the package", async () => {
+    const { nodes } = await cluster();
+    const [first] = nodes as [TestNode];
     install(first);
     await first.open().upgrade("control-plane", signal);
     first.host.files.set(PATHS.version, "v1.34.9\n");
     first.host.commands.length = 0;
     for (const part of ["control-plane", "kubelet"] as const) {
-      const said = await first
+      const message = await first
         .open()
         .upgrade(part, signal)
         .then(() => "nothing", String);
-      expect(said).to.include("this node runs v1.35.4 and the package contains v1.34.9");
+      expect(message).to.include("this node runs v1.35.4 and the package contains v1.34.9");
     }
     expect(first.host.commands).to.deep.equal([]);
   });
 
-  it("is forgotten by a reset: the next cluster's kubelet is what the package brings", async () => {
-    const { machines } = await cluster();
-    const [, , worker] = machines as [Machine, Machine, Machine];
+  it("is discarded by a reset, so that the next cluster uses the packaged kubelet", async () => {
+    const { nodes } = await cluster();
+    const [, , worker] = nodes as [TestNode, TestNode, TestNode];
     install(worker);
     await worker.open().reset(signal);
     expect(await worker.open().versions()).to.deep.include({ installed: NEW, kubelet: undefined });

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { witnessedHost, type Host } from "../src/drivers/index.ts";
 
-describe("a witnessed host", () => {
+describe("observedHost", () => {
   const { signal } = new AbortController();
   const changes: string[] = [];
   const host = witnessedHost(
@@ -18,7 +18,7 @@ describe("a witnessed host", () => {
   };
   beforeEach(() => void changes.splice(0));
 
-  it("tells of nothing that leaves the machine as it is", async () => {
+  it("reports no calls that leave the host unchanged", async () => {
     await run("systemctl start kubelet.service");
     await run("systemctl is-active --quiet kubelet.service");
     await run("iptables -w -t filter -C FORWARD -j ACCEPT");
@@ -30,7 +30,7 @@ describe("a witnessed host", () => {
     expect(changes).to.deep.equal([]);
   });
 
-  it("tells of what changes it, and of commands that it does not know", async () => {
+  it("reports changes and unknown commands", async () => {
     await run("systemctl restart kubelet.service");
     await run("iptables -w -t filter -A FORWARD -j ACCEPT");
     await run("whatever comes");

@@ -5,24 +5,24 @@ import type { Balancer } from "./balancer/balancer.ts";
 import type { Host } from "./host/host.ts";
 import { lastError } from "./host/programs.ts";
 
-/** What every act of the kubeadm driver works with. */
+/** The dependencies of all driver operations. */
 export interface Context {
   readonly host: Host;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** The interface that leads to other nodes: what leaves there keeps its own address. */
+  /** The interface to other nodes. Traffic that leaves through it is not masqueraded. */
   readonly meshInterface: string;
   readonly balancer: Balancer;
-  /** How long certificates live that are made for servers, in milliseconds. */
+  /** Returns the lifetime of new server certificates, in milliseconds. */
   readonly certificateLifeMs: () => number;
-  /** Whether a unit of systemd runs. Asking often costs next to nothing. */
+  /** Returns whether a systemd unit is active. Cheap enough to call often. */
   readonly isActive: (unit: string, signal: AbortSignal) => Promise<boolean>;
-  /** Container runtime and images; once they are there, asking again costs nothing. */
+  /** Starts the container runtime and imports the images. After a success, further calls return at once. */
   readonly prepare: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Runs a program whose failure is fine: there was nothing to do. */
+/** Runs a command that is allowed to fail, and returns whether it succeeded. */
 export async function attempt(
   { host }: Context,
   file: string,
@@ -33,16 +33,16 @@ export async function attempt(
   return (await host.run({ file, args, timeoutMs }, signal)).exitCode === 0;
 }
 
-/** Runs works side by side. When one fails the others are told to stop, and its error is the one that is thrown. */
+/** Runs tasks concurrently. The first failure aborts the others and is rethrown. */
 export async function together(
   signal: AbortSignal,
-  ...works: readonly ((signal: AbortSignal) => Promise<void>)[]
+  ...tasks: readonly ((signal: AbortSignal) => Promise<void>)[]
 ): Promise<void> {
   const failure = new AbortController();
   const both = AbortSignal.any([signal, failure.signal]);
   await Promise.all(
-    works.map((work) =>
-      work(both).catch((error: unknown) => {
+    tasks.map((task) =>
+      task(both).catch((error: unknown) => {
         failure.abort(error);
       }),
     ),
@@ -50,23 +50,23 @@ export async function together(
   failure.signal.throwIfAborted();
 }
 
-/** Runs kubeadm for an act; what it says goes to the act's log, which an error names. */
+/** Runs kubeadm and appends its output to the operation's log file. An error names that file. */
 export async function kubeadm(
   { host, clock, logger }: Context,
-  act: string,
+  operation: string,
   args: readonly string[],
   signal: AbortSignal,
   timeoutMs = 180_000,
 ): Promise<void> {
-  const logPath = `${PATHS.logs}/kubeadm-${act}.log`;
-  const begun = clock.now();
+  const logPath = `${PATHS.logs}/kubeadm-${operation}.log`;
+  const startedAt = clock.now();
   const { exitCode } = await host.run(
     { file: "kubeadm", args: [...args, "--v=1"], timeoutMs, logPath },
     signal,
   );
-  logger.debug("kubeadm exited", { act, exitCode, ms: Math.round(clock.now() - begun) });
+  logger.debug("kubeadm exited", { act: operation, exitCode, ms: Math.round(clock.now() - startedAt) });
   if (exitCode === 0) return;
   const how = exitCode === undefined ? `was stopped after ${timeoutMs / 1000} s` : `failed (${exitCode})`;
-  const said = lastError((await host.readFile(logPath)) ?? "");
-  throw new KubernetesError(`kubeadm ${how} at ${act}: ${said} (full log: ${logPath})`);
+  const errorLine = lastError((await host.readFile(logPath)) ?? "");
+  throw new KubernetesError(`kubeadm ${how} at ${operation}: ${errorLine} (full log: ${logPath})`);
 }

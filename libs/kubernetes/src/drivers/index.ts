@@ -1,4 +1,4 @@
-/** What makes Kubernetes happen on a real machine. */
+/** The drivers that set up Kubernetes on a real host. */
 export type { Command, CommandResult, Host, HttpsRequest, HttpsResponse } from "./host/host.ts";
 export { installedDistributions, openDistribution } from "./installed.ts";
 export { k3sDistribution } from "./k3s/distribution.ts";

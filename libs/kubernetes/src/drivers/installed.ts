@@ -5,7 +5,7 @@ import { k3sDistribution } from "./k3s/distribution.ts";
 import { kubeadmDistribution } from "./kubeadm/distribution.ts";
 import type { DistributionOptions } from "./options.ts";
 
-/** The distributions whose programs are on this machine. */
+/** Returns the distributions whose binaries are installed on this host. */
 export async function installedDistributions(): Promise<ReadonlySet<DistributionName>> {
   const found = await Promise.all(
     DISTRIBUTIONS.map(async (name) =>
@@ -20,7 +20,7 @@ export async function installedDistributions(): Promise<ReadonlySet<Distribution
   return new Set(found.flat());
 }
 
-/** The distribution this machine was told to run, or else the one that is installed. */
+/** Opens the configured distribution, or the installed one if none is configured. */
 export async function openDistribution(
   wanted: DistributionName | undefined,
   options: DistributionOptions,

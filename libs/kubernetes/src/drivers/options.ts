@@ -10,26 +10,26 @@ export interface DistributionOptions {
   /** Cached unit states. Without them, each query runs systemctl on `host`. */
   readonly units?: Pick<Units, "state">;
   readonly clock: Clock;
-  /** Makes tokens and keys: has to be the kernel's outside of tests. */
+  /** Generates tokens and keys. Outside tests, it must be the kernel's random source. */
   readonly rng: Rng;
   readonly logger: Logger;
   /** The mesh's interface, `cos0`. */
   readonly meshInterface: string;
-  /** How long certificates live that are made for servers at this time, in milliseconds. Default: a year. */
+  /** Returns the lifetime of new server certificates, in milliseconds. Default: one year. */
   readonly certificateLifeMs?: () => number;
 }
 
-/** However much hangs on the machine, a reset comes to an end, and may be tried again. */
+/** Limits a reset, so that it can be retried even if something on the host hangs. */
 export const RESET_TIMEOUT_MS = 120_000;
 
-/** What a driver's acts work with. `prepare` is kept once it got through: callers ask at every turn. */
+/** Creates a driver's context. A successful `prepare` is cached, because every operation calls it. */
 export function makeContext(
   options: DistributionOptions,
-  prepareMachine: (context: Pick<Context, "host">, signal: AbortSignal) => Promise<void>,
+  prepareHost: (context: Pick<Context, "host">, signal: AbortSignal) => Promise<void>,
 ): Context {
   let prepared: Promise<void> | undefined;
   const prepare = (signal: AbortSignal): Promise<void> => {
-    prepared ??= prepareMachine(options, signal).catch((error: unknown) => {
+    prepared ??= prepareHost(options, signal).catch((error: unknown) => {
       prepared = undefined;
       throw error;
     });

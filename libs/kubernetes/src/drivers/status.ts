@@ -5,7 +5,7 @@ import type { Context } from "./context.ts";
 import { Etcd, KUBEADM_ETCD, type EtcdAccess } from "./etcd/etcd.ts";
 import { knownPlacement } from "./kubeadm/machine.ts";
 
-/** What a machine was made to be, and by what that is seen. */
+/** A node's role, with the unit and the etcd endpoint from which its status is read. */
 export interface Look {
   readonly kind: KubernetesStatus["kind"];
   /** The unit that runs the kubelet. */
@@ -15,27 +15,27 @@ export interface Look {
 
 export async function readStatus(
   context: Context,
-  look: Look,
+  role: Look,
   signal: AbortSignal,
 ): Promise<KubernetesStatus> {
-  const { kind } = look;
+  const { kind } = role;
   if (kind === "none")
     return { kind, kubeletActive: false, apiReady: false, etcdMembers: [], leader: undefined };
   const [kubeletActive, apiReady, etcd] = await Promise.all([
-    context.isActive(look.unit, signal),
+    context.isActive(role.unit, signal),
     isApiReady(context, kind, signal),
-    kind === "server" ? readEtcd(context, look.etcd, signal) : { etcdMembers: [], leader: undefined },
+    kind === "server" ? readEtcd(context, role.etcd, signal) : { etcdMembers: [], leader: undefined },
   ]);
   return { kind, kubeletActive, apiReady, ...etcd };
 }
 
-/** As kubeadm leaves it. */
+/** Detects the node's role from the files that kubeadm writes. */
 export async function lookAtMachine({ host }: Context): Promise<Look> {
-  const look = { unit: UNITS.kubelet, etcd: KUBEADM_ETCD };
+  const role = { unit: UNITS.kubelet, etcd: KUBEADM_ETCD };
   if ((await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`)) !== undefined)
-    return { kind: "server", ...look };
+    return { kind: "server", ...role };
   const hasKubelet = (await host.readFile(PATHS.kubeletKubeconfig)) !== undefined;
-  return { kind: hasKubelet ? "worker" : "none", ...look };
+  return { kind: hasKubelet ? "worker" : "none", ...role };
 }
 
 async function isApiReady(
@@ -45,10 +45,12 @@ async function isApiReady(
 ): Promise<boolean> {
   const ca = await context.host.readFile(PATHS.caCertificate);
   if (ca === undefined) return false;
-  const isOwn = kind === "server";
-  const base = isOwn ? `https://${(await knownPlacement(context)).meshAddress}:${API_SERVER_PORT}` : API_URL;
+  const isLocal = kind === "server";
+  const base = isLocal
+    ? `https://${(await knownPlacement(context)).meshAddress}:${API_SERVER_PORT}`
+    : API_URL;
   try {
-    const request = { method: "GET", url: `${base}/readyz`, ca, timeoutMs: 2000, isLook: isOwn } as const;
+    const request = { method: "GET", url: `${base}/readyz`, ca, timeoutMs: 2000, isLook: isLocal } as const;
     return (await context.host.request(request, signal)).status === 200;
   } catch {
     signal.throwIfAborted();
@@ -64,16 +66,16 @@ async function readEtcd(
   try {
     const etcd = await Etcd.open(context.host, access);
     const members = etcd ? await etcd.members(signal, 2000) : [];
-    const asked = await Promise.all(members.map(async (member) => etcd?.statusOf(member, signal)));
-    const leaderId = asked.find((status) => status !== undefined && status.leader !== "0")?.leader;
+    const statuses = await Promise.all(members.map(async (member) => etcd?.statusOf(member, signal)));
+    const leaderId = statuses.find((status) => status !== undefined && status.leader !== "0")?.leader;
     const etcdMembers = members.map(({ ID, name, isLearner, peerURLs }, at): EtcdMemberStatus => ({
       id: ID,
       name,
       address: addressOf(peerURLs),
       isLearner,
-      healthy: asked[at] !== undefined,
+      healthy: statuses[at] !== undefined,
     }));
-    const isEtcdFull = asked.some((status) => status && membersOutOfRoom(status).length > 0);
+    const isEtcdFull = statuses.some((status) => status && membersOutOfRoom(status).length > 0);
     const leader = members.find((member) => member.ID === leaderId)?.name;
     return { etcdMembers, leader, ...(isEtcdFull && { isEtcdFull }) };
   } catch {

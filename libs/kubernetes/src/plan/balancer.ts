@@ -1,17 +1,17 @@
 import { serverArguments, type BalancedServer } from "../render/haproxy.ts";
 
-/** A server in a running haproxy. */
+/** A server in a running HAProxy. */
 export interface RunningServer extends BalancedServer {
-  /** Gets no connections: it was taken out earlier. */
+  /** Whether the server was disabled earlier and gets no connections. */
   readonly isOut: boolean;
 }
 
-/** Bits of `srv_admin_state` (haproxy, management guide, "show servers state"): forced into maintenance. */
-const FORCED_OUT = 0x01;
+/** The bit of `srv_admin_state` for forced maintenance (HAProxy management guide, "show servers state"). */
+const FORCED_MAINTENANCE = 0x01;
 
-/** haproxy's answer to "show servers state": a version, the names of the fields, and a line for each server. */
-export function parseServersState(answer: string): readonly RunningServer[] {
-  const [names = "", ...lines] = answer.split("\n").slice(1);
+/** Parses the response to "show servers state": a version, the field names, and one line per server. */
+export function parseServersState(response: string): readonly RunningServer[] {
+  const [names = "", ...lines] = response.split("\n").slice(1);
   const fields = names.replace(/^# /, "").split(" ");
   return lines
     .filter((line) => line !== "")
@@ -22,15 +22,15 @@ export function parseServersState(answer: string): readonly RunningServer[] {
         backend: field("be_name") as BalancedServer["backend"],
         name: field("srv_name"),
         address: field("srv_addr"),
-        isOut: (Number(field("srv_admin_state")) & FORCED_OUT) !== 0,
+        isOut: (Number(field("srv_admin_state")) & FORCED_MAINTENANCE) !== 0,
       };
     });
 }
 
 /**
- * Commands that make a running haproxy lead to the wanted servers; none if it does, undefined if only a reload can. Connections to
- * servers that stay go on, also when one that was alone becomes one of several. A server that is taken out stays known to haproxy,
- * and is let in again by its name.
+ * Returns the runtime API commands that switch a running HAProxy to the wanted servers: none if it already has them, and
+ * undefined if a reload is needed. Connections to remaining servers survive, also when a single server becomes one of several. A
+ * removed server is only disabled, and can be enabled again by name.
  */
 export function planServers(
   running: readonly RunningServer[],
@@ -40,33 +40,33 @@ export function planServers(
   const known = new Map(running.map((server) => [idOf(server), server]));
   if (wanted.some((server) => (known.get(idOf(server)) ?? server).address !== server.address))
     return undefined;
-  const letIn = wanted.flatMap((server) => {
+  const enableCommands = wanted.flatMap((server) => {
     const id = idOf(server);
-    const isIn = known.get(id)?.isOut === false;
-    if (isIn) return [];
+    const isEnabled = known.get(id)?.isOut === false;
+    if (isEnabled) return [];
     const added = [`add server ${id} ${serverArguments(server, patience)}`, `enable health ${id}`];
-    // haproxy takes it for well at first. One that nobody has asked yet has to answer a check before.
-    const isAsked = running.some(({ name, isOut }) => name === server.name && !isOut);
+    // HAProxy assumes that a new server is up. One that was never checked must pass a health check first.
+    const wasChecked = running.some(({ name, isOut }) => name === server.name && !isOut);
     return [
       ...(known.has(id) ? [] : added),
       `enable server ${id}`,
-      ...(isAsked ? [] : [`set server ${id} health down`]),
+      ...(wasChecked ? [] : [`set server ${id} health down`]),
     ];
   });
   const kept = new Set(wanted.map(idOf));
-  const takenOut = running
+  const disableCommands = running
     .filter((server) => !server.isOut && !kept.has(idOf(server)))
     .flatMap((server) => {
       const isGone = !wanted.some(({ name }) => name === server.name);
-      // Those of a time when it was alone, too.
+      // Also close its connections in the "alone" backend.
       const entries = isGone ? running.filter(({ name }) => name === server.name) : [];
       return [
         `disable server ${idOf(server)}`,
         ...entries.map((entry) => `shutdown sessions server ${idOf(entry)}`),
       ];
     });
-  // In this order, so that there is always one to ask.
-  return [...letIn, ...takenOut];
+  // Enable first, so that a server is always available.
+  return [...enableCommands, ...disableCommands];
 }
 
 function idOf({ backend, name }: BalancedServer): string {

@@ -2,38 +2,38 @@ import { X509Certificate } from "node:crypto";
 import { parse } from "yaml";
 
 /**
- * What is to be done about a machine's certificates:
+ * The renewal state of a node's certificates:
  *
- * - current: nothing;
- * - due: two thirds of their life are over; renew them while nobody misses this machine;
- * - urgent: five sixths are, and a sixth of a year at most is left; renew them although others are missing;
- * - expired: nobody believes them any more, so nobody can be asked;
- * - begun: a renewal was cut off.
+ * - current: no renewal is needed;
+ * - due: two thirds of the lifetime have passed; renew when the cluster can spare this node;
+ * - urgent: five sixths have passed, and at most a sixth of a year is left; renew even if other servers are down;
+ * - expired: peers reject them, so this node cannot coordinate with the cluster;
+ * - begun: a renewal was interrupted.
  */
 export type CertificateState = "current" | "due" | "urgent" | "expired" | "begun";
 
-/** As kubeadm and k3s make them unless they are told otherwise: a year, in milliseconds. */
+/** The default certificate lifetime of kubeadm and k3s: one year, in milliseconds. */
 export const CERTIFICATE_LIFE_MS = 365 * 86_400_000;
 
-/** As long as no machine lives: an authority's own certificate is not renewed, and without it nobody believes anybody. */
+/** Longer than any hardware lasts, because the CA certificate is not renewed and all authentication depends on it. */
 export const AUTHORITY_LIFE_MS = 30 * CERTIFICATE_LIFE_MS;
 
 /**
- * Judges by the certificate that ends first. Its own beginning says nothing of its age: kubeadm gives every certificate that
- * of the authority. So `lifeMs` is how long those live that are made now.
+ * Evaluates the certificate that expires first. Its notBefore does not show its age, because kubeadm copies that from the CA. So
+ * the age is derived from `lifeMs`, the lifetime of newly issued certificates.
  */
 export function judgeCertificates(
-  ends: readonly number[],
+  expiries: readonly number[],
   { wallTime, lifeMs }: { readonly wallTime: number; readonly lifeMs: number },
 ): Exclude<CertificateState, "begun"> {
-  const leftMs = Math.min(...ends) - wallTime;
+  const leftMs = Math.min(...expiries) - wallTime;
   if (leftMs <= 0) return "expired";
-  // Those that were made for a year are not urgent because somebody has raised the life since.
+  // Raising the configured lifetime must not make existing one-year certificates urgent.
   if (leftMs <= Math.min(lifeMs, CERTIFICATE_LIFE_MS) / 6) return "urgent";
   return leftMs <= lifeMs / 3 ? "due" : "current";
 }
 
-/** When a certificate in PEM ends, in milliseconds since 1970; one that cannot be read has ended. */
+/** Returns the expiry of a PEM certificate in Unix milliseconds, or 0 (expired) if it cannot be parsed. */
 export function endOfCertificate(pem: string): number {
   try {
     return Date.parse(new X509Certificate(pem).validTo);
@@ -42,7 +42,7 @@ export function endOfCertificate(pem: string): number {
   }
 }
 
-/** The client certificate in a kubeconfig, as PEM; empty where there is none. */
+/** Returns the client certificate of a kubeconfig as PEM, or an empty string if there is none. */
 export function certificateOfKubeconfig(text: string): string {
   const config = parse(text) as {
     readonly users?: readonly { readonly user?: Record<string, unknown> }[];

@@ -1,8 +1,8 @@
-/** The distributions there are, in the order of preference where several are installed. */
+/** The supported distributions, in order of preference if several are installed. */
 export const DISTRIBUTIONS = ["kubeadm", "k3s"] as const;
 export type DistributionName = (typeof DISTRIBUTIONS)[number];
 
-/** The package that brings a distribution, and the program it is known by. */
+/** Each distribution's package, and the binary that shows it is installed. */
 export const PROVIDERS: Readonly<
   Record<DistributionName, { readonly package: string; readonly program: string }>
 > = {
@@ -10,14 +10,14 @@ export const PROVIDERS: Readonly<
   k3s: { package: "cluster-os-k3s", program: "/usr/bin/k3s" },
 };
 
-/** What this machine was told to run is not on it. */
+/** The configured distribution is not installed. */
 export class NoDistributionError extends Error {
   override readonly name = "NoDistributionError";
 }
 
 /**
- * What runs Kubernetes on this machine: what it was told, or else what is installed. With neither it is kubeadm, which may
- * still be installed: the machine is a member of the mesh meanwhile.
+ * Chooses the configured distribution, or else the installed one. Without either it chooses kubeadm, which can be installed
+ * later; the node is a mesh member in the meantime.
  */
 export function chooseDistribution(
   wanted: DistributionName | undefined,

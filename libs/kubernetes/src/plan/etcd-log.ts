@@ -1,21 +1,20 @@
 /**
- * The end of etcd's write-ahead log, as its package `wal` writes it: frames of a length (64 bits, little-endian, of which the highest byte
- * counts the zeros that fill up to eight), and a protobuf record {1: type, 2: checksum, 3: data}. The checksum is CRC-32C over the data of all
- * records so far. After the last one the file is zeros.
+ * Reads and patches the tail of etcd's write-ahead log, in the format of its `wal` package. Each frame is a 64-bit little-endian
+ * length, whose highest byte counts the padding to a multiple of eight bytes, and a protobuf record {1: type, 2: checksum, 3:
+ * data}. The checksum is a CRC-32C over the data of all records so far. The rest of the file is zeros.
  */
 const RECORD = { entry: 2, state: 3, checksum: 4 } as const;
 
-/** What is to be written into a file, and where. */
+/** Bytes to write into a file at an offset. */
 export interface FilePatch {
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
 /**
- * A log says up to which entry it is known that a majority has agreed. This has the newest file of a log say so of all its entries. Who
- * is the last member of a cluster that had agreed may have heard of an entry, and not that it was agreed on; to go on without it would
- * lose what was acknowledged. `firstIndex` is that of the first entry that the file may hold, which its name tells. Throws where the
- * file is no such log.
+ * Returns a patch for the newest log file that marks all its entries as committed. The last surviving member may have received an
+ * entry without learning that it was committed, and dropping that entry would lose an acknowledged write. `firstIndex` is the
+ * file's first entry index, from its name. Throws if the file is not such a log.
  */
 export function agreeOnAll(file: Uint8Array, firstIndex: bigint): FilePatch {
   const { end, checksum, state, lastIndex } = readLog(file);
@@ -23,7 +22,7 @@ export function agreeOnAll(file: Uint8Array, firstIndex: bigint): FilePatch {
   const { 1: term = 0n, 2: vote = 0n } = readFields(state).numbers;
   const data = writeFields({ 1: term, 2: vote, 3: lastIndex ?? firstIndex - 1n });
   const record = frame(RECORD.state, data, updateChecksum(checksum, data));
-  // What a loss of power left half-written would be taken for a broken record.
+  // Zero any partial write from a power cut, which etcd would read as a corrupt record.
   let used = file.length;
   while (used > end && file[used - 1] === 0) used -= 1;
   const bytes = new Uint8Array(Math.max(record.length, used - end));
@@ -32,10 +31,10 @@ export function agreeOnAll(file: Uint8Array, firstIndex: bigint): FilePatch {
 }
 
 interface Log {
-  /** Where the next record goes. */
+  /** The offset of the next record. */
   readonly end: number;
   readonly checksum: number;
-  /** The newest state that was written. */
+  /** The most recent state record. */
   readonly state: Uint8Array | undefined;
   readonly lastIndex: bigint | undefined;
 }
@@ -46,15 +45,15 @@ function readLog(file: Uint8Array): Log {
   while (log.end + 8 <= file.length) {
     const header = view.getBigUint64(log.end, true);
     const length = Number(header & 0xff_ffff_ffff_ffffn);
-    const filling = header >> 63n === 1n ? Number((header >> 56n) & 7n) : 0;
-    const end = log.end + 8 + length + filling;
+    const padding = header >> 63n === 1n ? Number((header >> 56n) & 7n) : 0;
+    const end = log.end + 8 + length + padding;
     if (length === 0 || end > file.length) return log;
     const { numbers, data } = readFields(file.subarray(log.end + 8, log.end + 8 + length));
     const type = Number(numbers[1] ?? 0n);
-    const said = Number(numbers[2] ?? 0n);
-    const checksum = type === RECORD.checksum ? said : updateChecksum(log.checksum, data);
-    // The rest of it did not reach the disk.
-    if (checksum !== said) return log;
+    const storedChecksum = Number(numbers[2] ?? 0n);
+    const checksum = type === RECORD.checksum ? storedChecksum : updateChecksum(log.checksum, data);
+    // The record was only partly written to disk.
+    if (checksum !== storedChecksum) return log;
     log = {
       end,
       checksum,
@@ -68,15 +67,15 @@ function readLog(file: Uint8Array): Log {
 function frame(type: number, data: Uint8Array, checksum: number): Uint8Array {
   const head = writeFields({ 1: BigInt(type), 2: BigInt(checksum) });
   const record = Uint8Array.of(...head, 0x1a, ...writeNumber(BigInt(data.length)), ...data);
-  const filling = (8 - (record.length % 8)) % 8;
-  const bytes = new Uint8Array(8 + record.length + filling);
-  const mark = filling === 0 ? 0n : BigInt(0x80 | filling) << 56n;
+  const padding = (8 - (record.length % 8)) % 8;
+  const bytes = new Uint8Array(8 + record.length + padding);
+  const mark = padding === 0 ? 0n : BigInt(0x80 | padding) << 56n;
   new DataView(bytes.buffer).setBigUint64(0, BigInt(record.length) | mark, true);
   bytes.set(record, 8);
   return bytes;
 }
 
-/** Numbers by their fields, and the bytes of field 3, where that holds some. */
+/** Decodes a protobuf message into its varint fields by number, and the bytes of field 3, if any. */
 function readFields(message: Uint8Array): {
   readonly numbers: Readonly<Record<number, bigint>>;
   readonly data: Uint8Array;

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { MachinePlacement, ServerAddress } from "../distribution.ts";
 import { ETCD_QUOTA_BYTES, etcdOptions, PATHS } from "../settings.ts";
 
-/** etcd's answer to a list of its members, by its JSON gateway: 64-bit numbers are decimal strings, defaults are left out. */
+/** The JSON gateway's member list response. 64-bit numbers are decimal strings, and default values are omitted. */
 export const MemberList = z.object({
   members: z
     .array(
@@ -21,11 +21,11 @@ export type EtcdMember = z.infer<typeof MemberList>["members"][number];
 export const MemberStatus = z.object({
   header: z.object({ member_id: z.string(), revision: z.string().default("0") }),
   leader: z.string().default("0"),
-  /** What is wrong with the member itself, and the alarms of all members: each tells every one. */
+  /** The member's own errors, and the alarms of all members: each member reports every alarm. */
   errors: z.array(z.string()).default([]),
-  /** Size of its file, in bytes. */
+  /** The size of the database file, in bytes. */
   dbSize: z.coerce.number().default(0),
-  /** What of it is taken by data: the rest is free again. */
+  /** The bytes that hold data. The rest of the file is free. */
   dbSizeInUse: z.coerce.number().default(0),
   dbSizeQuota: z.coerce.number().default(ETCD_QUOTA_BYTES),
 });
@@ -35,8 +35,8 @@ export type MemberStatus = z.infer<typeof MemberStatus>;
 const ALARM = /^memberID:\s*(\d+)\s+alarm:\s*(\w+)/;
 
 /**
- * Whether a member does its part. The alarms of others are not its own, and one that is out of room votes all the same: another one
- * in its place would be as full.
+ * Returns whether a member is healthy. Other members' alarms do not count. Neither does its own NOSPACE alarm, because it still
+ * votes, and a replacement would be just as full.
  */
 export function isWell({ header, errors }: MemberStatus): boolean {
   return errors.every((error) => {
@@ -45,7 +45,7 @@ export function isWell({ header, errors }: MemberStatus): boolean {
   });
 }
 
-/** IDs of members that found that there is no room left. As long as there is one, etcd takes no writes. */
+/** Returns the IDs of the members with a NOSPACE alarm. etcd rejects writes while there is one. */
 export function membersOutOfRoom({ errors }: MemberStatus): readonly string[] {
   return errors.flatMap((error) => {
     const [, id, alarm] = ALARM.exec(error) ?? [];
@@ -53,33 +53,30 @@ export function membersOutOfRoom({ errors }: MemberStatus): readonly string[] {
   });
 }
 
-/** Whether a member can take writes for a while: as it is, or once its file is made anew. */
+/** Returns whether a member is below 80% of its quota: now (`dbSize`), or after defragmentation (`dbSizeInUse`). */
 export function hasRoom(status: MemberStatus, size: "dbSize" | "dbSizeInUse" = "dbSize"): boolean {
   return status[size] < 0.8 * status.dbSizeQuota;
 }
 
-/**
- * The member that runs on a machine. One that was announced but never started has no name yet, so its address counts as
- * well.
- */
+/** Finds a node's member. A member that was added but never started has no name yet, so it is matched by its address. */
 export function memberOf(
   members: readonly EtcdMember[],
-  machine: { readonly nodeName: string; readonly address: string | undefined },
+  node: { readonly nodeName: string; readonly address: string | undefined },
 ): EtcdMember | undefined {
-  const named = members.find((member) => member.name === machine.nodeName);
-  if (named || machine.address === undefined) return named;
-  const peer = peerUrl(machine.address);
+  const named = members.find((member) => member.name === node.nodeName);
+  if (named || node.address === undefined) return named;
+  const peer = peerUrl(node.address);
   return members.find((member) => member.name === "" && member.peerURLs.includes(peer));
 }
 
-/** Where members reach a member of etcd. */
+/** Returns the etcd peer URL for an address. */
 export function peerUrl(address: string): string {
   return `https://${address}:2380`;
 }
 
 /**
- * etcd's option --initial-cluster for a machine that joins: all members that have started, and itself. An announced
- * member without a name is the machine itself, for there is only ever one.
+ * Returns etcd's --initial-cluster for a joining node: all started members and the node itself. A member without a name must be
+ * the joining node, because only one joins at a time.
  */
 export function initialCluster(
   members: readonly EtcdMember[],
@@ -90,7 +87,7 @@ export function initialCluster(
   return [...pairs, `${self.nodeName}=${peerUrl(self.address)}`].join(",");
 }
 
-/** Arguments with which a member copies the others' data once: those kubeadm gives it, without an address for clients. */
+/** Returns the arguments of the temporary etcd that catches up: kubeadm's, but it serves clients only on loopback. */
 export function etcdArguments(
   placement: Pick<MachinePlacement, "nodeName" | "meshAddress">,
   cluster: string,
@@ -119,7 +116,7 @@ export function etcdArguments(
   return Object.entries(options).map(([name, value]) => `--${name}=${value}`);
 }
 
-/** The voter that takes over from `leaving`, if that one leads: any other that is healthy. */
+/** Returns the voter that takes over if `leaving` is the leader: any other healthy one. */
 export function successor(
   members: readonly EtcdMember[],
   healthyIds: ReadonlySet<string>,
@@ -128,7 +125,7 @@ export function successor(
   return members.find((member) => member.ID !== leaving.ID && !member.isLearner && healthyIds.has(member.ID));
 }
 
-/** Whether the healthy ones of the voters that are left are a majority of those, once `leaving` is gone. */
+/** Returns whether the healthy voters still form a quorum after `leaving` is removed. */
 export function isMajorityWithout(
   members: readonly EtcdMember[],
   healthyIds: ReadonlySet<string>,
@@ -138,7 +135,7 @@ export function isMajorityWithout(
   return left.filter(({ ID }) => healthyIds.has(ID)).length * 2 > left.length;
 }
 
-/** `servers` without one, and with one, without doubles. */
+/** Returns `servers` without the named one. */
 export function withoutServer(servers: readonly ServerAddress[], nodeName: string): readonly ServerAddress[] {
   return servers.filter((server) => server.nodeName !== nodeName);
 }
@@ -152,7 +149,7 @@ export function withServer(
 
 const SnapshotLine = z.object({ result: z.object({ blob: z.string().default("") }) });
 
-/** One line of etcd's answer to a request for a snapshot: a piece of the file. Throws at anything else. */
+/** Decodes one line of etcd's snapshot response into a chunk of the file. Throws on any other input. */
 export function decodeSnapshotLine(line: string): Uint8Array {
   return Buffer.from(SnapshotLine.parse(JSON.parse(line)).result.blob, "base64");
 }

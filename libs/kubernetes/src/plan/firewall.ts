@@ -1,6 +1,6 @@
 import type { MachinePlacement } from "../distribution.ts";
 
-/** A rule that has to be at the end of a chain of iptables. */
+/** A rule that must be appended to an iptables chain. */
 export interface FirewallRule {
   readonly table: "filter" | "nat";
   readonly chain: string;
@@ -10,9 +10,9 @@ export interface FirewallRule {
 const MARK = ["-m", "comment", "--comment", "cluster-os"];
 
 /**
- * What pods need of the machine's packet filter: to be forwarded where the chain's policy would drop them, and, towards
- * anything outside the cluster, to borrow the machine's address. Inside the cluster they keep their own: over the mesh
- * it is what proves which node a packet comes from.
+ * Returns the iptables rules that pods need. They accept forwarded pod traffic that the chain's policy could drop, and masquerade
+ * traffic that leaves the cluster. Inside the cluster, pods keep their source address, because on the mesh it proves which node
+ * sent a packet.
  */
 export function firewallRules(placement: MachinePlacement, meshInterface: string): readonly FirewallRule[] {
   const { pods } = placement.addressPlan;

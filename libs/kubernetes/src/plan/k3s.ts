@@ -3,28 +3,28 @@ import { K3S_ETCD_HTTP_PORT } from "../k3s-settings.ts";
 import type { EtcdMember } from "./etcd.ts";
 
 /**
- * A token in k3s' secure form (docs.k3s.io/cli/token, "Secure"): it names the cluster's authority by the SHA-256 of its
- * certificate's PEM file, so that the joining machine shows its secret to nobody else.
+ * Returns a token in k3s's secure format (docs.k3s.io/cli/token, "Secure"). It pins the cluster's CA by the SHA-256 of its PEM
+ * file, so that the joining node sends its secret only to this cluster.
  */
 export function secureToken(caCertificate: string, secret: string): string {
   const hash = createHash("sha256").update(caCertificate, "utf8").digest("hex");
   return `K10${hash}::${secret}`;
 }
 
-/** The same for the token that servers share. */
+/** Returns the shared server token in the secure format. */
 export function secureServerToken(caCertificate: string, serverToken: string): string {
   return secureToken(caCertificate, `server:${serverToken}`);
 }
 
-/** The secret in a token of either form, without user name. */
+/** Returns the secret from a token in either format, without the user name. */
 export function secretOf(token: string): string {
   const secret = token.trim().split("::").at(-1) ?? "";
   return secret.slice(secret.indexOf(":") + 1);
 }
 
 /**
- * A member of k3s' etcd as the rest of the driver knows members. k3s appends eight random digits to the node's name, and
- * lists the address that takes gRPC only; the one that takes HTTP is a few ports further.
+ * Converts a k3s etcd member to the form that the driver expects. k3s appends eight random hexadecimal digits to the node name,
+ * and lists only the gRPC port; HTTP is served on another port.
  */
 export function seenAsNode(member: EtcdMember): EtcdMember {
   return {
@@ -34,7 +34,7 @@ export function seenAsNode(member: EtcdMember): EtcdMember {
   };
 }
 
-/** Where this machine's own member answers HTTP. */
+/** Returns the HTTP URL of the etcd member at this mesh address. */
 export function memberUrl(meshAddress: string): string {
   return `https://${meshAddress}:${K3S_ETCD_HTTP_PORT}`;
 }

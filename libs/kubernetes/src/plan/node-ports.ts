@@ -1,6 +1,6 @@
 import type { OpenPorts } from "../distribution.ts";
 
-/** kube-proxy's chain in the nat table that leads each node port to its Service. Other ports pass through it unchanged. */
+/** kube-proxy's chain in the nat table that routes each node port to its Service. Other ports pass through it unchanged. */
 export const NODE_PORTS_CHAIN = "KUBE-NODEPORTS";
 
 /** For connections from other hosts, and from this one. */

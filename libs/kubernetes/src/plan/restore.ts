@@ -1,44 +1,44 @@
 import { CONTROL_PLANE_PODS } from "../settings.ts";
 
-/** How far etcd on this machine is on its way to begin anew, by what lies on the disk and runs. */
+/** The progress of an etcd restore on this node, as observed on disk. */
 export interface RestoreObserved {
-  /** The static pods whose manifests are in force. */
+  /** The static pods that have an active manifest. */
   readonly manifests: readonly string[];
-  /** Those whose manifests are kept apart meanwhile. */
+  /** The static pods whose manifests are saved for the duration of the restore. */
   readonly kept: readonly string[];
-  /** Whether what is to be restored is kept apart, all of it. */
+  /** Whether a complete copy of the restore source is saved. */
   readonly hasSource: boolean;
-  /** Whether there is anything in etcd's folder. */
+  /** Whether etcd's data directory is not empty. */
   readonly hasData: boolean;
-  /** Whether etcd's folder holds what was restored, all of it. */
+  /** Whether etcd's data directory holds the complete restored data. */
   readonly isRestored: boolean;
 }
 
 export type RestoreStep =
-  /** This machine runs no control plane. */
+  /** This node has no control plane. */
   | { readonly kind: "refuse" }
-  /** Keeps the manifests apart. */
+  /** Saves the manifests. */
   | { readonly kind: "keep-manifests" }
-  /** Ends the control plane here: etcd closes its data. */
+  /** Stops the local control plane, so that etcd closes its data. */
   | { readonly kind: "stop" }
   | { readonly kind: "keep-source" }
-  /** Moves etcd's folder where nothing reads it. */
+  /** Archives the contents of etcd's data directory. */
   | { readonly kind: "set-aside" }
   | { readonly kind: "restore" }
-  /** Puts the manifests in force again: the control plane starts. */
+  /** Puts the manifests back, which starts the control plane. */
   | { readonly kind: "start" };
 
 /**
- * The next step. Each may be cut off anywhere and is repeated whole: data is never changed in place, only copied, moved
- * away, or made anew, and a mark is set when that is through.
+ * Returns the next step. Each step can be interrupted at any point and repeated, because data is only copied, moved or recreated,
+ * never changed in place, and a marker records completion.
  */
 export function planRestore(observed: RestoreObserved): RestoreStep {
   const { manifests, kept, hasSource, hasData, isRestored } = observed;
-  const areKept = CONTROL_PLANE_PODS.every((pod) => kept.includes(pod));
+  const areSaved = CONTROL_PLANE_PODS.every((pod) => kept.includes(pod));
   if (isRestored) return { kind: "start" };
-  if (!areKept) {
-    const areThere = CONTROL_PLANE_PODS.every((pod) => manifests.includes(pod) || kept.includes(pod));
-    return { kind: areThere ? "keep-manifests" : "refuse" };
+  if (!areSaved) {
+    const allExist = CONTROL_PLANE_PODS.every((pod) => manifests.includes(pod) || kept.includes(pod));
+    return { kind: allExist ? "keep-manifests" : "refuse" };
   }
   if (manifests.some((pod) => (CONTROL_PLANE_PODS as readonly string[]).includes(pod)))
     return { kind: "stop" };
@@ -46,13 +46,13 @@ export function planRestore(observed: RestoreObserved): RestoreStep {
   return { kind: hasData ? "set-aside" : "restore" };
 }
 
-/** By how much revisions of etcd grow in a restoration: more than a cluster writes between two snapshots. */
+/** How far a restore bumps etcd's revision: more than a cluster writes between two snapshots. */
 export const REVISION_BUMP = 1_000_000_000;
 
-/** Arguments of `etcdutl` that make the data of a cluster of one member out of a snapshot. */
+/** Returns the `etcdutl` arguments that restore a snapshot as a single-member cluster. */
 export function restoreArguments(options: {
   readonly file: string;
-  /** Whether the file ends with the hash that etcd's own snapshots end with. */
+  /** Whether the file ends with the integrity hash of an etcd snapshot. */
   readonly hasHash: boolean;
   readonly nodeName: string;
   readonly peerUrl: string;
@@ -67,9 +67,9 @@ export function restoreArguments(options: {
     `--name=${nodeName}`,
     `--initial-cluster=${nodeName}=${peerUrl}`,
     `--initial-advertise-peer-urls=${peerUrl}`,
-    // Another cluster's ID: a former member that returns is refused instead of believed.
+    // A new cluster ID, so that etcd rejects a former member that returns.
     `--initial-cluster-token=${nodeName}`,
-    // Who watched the old one has to read anew: its revisions may have held something else.
+    // Force watchers to relist, because the revisions they saw may have held other data.
     `--bump-revision=${REVISION_BUMP}`,
     "--mark-compacted",
     ...(hasHash ? [] : ["--skip-hash-check"]),

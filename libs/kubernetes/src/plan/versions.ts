@@ -8,11 +8,11 @@ export interface KubernetesVersion {
   readonly major: number;
   readonly minor: number;
   readonly patch: number;
-  /** Of k3s, which brings several of one Kubernetes; 0 elsewhere. */
+  /** The k3s revision, since k3s has several releases per Kubernetes version. Otherwise 0. */
   readonly revision: number;
 }
 
-/** Undefined of what is no such version. What else follows the patch ("-rc.1") does not count. */
+/** Parses a version, or returns undefined if it is invalid. Ignores other suffixes, such as "-rc.1". */
 export function parseVersion(text: string): KubernetesVersion | undefined {
   const found = /^v(\d+)\.(\d+)\.(\d+)(?:\+k3s(\d+)|[-+].*)?$/.exec(text);
   if (!found) return undefined;
@@ -20,7 +20,7 @@ export function parseVersion(text: string): KubernetesVersion | undefined {
   return { major, minor, patch, revision };
 }
 
-/** Negative when `left` is older, 0 when both are the same. What is no version is older than all that are. */
+/** Returns a negative number if `left` is older, and 0 if both are equal. An invalid version is older than any valid one. */
 export function compareVersions(left: string, right: string): number {
   const [a, b] = [parseVersion(left), parseVersion(right)];
   if (!a || !b) return Number(a !== undefined) - Number(b !== undefined);

@@ -1,8 +1,8 @@
 import type { MachinePlacement } from "../distribution.ts";
 
 /**
- * How pods of this machine get onto the network: a bridge that owns the node's pod network. The mesh carries the rest
- * natively, so nothing is encapsulated a second time and no address is translated between pods.
+ * Renders the CNI configuration: a bridge that owns the node's pod network. The mesh routes pod traffic between nodes, so there
+ * is no second encapsulation and no NAT between pods.
  */
 export function renderCniConfig(placement: Pick<MachinePlacement, "podNetwork" | "meshMtu">): string {
   const conflist = {
@@ -20,7 +20,7 @@ export function renderCniConfig(placement: Pick<MachinePlacement, "podNetwork" |
           type: "host-local",
           ranges: [[{ subnet: placement.podNetwork }]],
           routes: [{ dst: "0.0.0.0/0" }],
-          // Gone with the pods when the machine loses power: no address leaks.
+          // Under /run, so that the allocations disappear with the pods after a power cut and no address leaks.
           dataDir: "/run/cni-ipam",
         },
       },

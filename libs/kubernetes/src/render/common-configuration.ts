@@ -8,8 +8,8 @@ const WithArgs = z.looseObject({
 });
 
 /**
- * The ClusterConfiguration that all servers have in common, as kubeadm of this version is to find it: without gates that it has
- * locked, and with what API servers are told since the cluster was founded. What is there stays; undefined where nothing is to be changed.
+ * Migrates the cluster-wide ClusterConfiguration for this kubeadm version: removes locked feature gates, and adds the API server
+ * arguments that are missing. Existing values are kept. Returns undefined if nothing changes.
  */
 export function renewedConfiguration(
   configuration: string,

@@ -6,24 +6,24 @@ const FLUSH_PULLS = `  # Without this, a power cut after a pull can leave empty 
   image_pull_with_sync_fs = true
 `;
 
-/** containerd's configuration for this machine, in the format of containerd 1.7 (version 2). */
-export function renderContainerdConfig(machine: MachineFacts): string {
+/** Renders containerd's configuration for this host, in the format of containerd 1.7 (version 2). */
+export function renderContainerdConfig(facts: MachineFacts): string {
   return `# Rendered by cluster-os-bootstrap for this machine. Changes are overwritten.
 version = 2
 
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "${PAUSE_IMAGE}"
   # Where this process may not lower OOM scores, a container that asks for a low one would not start.
-  restrict_oom_score_adj = ${!machine.canLowerOomScore}
+  restrict_oom_score_adj = ${!facts.canLowerOomScore}
   enable_cdi = true
-  disable_apparmor = ${!machine.hasAppArmor}
-${machine.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".containerd]
+  disable_apparmor = ${!facts.hasAppArmor}
+${facts.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".containerd]
     snapshotter = "overlayfs"
     default_runtime_name = "runc"
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
       runtime_type = "io.containerd.runc.v2"
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
-        SystemdCgroup = ${machine.cgroupVersion === 2}
+        SystemdCgroup = ${facts.cgroupVersion === 2}
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "/etc/cni/net.d"

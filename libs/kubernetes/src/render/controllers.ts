@@ -1,13 +1,13 @@
-/** Arguments of the API server, the controller manager and the scheduler, whatever starts them. */
+/** Arguments of the API server, the controller manager and the scheduler, shared by both distributions. */
 
 /**
- * How long a pod that says nothing of it stays bound to a node that is silent or not ready, in seconds. A node counts as silent 10 to 25 s
- * after its last sign of life (kubelets give one every 10 s, the controller looks every 5 s and waits for 20 s): together with the
- * start of another pod that is less than a minute. By default it would be five minutes and a half.
+ * How long a pod without its own toleration stays on an unreachable or not-ready node, in seconds. A node is marked unreachable
+ * 10 to 25 s after its last heartbeat (kubelets send one every 10 s; the controller checks every 5 s and allows 20 s). With the
+ * start of a replacement pod, failover takes less than a minute. The default would take five and a half minutes.
  */
 const POD_TOLERATION_S = 20;
 
-/** On slow machines an etcd that answers late is no reason to call the API server unhealthy, either: by default 2 s are. */
+/** Returns the API server's arguments. On slow nodes it scales the 2 s etcd check timeouts, so that a slow etcd passes. */
 export function apiServerArgs(patience: number): Readonly<Record<string, string>> {
   const toleration = String(POD_TOLERATION_S * patience);
   const common = {
@@ -30,8 +30,8 @@ export function controllerManagerArgs(patience: number): Readonly<Record<string,
     // A node's pod network follows from its index; bootstrap writes it to the Node.
     "allocate-node-cidrs": "false",
     "node-monitor-grace-period": duration(20 * patience),
-    // It makes three requests for each of its controllers when it starts: at the default rate of 20 a second that
-    // alone takes five seconds, in which no machine gets a certificate.
+    // It sends three requests per controller at startup. At the default 20 per second that takes five seconds, during which no
+    // node gets a certificate.
     "kube-api-qps": "200",
     "kube-api-burst": "300",
     ...leaderElectionArgs(patience),
@@ -40,7 +40,7 @@ export function controllerManagerArgs(patience: number): Readonly<Record<string,
 
 /**
  * Every candidate polls the Lease once per retry period, and the leader writes it as often. A lease that is one second shorter than
- * the default makes up for the time that a candidate needs to notice its end.
+ * the default makes up for the time that a candidate needs to notice its expiry.
  */
 export function leaderElectionArgs(patience: number): Readonly<Record<string, string>> {
   return {
@@ -50,7 +50,7 @@ export function leaderElectionArgs(patience: number): Readonly<Record<string, st
   };
 }
 
-/** As Go writes it: 90 s is 1m30s. */
+/** Formats seconds as a Go duration: 90 becomes "1m30s". */
 export function duration(seconds: number): string {
   const minutes = Math.floor(seconds / 60);
   return `${minutes > 0 ? `${minutes}m` : ""}${Math.round(seconds % 60)}s`;

@@ -8,8 +8,8 @@ const LABELS = { "k8s-app": "kube-dns" };
 const META = { namespace: "kube-system", name: "coredns", labels: LABELS };
 
 /**
- * The cluster's DNS as Kubernetes objects, in the order to apply them. Names of other domains go to `nameservers`; with
- * none, they are refused at once, instead of after a time-out.
+ * Renders the cluster DNS as Kubernetes objects, in the order to apply them. External names are forwarded to `nameservers`. If
+ * there are none, such queries fail at once instead of timing out.
  */
 export function renderClusterDns(plan: NetworkPlan, nameservers: readonly string[]): readonly object[] {
   const Corefile = withNodeDns(corefile(), {
@@ -66,7 +66,7 @@ function service(clusterIP: string): object {
   return {
     apiVersion: "v1",
     kind: "Service",
-    // Named as everything that looks for a cluster's DNS expects it.
+    // The conventional name that clients of the cluster DNS expect.
     metadata: { ...META, name: "kube-dns" },
     spec: {
       clusterIP,
@@ -81,8 +81,8 @@ function service(clusterIP: string): object {
 }
 
 /**
- * One on every server, and nowhere else: they come and go with the servers by themselves. Two replicas would both land
- * on the first machine and stay there, and names would be gone with it.
+ * Runs one pod on each server, so that the pods follow the set of servers automatically. With a Deployment, both replicas would
+ * be scheduled on the first node and stay there, and DNS would fail with that node.
  */
 function daemonSet(): object {
   return {
@@ -96,7 +96,7 @@ function daemonSet(): object {
         spec: {
           serviceAccountName: META.name,
           priorityClassName: "system-cluster-critical",
-          // By the label's name: its value is kubeadm's empty text, or k3s' "true".
+          // Match only the label's key, because its value is empty with kubeadm and "true" with k3s.
           affinity: {
             nodeAffinity: {
               requiredDuringSchedulingIgnoredDuringExecution: {

@@ -12,7 +12,7 @@ export interface NodeDns {
 const BEGIN = "    # BEGIN cluster-os: changes in this section are overwritten";
 const END = "    # END cluster-os";
 
-/** CoreDNS refuses a configuration with more. */
+/** CoreDNS rejects a configuration with more. */
 const MAX_UPSTREAMS = 15;
 
 /** The lines that the section replaces in a Corefile that does not have it yet. */
@@ -34,7 +34,7 @@ export function withNodeDns(corefile: string, dns: NodeDns): string {
     ...lines.slice(0, start + 1),
     ...others,
     BEGIN,
-    // By default CoreDNS looks for changes every 15 to 45 s.
+    // By default CoreDNS checks for changes every 15 to 45 s.
     ...(has(/^reload\b/) ? [] : ["    reload 4s"]),
     ...(has(/^hosts\b/) ? [] : hosts(dns.nodes)),
     ...(has(/^forward\s+\.\s/) ? [] : forward(dns.nameservers)),

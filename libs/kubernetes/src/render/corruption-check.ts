@@ -1,7 +1,7 @@
-/** etcd 3.6 has it as a feature, and before as an option: as kubeadm writes either. */
+/** Matches both forms that kubeadm writes: a feature gate since etcd 3.6, and a flag before. */
 const CHECK = /(InitialCorruptCheck|experimental-initial-corrupt-check)=(?:true|false)/;
 
-/** The manifest of etcd's pod, in which etcd compares its data with other members' before it serves, or does not. */
+/** Returns etcd's pod manifest with the initial corruption check enabled or disabled. */
 export function withCorruptionCheck(manifest: string, isWanted: boolean): string {
   return manifest.replace(CHECK, `$1=${isWanted}`);
 }

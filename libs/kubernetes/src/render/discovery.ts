@@ -1,14 +1,14 @@
 import { API_URL } from "../settings.ts";
 import { yamlDocuments } from "./document.ts";
 
-/** The kubeconfig by which kubeadm finds the cluster it joins: the local balancer and the CA to expect behind it. */
+/** Renders kubeadm's discovery kubeconfig for a join: the local balancer and the cluster's CA. */
 export function renderDiscoveryKubeconfig(caCertificate: string): string {
   return yamlDocuments({
     apiVersion: "v1",
     kind: "Config",
     clusters: [
       {
-        // Unnamed: kubeadm takes that one without a context, and a context would need a user.
+        // kubeadm uses an unnamed cluster without a context. A context would need a user.
         name: "",
         cluster: {
           server: API_URL,
@@ -21,7 +21,7 @@ export function renderDiscoveryKubeconfig(caCertificate: string): string {
   });
 }
 
-/** The kubeconfig by which a kubelet asks for a certificate: a bootstrap token, by the local balancer. A secret. */
+/** Renders the kubeconfig with which a kubelet requests a certificate through the local balancer. It contains a secret token. */
 export function renderBootstrapKubeconfig(caCertificate: string, token: string): string {
   return yamlDocuments({
     apiVersion: "v1",

@@ -3,9 +3,9 @@ import { z } from "zod";
 import { compareVersions } from "../plan/versions.ts";
 
 /**
- * kubeadm's gates that are not left as they come, and from which version on they cannot be set any more. A joining server's kubelet
- * gets its certificate through the balancer; with its own API server, which does not run yet, as the only endpoint
- * (`ControlPlaneKubeletLocalMode`), its first requests fail and it backs off for ten seconds.
+ * The kubeadm feature gates that this driver overrides, and the version from which each is locked. A joining server's kubelet
+ * gets its certificate through the balancer. With `ControlPlaneKubeletLocalMode` it would use only the local API server, which is
+ * not running yet, so its first requests would fail and it would back off for ten seconds.
  */
 const GATES = [{ name: "ControlPlaneKubeletLocalMode", value: false, lockedFrom: "v1.35.0" }] as const;
 
@@ -18,8 +18,8 @@ export function featureGates(version: string): Readonly<Record<string, boolean>>
 const WithGates = z.looseObject({ featureGates: z.record(z.string(), z.boolean()).optional() });
 
 /**
- * A ClusterConfiguration as kubeadm of this version may find it: without those of our gates that it has locked, for it refuses one
- * that it does not know any more. What is not ours is left; undefined where nothing is to be changed.
+ * Removes this driver's feature gates that are locked in this version from a ClusterConfiguration, because kubeadm rejects gates
+ * that it no longer knows. Other gates are kept. Returns undefined if nothing changes.
  */
 export function withoutLockedGates(configuration: string, version: string): string | undefined {
   const { featureGates: gates = {}, ...rest } = WithGates.parse(parse(configuration));

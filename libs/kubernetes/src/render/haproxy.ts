@@ -3,9 +3,8 @@ import type { BalancerPlacement, ServerAddress } from "../distribution.ts";
 import { API_SERVER_PORT, BALANCER_PORT, PATHS } from "../settings.ts";
 
 /**
- * A server as haproxy has it. One that is alone has a backend of its own, since it is judged otherwise: nobody is better served
- * than by the only server, however slow its etcd is, and to drop all connections then brings them all back at once, which is
- * what makes a slow server an unreachable one.
+ * A server in HAProxy's configuration. A single server has its own backend with more lenient checks. There is no alternative to
+ * it, however slow its etcd is, and dropping all connections would make all clients reconnect at once and overload it.
  */
 export interface BalancedServer {
   readonly backend: "alone" | "several";
@@ -20,10 +19,10 @@ export function balancedServers(servers: readonly ServerAddress[]): readonly Bal
 }
 
 /**
- * How servers are looked at, in milliseconds. haproxy waits for a connection, its handshake included, as long as there is between two
- * looks. So where there are several, one that refuses, is frozen or is cut off is out of rotation within three seconds, at the
- * latest after `3 * every + again`. One that shook hands is alive, and keeps its connections while it takes its time to find out
- * how it is; new ones go to others once its answer is `late`. A single failure ends no connection.
+ * Health check timing, in milliseconds. HAProxy's timeout for a check's connection, including the handshake, is the check
+ * interval. With several servers, one that refuses connections, is frozen or is partitioned leaves the rotation within three
+ * seconds, at most `3 * every + again`. A server that completes the handshake keeps its connections while its response is
+ * pending, but new ones go to other servers once the response is `late`. A single failed check closes no connection.
  */
 export const CHECKS_MS = {
   alone: { every: 1000, again: 500, answer: 3000 },
@@ -46,16 +45,15 @@ export function serverArguments({ backend, address }: BalancedServer, patience =
 }
 
 /**
- * haproxy's configuration of the balancer in front of the API servers. The order of `servers` does not matter, and an
- * empty list is valid: connections are then refused. Programs of this machine reach it on the loopback, its pods on
- * the machine's mesh address. On machines that are `patience` times slower than usual ones a
- * late answer is no missing one, and each look at a server, a handshake of TLS, is dear.
+ * Renders the HAProxy configuration of the balancer in front of the API servers. The order of `servers` does not matter. An empty
+ * list is valid, and connections are then refused. Host processes connect on loopback, and the node's pods on its mesh address.
+ * The timeout scale stretches the checks, because slow nodes respond late and each check costs a TLS handshake.
  */
 export function renderBalancer(
   { servers, meshAddress, podNetwork }: BalancerPlacement,
   patience = 1,
 ): string {
-  const ofItsKernel = `    # Its connections go on when it is one of several, and it is not looked at here any more: its kernel has to answer.
+  const fastKeepAlive = `    # Its connections go on when it is one of several, and it is not looked at here any more: its kernel has to answer.
     srvtcpka-idle ${time(3000, patience)}
     srvtcpka-intvl ${time(1000, patience)}
     srvtcpka-cnt 3
@@ -120,29 +118,29 @@ frontend pods
     maxconn 200
     use_backend alone if { nbsrv(alone) gt 0 }
     default_backend several
-${backend("alone", "/readyz?exclude=etcd&exclude=etcd-readiness", ofItsKernel)}${backend("several", "/readyz")}`;
+${backend("alone", "/readyz?exclude=etcd&exclude=etcd-readiness", fastKeepAlive)}${backend("several", "/readyz")}`;
 }
 
 function time(ms: number, patience: number): string {
   return `${Math.round(ms * patience)}ms`;
 }
 
-/** A configuration without its servers: what haproxy takes up by a reload only. */
+/** Returns a configuration without its server lines. A change to the remainder needs a reload. */
 export function withoutServers(configuration: string): string {
   return configuration.replaceAll(/^ {4}server .*\n/gm, "");
 }
 
 /**
- * What haproxy cannot be configured to do.
+ * Renders the Lua script for the behaviour that HAProxy's configuration cannot express:
  *
- * - Refuse connections while no server answers. By itself it accepts and closes them, which clients take for a mishap on the way:
- *   those of Go's library ask ten times more, a second apart, and a kubelet does nothing else meanwhile. After a power cut that held
- *   back the very API server it asked for.
- * - End the connections that a server has from its time alone when it is lost as one of several. They are most of a young cluster's,
- *   and its watches would hear nothing until the kernel gives them up. Before haproxy 2.8, whose scripts do not see servers that were
- *   added to it while it ran, it is left at that.
- * - Send no new connections to a server that shakes hands and then hangs, as one does whose disk stalls. A shorter time for its answer
- *   would end all connections to all servers whenever etcd is slow.
+ * - Refuse connections while no server is up. By default HAProxy accepts and closes them, which clients treat as a transient
+ *   error: Go clients retry ten times, a second apart, and a kubelet is blocked meanwhile. After a power cut, that delays the API
+ *   server that the kubelet is waiting for.
+ * - Close a server's connections in the "alone" backend when it goes down in "several". They are most of a new cluster's
+ *   connections, and their watches would stall until the kernel times them out. This does not work before HAProxy 2.8, whose
+ *   scripts do not see servers that were added at runtime.
+ * - Send no new connections to a server that completes the handshake and then hangs, as it does with a stalled disk. A shorter
+ *   check timeout would instead close all connections to all servers whenever etcd is slow.
  */
 export function renderBalancerScript(patience = 1): string {
   return `-- Rendered by cluster-os-bootstrap. Changes are overwritten.

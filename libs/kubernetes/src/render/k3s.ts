@@ -7,13 +7,13 @@ import { yamlDocuments } from "./document.ts";
 import { GRACEFUL_SHUTDOWN, kubeletSettings } from "./kubelet.ts";
 import { dnsAddress } from "./networks.ts";
 
-/** Whether a server founds the cluster or belongs to one. */
+/** Whether a server initializes the cluster ("found") or belongs to an existing one ("join"). */
 export type ServerStart = "found" | "join";
 
 /**
- * k3s' configuration of a server (docs.k3s.io/cli/server). With "found" it makes a cluster where it finds no data of one;
- * a server that went through that gets the other form afterwards, or it would found a second cluster after the loss of
- * its data (k3s-io/k3s issue 13623). `patience` says how many times slower than usual the machines are.
+ * Renders the k3s configuration of a server (docs.k3s.io/cli/server). With "found", k3s initializes a cluster if it has no data.
+ * The server must switch to "join" afterwards, or it would create a second cluster after losing its data (k3s-io/k3s issue
+ * 13623). `patience` is the timeout scale.
  */
 export function renderServerConfig(placement: MachinePlacement, start: ServerStart, patience = 1): string {
   const { addressPlan, meshAddress } = placement;
@@ -22,7 +22,7 @@ export function renderServerConfig(placement: MachinePlacement, start: ServerSta
     "token-file": K3S.serverToken,
     "agent-token-file": K3S.agentToken,
     ...nodeConfig(placement),
-    // On the mesh and nowhere else: etcd follows the node's address, the API server this one.
+    // Listen only on the mesh. etcd uses the node IP, and the API server uses this address.
     "bind-address": meshAddress,
     "advertise-address": meshAddress,
     "https-listen-port": API_SERVER_PORT,
@@ -31,43 +31,43 @@ export function renderServerConfig(placement: MachinePlacement, start: ServerSta
     "service-cidr": addressPlan.services,
     "cluster-dns": dnsAddress(addressPlan),
     "cluster-domain": CLUSTER_DOMAIN,
-    // The mesh carries the pods' packets, so there is nothing to encapsulate, and servers reach every kubelet directly.
+    // The mesh routes pod traffic, so no overlay is needed, and servers reach every kubelet directly.
     "flannel-backend": "none",
     "egress-selector-mode": "disabled",
     "disable-network-policy": true,
     "disable-helm-controller": true,
-    // Each would need an image from a registry. DNS has manifests and an image of its own.
+    // Each of these would need an image from a registry. The cluster DNS has its own manifests and image.
     disable: ["coredns", "local-storage", "metrics-server", "servicelb", "traefik"],
     "secrets-encryption": true,
     "secrets-encryption-provider": "secretbox",
     "write-kubeconfig-mode": "0600",
-    // Balancers ask every server whether it is ready, and have no credentials. What else nobody in particular may do is
-    // what the API's own rules say: versions and health.
+    // Balancers probe each server's readiness without credentials. The default RBAC rules allow anonymous users only the version
+    // and health endpoints.
     "kube-apiserver-arg": ["anonymous-auth=true", ...args(apiServerArgs(patience))],
     "kube-controller-manager-arg": args(controllerManagerArgs(patience)),
     "kube-scheduler-arg": args(leaderElectionArgs(patience)),
     "kube-cloud-controller-manager-arg": args(leaderElectionArgs(patience)),
     "etcd-arg": args({
       ...etcdOptions(patience),
-      // Members are asked and changed by HTTP. It needs a client certificate of etcd's own authority, which servers have.
+      // The driver queries and changes members over HTTP. That needs a client certificate from etcd's CA, which servers have.
       "enable-grpc-gateway": "true",
       "listen-client-http-urls": `https://${meshAddress}:${K3S_ETCD_HTTP_PORT}`,
     }),
   });
 }
 
-/** k3s' configuration of a worker (docs.k3s.io/cli/agent). */
+/** Renders the k3s configuration of a worker (docs.k3s.io/cli/agent). */
 export function renderAgentConfig(placement: MachinePlacement): string {
   return yamlDocuments({
     server: API_URL,
     "token-file": K3S.joinToken,
     ...nodeConfig(placement),
-    // k3s' own balancer would keep a list of servers of its own: this machine's is told who serves.
+    // k3s's own balancer would keep a separate server list. The local balancer already has the current one.
     "disable-apiserver-lb": true,
   });
 }
 
-/** What both have: every server is a node too. */
+/** The settings that servers and workers share. */
 function nodeConfig(placement: MachinePlacement): Readonly<Record<string, unknown>> {
   return {
     "node-name": placement.nodeName,
@@ -87,31 +87,31 @@ function nodeConfig(placement: MachinePlacement): Readonly<Record<string, unknow
 }
 
 /**
- * What k3s' kubelet is told besides: a file in its folder of additions, which is read after k3s' own
- * (docs.k3s.io, "Kubelet Configuration Files"). The control groups' driver is k3s' to find out.
+ * Renders the kubelet drop-in, which is read after k3s's own configuration (docs.k3s.io, "Kubelet Configuration Files"). k3s
+ * detects the cgroup driver itself.
  */
 export function renderKubeletDropIn(
   placement: MachinePlacement,
-  machine: MachineFacts,
+  facts: MachineFacts,
   patience = 1,
   previous?: string,
 ): string {
-  // A node whose previous file has no graceful shutdown keeps it off: with it, a reboot ends pods without a controller.
-  const isGraceful = !machine.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
+  // A node whose previous file has no graceful shutdown keeps it off: with it, a reboot terminates pods without a controller.
+  const isGraceful = !facts.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
   return yamlDocuments({
     ...kubeletSettings(patience),
     ...(isGraceful && GRACEFUL_SHUTDOWN),
     address: placement.meshAddress,
-    ...(machine.cgroupVersion === 1 && { failCgroupV1: false }),
+    ...(facts.cgroupVersion === 1 && { failCgroupV1: false }),
   });
 }
 
 /**
- * What pods that ask for the machine's name servers get. k3s would give them a public one in the internet where the
- * machine has none that a pod can reach.
+ * Renders the resolv.conf for pods that use the node's name servers. Without it, k3s would fall back to a public resolver if the
+ * node has none that a pod can reach.
  */
-export function renderResolvConf(machine: Pick<MachineFacts, "nameservers">): string {
-  return machine.nameservers.map((address) => `nameserver ${address}\n`).join("");
+export function renderResolvConf(facts: Pick<MachineFacts, "nameservers">): string {
+  return facts.nameservers.map((address) => `nameserver ${address}\n`).join("");
 }
 
 function args(values: Readonly<Record<string, string>>): readonly string[] {

@@ -20,9 +20,9 @@ import { dnsAddress } from "./networks.ts";
 export const KUBEADM_API = "kubeadm.k8s.io/v1beta4";
 
 /**
- * Configuration of `kubeadm init`. `version` is the Kubernetes that is made, for example "v1.34.4". `token` only has to be there - kubeadm would otherwise make one that lasts a day -
- * and is dead before init ends: joins get tokens of their own. `patience` says how many times slower than usual the machines
- * are, of which there is one setting for the whole cluster.
+ * Renders the configuration of `kubeadm init`. `version` is the Kubernetes version, for example "v1.34.4". `token` only stops
+ * kubeadm from generating one that lasts a day. It expires before init finishes, and each join gets its own token. `patience` is
+ * the cluster-wide timeout scale.
  */
 export function renderInitConfiguration(
   version: string,
@@ -44,7 +44,7 @@ export function renderInitConfiguration(
         },
       ],
       localAPIEndpoint: localApiEndpoint(placement),
-      // Cluster DNS has manifests of its own, nobody reads the join command, and the kubelet is finalised earlier.
+      // The cluster DNS has its own manifests, the join command is unused, and the kubelet is finalized earlier.
       skipPhases: ["addon/coredns", "show-join-command", "kubelet-finalize"],
       nodeRegistration: nodeRegistration(placement, patience),
       patches: { directory: PATHS.patches },
@@ -67,8 +67,8 @@ export function renderJoinConfiguration(
   return yamlDocuments({
     apiVersion: KUBEADM_API,
     kind: "JoinConfiguration",
-    // By file rather than by token: the cluster's CA came with the sealed credentials, so nothing has to be looked up
-    // first, and nobody has to wait until a fresh token's signature appears on the cluster-info ConfigMap.
+    // Use file discovery instead of token discovery. The CA came with the encrypted credentials, so the join needs no lookup and
+    // does not wait for a new token's signature to appear in the cluster-info ConfigMap.
     discovery: { file: { kubeConfigPath: discoveryPath }, tlsBootstrapToken: token },
     nodeRegistration: nodeRegistration(placement, patience),
     patches: { directory: PATHS.patches },
@@ -98,8 +98,8 @@ export function renderUploadCertsConfiguration(
 }
 
 /**
- * Configuration of `kubeadm init phase etcd local` on a machine that joins: its member starts as part of `cluster`, in
- * the form of etcd's --initial-cluster, instead of founding one.
+ * Renders the configuration of `kubeadm init phase etcd local` for a joining node. Its member joins `cluster`, which has the
+ * format of etcd's --initial-cluster, instead of starting a new one.
  */
 export function renderEtcdConfiguration(
   version: string,
@@ -122,7 +122,7 @@ export function renderEtcdConfiguration(
   );
 }
 
-/** Configuration of `kubeadm certs renew`, which has those that it makes live for `certificateLifeMs`. */
+/** Renders the configuration of `kubeadm certs renew`. The new certificates are valid for `certificateLifeMs`. */
 export function renderRenewalConfiguration(
   version: string,
   placement: MachinePlacement,
@@ -139,7 +139,7 @@ export function renderRenewalConfiguration(
   );
 }
 
-/** How long certificates live, where that is not kubeadm's own year. */
+/** Sets the certificate lifetime if it differs from kubeadm's default of one year. */
 function validity(certificateLifeMs: number): object {
   if (certificateLifeMs === CERTIFICATE_LIFE_MS) return {};
   return { certificateValidityPeriod: duration(certificateLifeMs / 1000) };
@@ -150,7 +150,7 @@ export function renderClusterConfiguration(version: string, plan: NetworkPlan): 
   return yamlDocuments(clusterConfiguration(version, plan));
 }
 
-/** Long enough for a loaded machine with a slow disk, and short enough that an act ends within three minutes. */
+/** Long enough for a loaded node with a slow disk, and short enough that an operation finishes within three minutes. */
 const TIMEOUTS_S = {
   controlPlaneComponentHealthCheck: 120,
   kubeletHealthCheck: 60,
@@ -160,7 +160,7 @@ const TIMEOUTS_S = {
   discovery: 30,
 };
 
-/** kubeadm's time-outs, and `more` in seconds, on machines that are `patience` times slower than usual ones. */
+/** Returns kubeadm's timeouts and those in `more` (in seconds), multiplied by the timeout scale. */
 export function timeouts(patience: number, more: Readonly<Record<string, number>> = {}): object {
   return Object.fromEntries(
     Object.entries({ ...TIMEOUTS_S, ...more }).map(([name, seconds]) => [name, duration(seconds * patience)]),
@@ -171,7 +171,7 @@ function localApiEndpoint(placement: MachinePlacement): object {
   return { advertiseAddress: placement.meshAddress, bindPort: API_SERVER_PORT };
 }
 
-/** How often a kubelet reads what its containers use, which is most of its own work at rest (cAdvisor's own default), in seconds. */
+/** cAdvisor's default interval for reading container usage, in seconds. This is most of an idle kubelet's work. */
 const HOUSEKEEPING_S = 10;
 
 function nodeRegistration(placement: MachinePlacement, patience = 1): object {
@@ -179,9 +179,9 @@ function nodeRegistration(placement: MachinePlacement, patience = 1): object {
     name: placement.nodeName,
     criSocket: CRI_SOCKET,
     imagePullPolicy: "Never",
-    // Two processors are kubeadm's advice for a server. One serves, more slowly, and there may be no other machine.
+    // kubeadm requires two CPUs for a server. One works, although more slowly, and there may be no other node.
     ignorePreflightErrors: ["NumCPU"],
-    // Servers work too: a cluster of three machines has no others.
+    // Servers also run workloads, because a three-node cluster has no other nodes.
     taints: [],
     kubeletExtraArgs: args({
       "node-ip": placement.meshAddress,
@@ -191,7 +191,7 @@ function nodeRegistration(placement: MachinePlacement, patience = 1): object {
   };
 }
 
-/** What holds for the whole cluster and nothing of one machine: that goes into patches. */
+/** Returns the cluster-wide settings. Per-node settings go into patches. */
 function clusterConfiguration(
   version: string,
   plan: NetworkPlan,
@@ -244,9 +244,9 @@ function kubeProxyConfiguration(plan: NetworkPlan): object {
     clusterCIDR: plan.pods,
     healthzBindAddress: "127.0.0.1:10256",
     metricsBindAddress: "127.0.0.1:10249",
-    // On the node's own address, which is the mesh's: what faces users is declared elsewhere.
+    // Serve node ports only on the node IP, which is the mesh address. `openPorts` declares the ones for users.
     nodePortAddresses: ["primary"],
-    // The kernel's own limits stay: they belong to the machine, and in a container they cannot be set.
+    // Keep the kernel's limits. They belong to the host, and cannot be set in a container.
     conntrack: { maxPerCore: 0, min: 0 },
   };
 }

@@ -2,13 +2,13 @@ import { yamlDocuments } from "./document.ts";
 
 export interface KubeconfigIdentity {
   readonly url: string;
-  /** PEM of the authority that issued the API servers' certificates. */
+  /** The CA certificate (PEM) of the API servers. */
   readonly ca: string;
   readonly certificatePem: string;
   readonly keyPem: string;
 }
 
-/** A kubeconfig of one cluster and one user, with everything in it. */
+/** Renders a kubeconfig for one cluster and one user, with embedded credentials. */
 export function renderKubeconfig({ url, ca, certificatePem, keyPem }: KubeconfigIdentity): string {
   const embedded = (text: string): string => Buffer.from(text, "utf8").toString("base64");
   return yamlDocuments({

@@ -21,12 +21,12 @@ export function kubeletSettings(patience: number): Readonly<Record<string, unkno
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     failSwapOn: false,
-    // A dead node is seen within 20 s, in which it had four chances to say otherwise.
+    // A dead node is detected within 20 s, after four missed heartbeats.
     nodeStatusUpdateFrequency: duration(4 * patience),
     nodeLeaseDurationSeconds: Math.round(20 * patience),
     // A container that starts more slowly than this is deleted and started again, which adds to the load. The default is 2 minutes.
     ...(patience > 1 && { runtimeRequestTimeout: duration(120 * patience) }),
-    // In bytes, not per cent: a tenth of a large disk is no shortage. Named images are never deleted, they are pinned.
+    // Absolute sizes, because a tenth of a large disk is not a shortage. Named images are pinned and never deleted.
     evictionHard: {
       "memory.available": "100Mi",
       "nodefs.available": "1Gi",

@@ -1,7 +1,7 @@
 import { invariant } from "@cluster-os/std";
 import type { NetworkPlan } from "../distribution.ts";
 
-/** Address of the cluster's DNS: the tenth of the service network, which is where kubeadm points kubelets to. */
+/** Returns the cluster DNS address: the tenth address of the service network, which kubeadm configures in kubelets. */
 export function dnsAddress(plan: NetworkPlan): string {
   const [base = ""] = plan.services.split("/");
   const bytes = base.split(".").map(Number);

@@ -3,12 +3,12 @@ import type { MachineFacts } from "../machine.ts";
 import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
 
 /**
- * kubeadm's patches of this one machine, by file name. What differs between machines must not reach the cluster-wide
- * ConfigMaps: a machine with control groups v1 would pass its settings on to all.
+ * Renders this node's kubeadm patches, by file name. Per-node settings must not reach the cluster-wide ConfigMaps, or a node with
+ * cgroup v1 would pass its settings on to all others.
  */
 export function renderPatches(
   placement: MachinePlacement,
-  machine: MachineFacts,
+  facts: MachineFacts,
   patience = 1,
   requestsMemory = true,
 ): Readonly<Record<string, string>> {
@@ -18,18 +18,18 @@ export function renderPatches(
     ]),
     "kubeletconfiguration0+merge.json": json({
       address: placement.meshAddress,
-      cgroupDriver: machine.cgroupVersion === 2 ? "systemd" : "cgroupfs",
-      // False has to be said from Kubernetes 1.35 on; on control groups v2 the strict default stays.
-      ...(machine.cgroupVersion === 1 && { failCgroupV1: false }),
-      // Without the file the kubelet would refuse every pod that asks for the machine's own name servers.
-      ...(!machine.hasResolvConf && { resolvConf: "" }),
-      ...(machine.isContainer && IMMEDIATE_SHUTDOWN),
+      cgroupDriver: facts.cgroupVersion === 2 ? "systemd" : "cgroupfs",
+      // Since Kubernetes 1.35, cgroup v1 needs an explicit false. With cgroup v2 the strict default stays.
+      ...(facts.cgroupVersion === 1 && { failCgroupV1: false }),
+      // If the file is missing, the kubelet would reject every pod that uses the node's name servers.
+      ...(!facts.hasResolvConf && { resolvConf: "" }),
+      ...(facts.isContainer && IMMEDIATE_SHUTDOWN),
     }),
     ...renderStaticPods(patience, requestsMemory),
   };
 }
 
-/** The probes that kubeadm gives to each static pod; its startup probe follows from its own time-outs. */
+/** The probes that kubeadm sets on each static pod. It derives the startup probe from its own timeouts. */
 const PROBES = {
   etcd: ["livenessProbe", "readinessProbe", "startupProbe"],
   "kube-apiserver": ["livenessProbe", "readinessProbe", "startupProbe"],
@@ -39,9 +39,9 @@ const PROBES = {
 type Component = keyof typeof PROBES;
 
 /**
- * Processor time is shared out by what pods ask for where there is not enough of it, and kubeadm has etcd ask for the least of
- * all (100m of 650m). But everything waits for etcd: kept waiting itself, it makes the controllers lose their leases, and
- * each of those that starts anew takes more of what is missing. The sum is kubeadm's own.
+ * Under contention, CPU time is shared in proportion to requests, and kubeadm gives etcd the smallest (100m of 650m). But
+ * everything depends on etcd: when it is starved, controllers lose their leases, and their restarts use even more CPU. The total
+ * is the same as kubeadm's.
  */
 const CPU: Readonly<Record<Component, string>> = {
   etcd: "300m",

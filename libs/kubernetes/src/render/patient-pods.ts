@@ -1,4 +1,4 @@
-/** The variable that tells a program in a pod how slow the machines are, in charts and in what bootstrap installs from them. */
+/** The environment variable that passes the timeout scale to a pod, both in charts and in the objects that bootstrap installs. */
 export const PATIENCE_VARIABLE = "CLUSTER_OS_PATIENCE";
 
 interface Probe {
@@ -23,14 +23,13 @@ interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: Pod } };
 }
 
-/** What the API server fills in (Probe in core/v1). */
+/** The API server's defaults (Probe in core/v1). */
 const DEFAULT_PERIOD_S = 10;
 const DEFAULT_TIMEOUT_S = 1;
 
 /**
- * Kubernetes objects for machines that are `patience` times slower than usual: pods of Deployments and DaemonSets get that much
- * more time to answer their probes, which are made that much less often, and those that ask for it are told by
- * {@link PATIENCE_VARIABLE}. They also stay that much longer on a node that is not ready.
+ * Applies the timeout scale to the pods of Deployments and DaemonSets. It multiplies their probe timeouts, probe periods and
+ * toleration times, and sets {@link PATIENCE_VARIABLE} in the containers that declare it.
  */
 export function patientPods<T extends object>(objects: readonly T[], patience: number): readonly T[] {
   if (patience === 1) return objects;
@@ -46,27 +45,27 @@ export function patientPods<T extends object>(objects: readonly T[], patience: n
     const pod = {
       ...spec.template?.spec,
       ...(tolerations && { tolerations }),
-      containers: containers.map((one) => patientContainer(one, patience)),
+      containers: containers.map((one) => scaleContainer(one, patience)),
     };
     return { ...object, spec: { ...spec, template: { ...spec.template, spec: pod } } };
   });
 }
 
-function patientContainer(container: Container, patience: number): Container {
+function scaleContainer(container: Container, patience: number): Container {
   const { env, livenessProbe, readinessProbe, startupProbe } = container;
   return {
     ...container,
     ...(env && {
       env: env.map((one) => (one.name === PATIENCE_VARIABLE ? { ...one, value: String(patience) } : one)),
     }),
-    ...(livenessProbe && { livenessProbe: patientProbe(livenessProbe, patience) }),
-    ...(readinessProbe && { readinessProbe: patientProbe(readinessProbe, patience) }),
-    ...(startupProbe && { startupProbe: patientProbe(startupProbe, patience) }),
+    ...(livenessProbe && { livenessProbe: scaleProbe(livenessProbe, patience) }),
+    ...(readinessProbe && { readinessProbe: scaleProbe(readinessProbe, patience) }),
+    ...(startupProbe && { startupProbe: scaleProbe(startupProbe, patience) }),
   };
 }
 
-/** Whole seconds, as the API wants them. */
-function patientProbe(probe: Probe, patience: number): Probe {
+/** Scales a probe, rounding up to the whole seconds that the API requires. */
+function scaleProbe(probe: Probe, patience: number): Probe {
   return {
     ...probe,
     periodSeconds: Math.ceil((probe.periodSeconds ?? DEFAULT_PERIOD_S) * patience),

@@ -37,7 +37,7 @@ export interface BootstrapTokenSecret {
   /** Unix milliseconds. */
   readonly expiresAt: number;
   readonly description: string;
-  /** What its holder belongs to: the group that may ask for a node's certificate. */
+  /** The group that the token authenticates as. It may request node certificates. */
   readonly group: string;
 }
 

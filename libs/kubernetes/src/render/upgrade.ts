@@ -4,24 +4,24 @@ import { yamlDocuments } from "./document.ts";
 import { KUBEADM_API, timeouts } from "./kubeadm.ts";
 
 /**
- * Cluster DNS has manifests of its own. `kubeconfig` would bind a server's kubelet to its own API server: here all kubelets go
- * through their balancers.
+ * The cluster DNS has its own manifests. The `kubeconfig` phase would point a server's kubelet at the local API server, but all
+ * kubelets must use their balancers.
  */
 const UPGRADE_PHASES_SKIPPED = ["addon/coredns", "kubeconfig"];
 
-/** What belongs to one part alone. */
+/** The phases that belong to only one part. */
 const UPGRADE_PHASES: Readonly<Record<UpgradePart, readonly string[]>> = {
   "control-plane": ["preflight", "control-plane", "addon/kube-proxy"],
   kubelet: ["kubelet-config", "post-upgrade"],
 };
 
-/** For each of a server's static pods to be back with another version, in seconds: kubeadm's own. */
+/** How long each static pod may take to restart with the new version, in seconds. This is kubeadm's default. */
 const UPGRADE_MANIFESTS_S = 300;
 
 /**
- * NumCPU as everywhere; SystemVerification because of control groups v1, as the kubelet is told. CreateJob has a pod run for a
- * moment to see whether pods run at all, on a server that may be full. What concerns CoreDNS is about kubeadm's own, which is not
- * here.
+ * NumCPU is ignored as in init and join, and SystemVerification because the kubelet is configured to allow cgroup v1. CreateJob
+ * runs a test pod, for which a server may have no capacity. The CoreDNS checks concern kubeadm's own add-on, which is not
+ * installed.
  */
 const UPGRADE_CHECKS_IGNORED = [
   "NumCPU",
@@ -32,8 +32,8 @@ const UPGRADE_CHECKS_IGNORED = [
 ];
 
 /**
- * Configuration of `kubeadm upgrade apply` on the first server of an upgrade, and of `kubeadm upgrade node` on all other
- * machines. Certificates are renewed at a time of their own, and cluster DNS has manifests of its own.
+ * Renders the configuration of `kubeadm upgrade apply` for the first server, and of `kubeadm upgrade node` for all other nodes.
+ * Certificates are renewed on their own schedule, and the cluster DNS has its own manifests.
  */
 export function renderUpgradeConfiguration(version: string, part: UpgradePart, patience = 1): string {
   const other = part === "kubelet" ? "control-plane" : "kubelet";
@@ -48,7 +48,7 @@ export function renderUpgradeConfiguration(version: string, part: UpgradePart, p
   return yamlDocuments({
     apiVersion: KUBEADM_API,
     kind: "UpgradeConfiguration",
-    // Forced is what kubeadm calls it when nobody is asked at a terminal.
+    // forceUpgrade is kubeadm's option for skipping the interactive confirmation.
     apply: { ...both, kubernetesVersion: version, forceUpgrade: true },
     node: both,
     timeouts: timeouts(patience, { upgradeManifests: UPGRADE_MANIFESTS_S }),

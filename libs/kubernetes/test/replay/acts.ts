@@ -1,36 +1,36 @@
 import type { Moment, RecordedHistory, RecordedMachine } from "@cluster-os/simulator";
 
-/** What is done to the etcd of a machine, or to the machine: it is moved from one network to another. */
+/** An action on a node's etcd process, or a move of the node to another network partition. */
 export type Act =
   | { readonly kind: "kill" | "start" | "stop" | "freeze" | "thaw"; readonly rank: number }
   | { readonly kind: "move"; readonly rank: number; readonly group: number };
 
-/** What leads the machines from one moment to the next, once the changes of etcd's members are made. */
+/** Returns the actions that take the nodes from one moment to the next, after the etcd membership changes. */
 export function actsBetween(before: Moment, after: Moment): readonly Act[] {
   return after.machines.flatMap((machine, at) => {
     const was = before.machines[at] as RecordedMachine;
-    return actsOf(at + 1, was, machine);
+    return actionsOf(at + 1, was, machine);
   });
 }
 
-function actsOf(rank: number, was: RecordedMachine, is: RecordedMachine): readonly Act[] {
-  const acts: Act[] = [];
+function actionsOf(rank: number, was: RecordedMachine, is: RecordedMachine): readonly Act[] {
+  const actions: Act[] = [];
   const [ran, runs] = [isRunning(was), isRunning(is)];
-  const [slept, sleeps] = [ran && was.power === "stalled", runs && is.power === "stalled"];
-  if (is.group !== was.group) acts.push({ kind: "move", rank, group: is.group });
-  if (ran && !runs) acts.push({ kind: is.power === "off" ? "kill" : "stop", rank });
-  if (!ran && runs) acts.push({ kind: "start", rank });
-  if (slept && runs && !sleeps) acts.push({ kind: "thaw", rank });
-  if (sleeps && !slept) acts.push({ kind: "freeze", rank });
-  return acts;
+  const [wasFrozen, isFrozen] = [ran && was.power === "stalled", runs && is.power === "stalled"];
+  if (is.group !== was.group) actions.push({ kind: "move", rank, group: is.group });
+  if (ran && !runs) actions.push({ kind: is.power === "off" ? "kill" : "stop", rank });
+  if (!ran && runs) actions.push({ kind: "start", rank });
+  if (wasFrozen && runs && !isFrozen) actions.push({ kind: "thaw", rank });
+  if (isFrozen && !wasFrozen) actions.push({ kind: "freeze", rank });
+  return actions;
 }
 
-/** Whether an etcd runs there, awake or not. */
+/** Returns whether the node has an etcd process, frozen or not. */
 export function isRunning({ power, hasMember }: RecordedMachine): boolean {
   return power !== "off" && hasMember;
 }
 
-/** What histories can hold that a real etcd is led through. */
+/** The kinds of events that a replayed simulation run can contain. */
 export const KINDS = [
   "kill",
   "start",
@@ -48,7 +48,7 @@ export const KINDS = [
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** How often each of them occurs in a history. */
+/** Counts each kind of event in a simulation run. */
 export function coverageOf({ moments }: Pick<RecordedHistory, "moments">): Readonly<Record<Kind, number>> {
   const counts = Object.fromEntries(KINDS.map((kind) => [kind, 0])) as Record<Kind, number>;
   const hadData = new Set(ranksRunning(moments[0]));
@@ -69,7 +69,7 @@ export function coverageOf({ moments }: Pick<RecordedHistory, "moments">): Reado
   return counts;
 }
 
-/** Whether there is somebody to ask, who must acknowledge nothing. */
+/** Returns whether the node has a running member without a quorum, which must not acknowledge writes. */
 export function isRefused({ power, hasMember, isServed }: RecordedMachine): boolean {
   return power === "on" && hasMember && !isServed;
 }

@@ -6,8 +6,8 @@ import type { Machines } from "./machines.ts";
 const CALL_MS = 5_000;
 
 /**
- * Changes etcd's members as servers do it, unless it is done already: the answer to an earlier call may have been lost. Throws
- * what etcd says against it. A machine that is announced has no data afterwards.
+ * Applies an etcd membership change as a server would. It skips a change that is already applied, because an earlier response may
+ * have been lost. Throws etcd's error if it is rejected. "announce" wipes the node's data and adds it as a learner.
  */
 export async function makeChange(
   { kind, rank }: RecordedChange,
@@ -23,7 +23,7 @@ export async function makeChange(
       if (!member) await etcd.addLearner(machines.peerUrl(rank), signal);
       return;
     case "promote":
-      if (!member) throw new Error(`machine ${rank} is no member`);
+      if (!member) throw new Error(`node ${rank} is not a member`);
       if (member.isLearner) await etcd.promote(member, signal);
       return;
     case "remove":
@@ -42,11 +42,11 @@ export function compareMembers(listed: readonly EtcdMember[], { members }: Momen
   if (first !== second) throw new Error(`etcd lists ${first} instead of ${second}`);
 }
 
-/** By the address that it was announced with: one that never started has no name. */
+/** Identifies a member by its peer address, because a member that never started has no name. */
 function rankOf({ peerURLs: [url = ""] }: EtcdMember): number {
   return Number(new URL(url).hostname.split(".").at(-1));
 }
 
 function describe(rank: number, isLearner: boolean): string {
-  return isLearner ? `${rank} (learns)` : String(rank);
+  return isLearner ? `${rank} (learner)` : String(rank);
 }

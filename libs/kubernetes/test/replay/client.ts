@@ -2,10 +2,10 @@ import { request as httpRequest } from "node:http";
 import { Etcd, KUBEADM_ETCD, type EtcdHost } from "../../src/drivers/etcd/etcd.ts";
 import type { HttpsRequest, HttpsResponse } from "../../src/drivers/host/host.ts";
 
-/** So that etcd refuses at once while it knows of no leader, instead of waiting for one. */
+/** Makes etcd reject a request at once if it has no leader, instead of waiting for one. */
 const REQUIRE_LEADER = { "Grpc-Metadata-hasleader": "true" };
 
-/** Speaks to a member by its socket, whatever its network: a cut cable between machines is none between it and the test. */
+/** Connects to a member through its Unix socket, so that network partitions do not affect the test's own requests. */
 export class MemberClient {
   readonly #socketPath: string;
 
@@ -13,7 +13,7 @@ export class MemberClient {
     this.#socketPath = socketPath;
   }
 
-  /** As servers ask it. */
+  /** Returns the etcd client that servers use. */
   async etcd(): Promise<Etcd> {
     const host: EtcdHost = {
       readFile: () => Promise.resolve(""),
@@ -25,22 +25,22 @@ export class MemberClient {
     return etcd as Etcd;
   }
 
-  /** Throws unless the write is acknowledged; it may be done all the same. */
+  /** Writes a key, and throws unless the write is acknowledged. An unacknowledged write may still be applied. */
   async write(key: string, value: string, timeoutMs: number): Promise<void> {
-    await this.#ask("kv/put", { key: base64(key), value: base64(value) }, timeoutMs);
+    await this.#call("kv/put", { key: base64(key), value: base64(value) }, timeoutMs);
   }
 
-  /** All keys with their values, as a majority knows them at this moment. */
+  /** Returns all keys and values with a linearizable read. */
   async readAll(timeoutMs: number): Promise<ReadonlyMap<string, string>> {
-    const body = await this.#ask("kv/range", { key: "AA==", range_end: "AA==" }, timeoutMs);
+    const body = await this.#call("kv/range", { key: "AA==", range_end: "AA==" }, timeoutMs);
     const { kvs = [] } = JSON.parse(body) as { kvs?: { key: string; value: string }[] };
     return new Map(kvs.map(({ key, value }) => [text(key), text(value)]));
   }
 
-  async #ask(call: string, body: object, timeoutMs: number): Promise<string> {
-    const answer = await this.#post(`/v3/${call}`, JSON.stringify(body), timeoutMs);
-    if (answer.status === 200) return answer.body;
-    throw new Error(`etcd answered ${answer.status} to ${call}: ${answer.body.slice(0, 300)}`);
+  async #call(call: string, body: object, timeoutMs: number): Promise<string> {
+    const result = await this.#post(`/v3/${call}`, JSON.stringify(body), timeoutMs);
+    if (result.status === 200) return result.body;
+    throw new Error(`etcd responded ${result.status} to ${call}: ${result.body.slice(0, 300)}`);
   }
 
   #post(path: string, body: string, timeoutMs: number): Promise<HttpsResponse> {

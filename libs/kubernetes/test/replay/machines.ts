@@ -4,10 +4,10 @@ import { startEtcdProcess } from "../etcd-process.ts";
 import { MemberClient } from "./client.ts";
 import type { Site } from "./site.ts";
 
-/** The ratio of what ships (150 and 1500), three times as fast: nothing here is far away. */
+/** Shorter than the production timing, because all members are local. */
 const TIMING_MS = { "heartbeat-interval": "50", "election-timeout": "500" } as const;
 
-/** The etcd processes of one replay, a machine of the site each. Dispose it to end them; their data stays. */
+/** The etcd processes of one replay, one per node. Disposing kills them and keeps their data. */
 export class Machines implements AsyncDisposable {
   readonly #site: Site;
   readonly #hyperkube: string;
@@ -19,19 +19,19 @@ export class Machines implements AsyncDisposable {
     this.#hyperkube = hyperkube;
   }
 
-  /** Machines that are to begin a cluster together. */
+  /** Configures these nodes as the initial members of a new cluster. */
   found(ranks: readonly number[]): void {
     for (const rank of ranks) this.#clusters.set(rank, this.#cluster(ranks, "new"));
   }
 
-  /** Wipes what a machine has: it is to copy the data of these members, of which it is one. */
+  /** Wipes a node's data and configures it to join `members`, which include the node itself. */
   async wipe(rank: number, members: readonly number[]): Promise<void> {
     await this.kill(rank);
     await rm(this.#file(rank, "data"), { recursive: true, force: true });
     this.#clusters.set(rank, this.#cluster(members, "existing"));
   }
 
-  /** With the data that it has. */
+  /** Starts a node's etcd with its existing data. */
   start(rank: number): void {
     const peer = this.peerUrl(rank);
     const process = startEtcdProcess(
@@ -49,13 +49,13 @@ export class Machines implements AsyncDisposable {
       },
     );
     this.#running.set(rank, process);
-    // By itself, as a member does that learns of its removal.
+    // The process may exit on its own, as a member does when it learns of its removal.
     void process.then(() => {
       if (this.#running.get(rank) === process) this.#running.delete(rank);
     });
   }
 
-  /** As a loss of power ends it. */
+  /** Kills a node's etcd, as a power cut would. */
   async kill(rank: number): Promise<void> {
     const process = this.#running.get(rank);
     process?.kill("SIGKILL");

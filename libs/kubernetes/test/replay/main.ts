@@ -1,13 +1,13 @@
 /**
- * Leads a real etcd through histories of a control plane under autopilot, and compares it with the model at every moment:
+ * Replays simulation runs of the autopilot against a real etcd, and compares it with the model at every moment:
  *
  *     npx nx run kubernetes:replay-autopilot -- --seeds 100 [--from 1] [--minutes 5] [--jobs 4] [--limit 60]
  *     npx nx run kubernetes:replay-autopilot -- --only 17,23
  *     npx nx run kubernetes:replay-autopilot -- --file histories.json          written by hand: a list of { seed, moments }
  *
- * Each has so many minutes of bad luck and as many of peace, which pass as fast as etcd follows; whatever the model says has to
- * come true within so many seconds. Prints each history in which it does not, with its seed and moment, and what all held.
- * Ends with 1 then. Needs root, for namespaces.
+ * Each run has `--minutes` of faults and as many without, replayed as fast as etcd allows. Each state that the model predicts
+ * must be reached within `--limit` seconds. Prints the seed and moment of each failed run, and a summary of all runs.
+ * Exits with 1 if any failed. Needs root for the namespaces.
  */
 import { access, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -21,7 +21,7 @@ import { replay, type ReplayOptions } from "./replay.ts";
 import { Site } from "./site.ts";
 import { Totals } from "./totals.ts";
 
-type History = ReplayOptions["history"];
+type SimulationRun = ReplayOptions["history"];
 
 const PREFIX = "replay-autopilot";
 
@@ -34,7 +34,7 @@ const { values } = readArguments({
     minutes: { type: "string", default: "5" },
     jobs: { type: "string", default: "4" },
     limit: { type: "string", default: "60" },
-    /** Given to itself, inside its namespaces: where its files go, and Kubernetes' binary. */
+    /** Internal, passed to the child in the namespaces: its working directory and the Kubernetes binary. */
     folder: { type: "string" },
     hyperkube: { type: "string" },
   },
@@ -42,32 +42,36 @@ const { values } = readArguments({
 
 const { folder, hyperkube } = values;
 process.exitCode =
-  folder === undefined || hyperkube === undefined ? await goInside() : await replayAll(folder, hyperkube);
+  folder === undefined || hyperkube === undefined
+    ? await runInNamespaces()
+    : await replayAll(folder, hyperkube);
 
-/** Whatever becomes of the process inside, the kernel ends what it started; its files are removed here. */
-async function goInside(): Promise<number> {
+/**
+ * Runs this script again in new namespaces. When that child exits, the kernel kills its processes, and this removes its files.
+ */
+async function runInNamespaces(): Promise<number> {
   const found = await findHyperkube();
   if ("missing" in found) throw new Error(found.missing);
   await removeLeftovers();
-  const place = await mkdtemp(join(tmpdir(), `${PREFIX}-${process.pid}-`));
+  const directory = await mkdtemp(join(tmpdir(), `${PREFIX}-${process.pid}-`));
   try {
     const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-    return await runAlone([...self, "--folder", place, "--hyperkube", found.path]);
+    return await runAlone([...self, "--folder", directory, "--hyperkube", found.path]);
   } finally {
-    await rm(place, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
-async function replayAll(place: string, program: string): Promise<number> {
-  const waiting = await histories();
+async function replayAll(directory: string, program: string): Promise<number> {
+  const waiting = await loadRuns();
   const size = Math.max(...waiting.map(({ moments }) => moments[0]?.machines.length ?? 0));
-  const sites = await Site.lay(Math.min(Number(values.jobs), waiting.length), size, place);
+  const sites = await Site.lay(Math.min(Number(values.jobs), waiting.length), size, directory);
   const totals = new Totals();
   await Promise.all(
     sites.map(async (site) => {
       for (let history = waiting.shift(); history; history = waiting.shift()) {
         const options = { history, site, hyperkube: program, limitMs: Number(values.limit) * 1_000 };
-        totals.add(history, await replay(options).catch(complain));
+        totals.add(history, await replay(options).catch(reportError));
         await site.clear();
       }
     }),
@@ -76,19 +80,19 @@ async function replayAll(place: string, program: string): Promise<number> {
   return totals.hasFailed ? 1 : 0;
 }
 
-async function histories(): Promise<History[]> {
-  if (values.file !== undefined) return JSON.parse(await readFile(values.file, "utf8")) as History[];
+async function loadRuns(): Promise<SimulationRun[]> {
+  if (values.file !== undefined) return JSON.parse(await readFile(values.file, "utf8")) as SimulationRun[];
   const first = Number(values.from);
   const row = Array.from({ length: Number(values.seeds) }, (_, at) => first + at);
   const seeds = values.only?.split(",").map(Number) ?? row;
   return seeds.map((seed) => recordHistory({ seed, durationS: Number(values.minutes) * 60 }));
 }
 
-function complain(error: unknown): undefined {
+function reportError(error: unknown): undefined {
   console.error(describeError(error));
 }
 
-/** What a run that was killed left behind. Names hold the process's ID. */
+/** Removes the directories of killed runs. Their names contain the process ID. */
 async function removeLeftovers(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
     const pid = new RegExp(`^${PREFIX}-(\\d+)-`).exec(name)?.[1];

@@ -8,27 +8,27 @@ import type { Site } from "./site.ts";
 
 const CALL_MS = 5_000;
 const WRITE_MS = 1_000;
-/** Who has no majority is asked for so long, some elections, and must not acknowledge: silence is all that it may have to say. */
-const SILENCE_MS = 2_500;
+/** How long writes are sent to a member without a quorum: several election timeouts. It may not respond at all. */
+const NO_QUORUM_PROBE_MS = 2_500;
 
 export interface ReplayOptions {
   readonly history: Pick<RecordedHistory, "seed" | "moments">;
   readonly site: Site;
   readonly hyperkube: string;
-  /** What the model says has to come true within so many milliseconds. */
+  /** Each state that the model predicts must be reached within this many milliseconds. */
   readonly limitMs: number;
 }
 
 export interface Replayed {
   readonly moments: number;
   readonly acknowledged: number;
-  /** How often somebody without a majority was asked to write, and did not. */
+  /** How often a member without a quorum was tested and acknowledged no write. */
   readonly refused: number;
-  /** What etcd said against changes before it agreed, and to how many. */
+  /** The errors with which etcd rejected changes before it accepted them, and how many changes got each. */
   readonly delays: Readonly<Record<string, number>>;
 }
 
-/** Leads a real etcd through a history. Throws where it is not as the model says, with the seed and the moment. */
+/** Replays a simulation run against a real etcd. Throws with the seed and the moment if etcd differs from the model. */
 export async function replay(options: ReplayOptions): Promise<Replayed> {
   await using machines = new Machines(options.site, options.hyperkube);
   return await new Replay(options, machines).run();
@@ -51,8 +51,8 @@ class Replay {
     for (const [at, moment] of moments.entries()) {
       try {
         const before = moments[at - 1];
-        if (before) await this.#lead(before, moment);
-        else await this.#begin(moment);
+        if (before) await this.#advance(before, moment);
+        else await this.#bootstrap(moment);
         await this.#compare(moment, at);
         if (at === moments.length - 1) await this.#readBack(moment);
       } catch (cause) {
@@ -63,27 +63,27 @@ class Replay {
     return { moments: moments.length, acknowledged, refused: this.#refused, delays: this.#delays };
   }
 
-  async #begin({ machines, members }: Moment): Promise<void> {
+  async #bootstrap({ machines, members }: Moment): Promise<void> {
     for (const [at, { group }] of machines.entries()) await this.#options.site.move(at + 1, group);
-    const founders = members.map(({ rank }) => rank);
-    this.#machines.found(founders);
-    for (const rank of founders) this.#machines.start(rank);
+    const initialMembers = members.map(({ rank }) => rank);
+    this.#machines.found(initialMembers);
+    for (const rank of initialMembers) this.#machines.start(rank);
   }
 
-  async #lead(before: Moment, after: Moment): Promise<void> {
+  async #advance(before: Moment, after: Moment): Promise<void> {
     const leaving = after.changes.filter(({ kind }) => kind === "remove").map(({ rank }) => rank);
-    const asked = served(before).find((rank) => !leaving.includes(rank));
-    for (const change of after.changes) await this.#change(change, asked);
-    for (const act of actsBetween(before, after)) await this.#act(act);
+    const via = served(before).find((rank) => !leaving.includes(rank));
+    for (const change of after.changes) await this.#change(change, via);
+    for (const action of actsBetween(before, after)) await this.#perform(action);
   }
 
-  /** Asked of somebody who has a majority and stays. What etcd refuses for good is a disagreement. */
-  async #change(change: RecordedChange, asked: number | undefined): Promise<void> {
-    const what = `etcd's consent to ${change.kind} machine ${change.rank}`;
-    if (asked === undefined) throw new Error(`${what}: there is nobody to ask`);
-    const etcd = await this.#machines.client(asked).etcd();
+  /** Sends a change to a member that has a quorum and is not being removed. A permanent rejection contradicts the model. */
+  async #change(change: RecordedChange, via: number | undefined): Promise<void> {
+    const what = `etcd to accept "${change.kind}" for node ${change.rank}`;
+    if (via === undefined) throw new Error(`${what}: no member has a quorum`);
+    const etcd = await this.#machines.client(via).etcd();
     const reasons = new Set<string>();
-    await this.#until(`${what}, asked of machine ${asked},`, async () => {
+    await this.#until(`${what}, sent to node ${via},`, async () => {
       try {
         await makeChange(change, etcd, this.#machines, AbortSignal.timeout(this.#options.limitMs));
       } catch (error) {
@@ -95,82 +95,82 @@ class Replay {
     for (const reason of reasons) this.#delays[reason] = (this.#delays[reason] ?? 0) + 1;
   }
 
-  async #act(act: Act): Promise<void> {
-    switch (act.kind) {
+  async #perform(action: Act): Promise<void> {
+    switch (action.kind) {
       case "kill":
       case "stop":
-        return this.#machines.kill(act.rank);
+        return this.#machines.kill(action.rank);
       case "start":
-        return this.#machines.start(act.rank);
+        return this.#machines.start(action.rank);
       case "freeze":
-        return this.#machines.freeze(act.rank);
+        return this.#machines.freeze(action.rank);
       case "thaw":
-        return this.#machines.thaw(act.rank);
+        return this.#machines.thaw(action.rank);
       case "move":
-        return this.#options.site.move(act.rank, act.group);
+        return this.#options.site.move(action.rank, action.group);
       default:
-        return act satisfies never;
+        return action satisfies never;
     }
   }
 
-  /** Everybody who is up acknowledges a write or does not, as the model says, and lists the members that it says. */
+  /** Checks that each running member acknowledges writes only if the model predicts it, and lists the expected members. */
   async #compare(moment: Moment, at: number): Promise<void> {
     await Promise.all(
       moment.machines.map(async (machine, index) => {
-        if (machine.isServed) await this.#agrees(moment, index + 1, at);
-        else if (isRefused(machine)) await this.#refuses(moment, index + 1, at);
+        if (machine.isServed) await this.#expectQuorum(moment, index + 1, at);
+        else if (isRefused(machine)) await this.#expectNoQuorum(moment, index + 1, at);
       }),
     );
     for (const { rank } of moment.members) {
       const shouldRun = isRunning(moment.machines[rank - 1] as RecordedMachine);
       if (shouldRun && !this.#machines.isRunning(rank))
-        throw new Error(`machine ${rank} is a member, and its etcd ended`);
+        throw new Error(`node ${rank} is a member, and its etcd exited`);
     }
   }
 
-  async #agrees(moment: Moment, rank: number, at: number): Promise<void> {
+  async #expectQuorum(moment: Moment, rank: number, at: number): Promise<void> {
     const client = this.#machines.client(rank);
     const [key, value] = [`${at}/${rank}`, `moment ${at}`];
-    await this.#until(`a majority for machine ${rank}`, async () => {
+    await this.#until(`a majority for node ${rank}`, async () => {
       await client.write(key, value, WRITE_MS);
       this.#acknowledged.set(key, value);
       return true;
     });
     const etcd = await client.etcd();
-    const listed = await this.#until(`the members by machine ${rank}`, () =>
+    const listed = await this.#until(`the member list from node ${rank}`, () =>
       etcd.agreedMembers(AbortSignal.timeout(CALL_MS), CALL_MS),
     );
     compareMembers(listed, moment);
   }
 
-  /** It may say so, or say nothing, or end because it was removed. */
-  async #refuses(moment: Moment, rank: number, at: number): Promise<void> {
+  /** Checks that a member acknowledges no write. It may return an error, time out, or exit because it was removed. */
+  async #expectNoQuorum(moment: Moment, rank: number, at: number): Promise<void> {
     const client = this.#machines.client(rank);
     const isListed = moment.members.some((member) => member.rank === rank);
-    const until = performance.now() + SILENCE_MS;
+    const until = performance.now() + NO_QUORUM_PROBE_MS;
     while (performance.now() < until && (isListed || this.#machines.isRunning(rank))) {
-      const isAcknowledged = await client.write(`${at}/${rank}`, "nobody's", WRITE_MS).then(
+      const isAcknowledged = await client.write(`${at}/${rank}`, "unacknowledged", WRITE_MS).then(
         () => true,
         () => false,
       );
-      if (isAcknowledged) throw new Error(`machine ${rank} acknowledged a write without a majority`);
+      if (isAcknowledged) throw new Error(`node ${rank} acknowledged a write without a majority`);
       await delay(50);
     }
     this.#refused += 1;
   }
 
-  /** At the end: everybody who votes has all that was acknowledged. */
+  /** Checks at the end that every voter has all acknowledged writes. */
   async #readBack(moment: Moment): Promise<void> {
     for (const rank of served(moment)) {
       const client = this.#machines.client(rank);
-      const found = await this.#until(`all data from machine ${rank}`, () => client.readAll(CALL_MS));
+      const found = await this.#until(`all data from node ${rank}`, () => client.readAll(CALL_MS));
       const lost = [...this.#acknowledged].filter(([key, value]) => found.get(key) !== value);
-      if (lost.length > 0) throw new Error(`machine ${rank} lost ${lost.map(([key]) => key).join(", ")}`);
+      if (lost.length > 0) throw new Error(`node ${rank} lost ${lost.map(([key]) => key).join(", ")}`);
     }
   }
 
-  #until<T>(what: string, look: () => Promise<T>): Promise<T> {
-    return waitFor(look, { what, timeoutMs: this.#options.limitMs, everyMs: 100 });
+  #until<T>(what: string, check: () => Promise<T>): Promise<T> {
+    return waitFor(check, { what, timeoutMs: this.#options.limitMs, everyMs: 100 });
   }
 }
 
@@ -178,7 +178,7 @@ function served({ machines }: Moment): readonly number[] {
   return machines.flatMap(({ isServed }, at) => (isServed ? [at + 1] : []));
 }
 
-/** In etcd's words, if it is its answer. */
+/** Returns etcd's own message if the error contains one. */
 function reasonOf(error: unknown): string {
   const text = describeError(error);
   return /"message":\s*"([^"]+)"/.exec(text)?.[1] ?? text;

@@ -3,28 +3,28 @@ import { join } from "node:path";
 import { giveAddress, layCable } from "@cluster-os/lab/cable";
 import { execa } from "execa";
 
-/** The one that `layCable` makes, and another. */
+/** The first bridge already exists once the namespaces are linked. The second one is added for partitions. */
 const BRIDGES = ["br0", "br1"] as const;
 
 /**
- * Where the machines of one replay stand: a network namespace each, on the first of two bridges that nothing joins. Whoever
- * is moved to the other one hears only those that are there as well.
+ * The network of one replay: a network namespace for each node, attached to the first of two unconnected bridges. A node that is
+ * moved to the second bridge reaches only the nodes there.
  */
 export class Site {
   /** For data and sockets. */
   readonly folder: string;
   readonly #number: number;
 
-  private constructor(number: number, folder: string) {
+  private constructor(number: number, directory: string) {
     this.#number = number;
-    this.folder = folder;
+    this.folder = directory;
   }
 
-  /** So many, of so many machines each, that know nothing of each other. Only in a process that `runAlone` started. */
-  static async lay(count: number, machines: number, folder: string): Promise<readonly Site[]> {
+  /** Creates `count` independent networks with `machines` nodes each. Works only in the isolated child process. */
+  static async lay(count: number, machines: number, directory: string): Promise<readonly Site[]> {
     const sites: Site[] = [];
     for (let number = 1; number <= count; number += 1) {
-      const site = new Site(number, join(folder, String(number)));
+      const site = new Site(number, join(directory, String(number)));
       await site.clear();
       sites.push(site);
     }
@@ -38,7 +38,7 @@ export class Site {
     return sites;
   }
 
-  /** Removes all that was left there. */
+  /** Removes all files of the previous replay. */
   async clear(): Promise<void> {
     await rm(this.folder, { recursive: true, force: true });
     await mkdir(this.folder, { recursive: true });

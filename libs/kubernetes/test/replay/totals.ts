@@ -1,38 +1,38 @@
 import { coverageOf } from "./acts.ts";
 import type { Replayed, ReplayOptions } from "./replay.ts";
 
-/** What came of many histories. */
+/** The totals of many replayed simulation runs. */
 export class Totals {
-  #histories = 0;
+  #runs = 0;
   #failed = 0;
   readonly #sums = { moments: 0, acknowledged: 0, refused: 0 };
-  readonly #acts: Record<string, number> = {};
+  readonly #events: Record<string, number> = {};
   readonly #delays: Record<string, number> = {};
 
   get hasFailed(): boolean {
     return this.#failed > 0;
   }
 
-  /** Without what came of it, it failed. */
+  /** Adds a run. An undefined `replayed` means that it failed. */
   add(history: ReplayOptions["history"], replayed: Replayed | undefined): void {
-    this.#histories += 1;
+    this.#runs += 1;
     if (!replayed) {
       this.#failed += 1;
       return;
     }
     for (const name of ["moments", "acknowledged", "refused"] as const) this.#sums[name] += replayed[name];
-    increase(this.#acts, coverageOf(history));
+    increase(this.#events, coverageOf(history));
     increase(this.#delays, replayed.delays);
   }
 
-  /** Some lines for people. */
+  /** Returns a summary to print. */
   describe(): string {
     const { moments, acknowledged, refused } = this.#sums;
-    const whole = `${this.#histories} histories, ${moments} moments, ${acknowledged} writes acknowledged, ${refused} times none`;
+    const whole = `${this.#runs} runs, ${moments} moments, ${acknowledged} writes acknowledged, ${refused} checks without a quorum`;
     return [
       `${whole}; ${this.#failed} failed`,
-      `what they held: ${list(this.#acts)}`,
-      `changes that etcd agreed to only later: ${list(this.#delays)}`,
+      `events: ${list(this.#events)}`,
+      `changes that etcd accepted only after retries: ${list(this.#delays)}`,
     ].join("\n");
   }
 }

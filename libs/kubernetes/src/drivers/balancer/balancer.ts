@@ -15,22 +15,22 @@ import type { Host } from "../host/host.ts";
 /** The local balancer in front of the API servers. */
 export class Balancer {
   readonly #host: Host;
-  /** What it was last pointed at by this process, successfully. */
-  #pointedAt: string | undefined;
+  /** The last configuration that this process applied successfully. */
+  #appliedConfiguration: string | undefined;
 
   constructor(host: Host) {
     this.#host = host;
   }
 
   /**
-   * Points it at these servers, and has it running. Told the same again it does nothing at all; told others it drops only connections
-   * to those that are none any more.
+   * Sets the balancer's servers and starts it if necessary. An unchanged configuration has no effect. A changed server list
+   * closes only the connections to removed servers.
    */
   async point(placement: BalancerPlacement, signal: AbortSignal): Promise<void> {
     const host = this.#host;
     const configuration = renderBalancer(placement, host.patience);
-    if (configuration === this.#pointedAt) return;
-    this.#pointedAt = undefined;
+    if (configuration === this.#appliedConfiguration) return;
+    this.#appliedConfiguration = undefined;
     const sorted = [...placement.servers].sort((left, right) => compareText(left.nodeName, right.nodeName));
     const list = `${JSON.stringify(sorted, undefined, 2)}\n`;
     const script = renderBalancerScript(host.patience);
@@ -40,38 +40,38 @@ export class Balancer {
     if (presentList === list && present === configuration && presentScript === script) {
       await systemctl({ host }, "start", UNITS.balancer, signal);
     } else {
-      // The list is what says that haproxy has taken the file: until then it must not be there.
+      // The list file marks that HAProxy has loaded the configuration, so it must not exist until then.
       await host.remove(PATHS.servers);
-      // First what the configuration names: haproxy may be started at any time.
+      // Write the script before the configuration that loads it, because HAProxy may start at any time.
       await host.writeFile(PATHS.balancerScript, script, 0o644);
       await host.writeFile(PATHS.balancerConfig, configuration, 0o644);
-      const isSameBesides =
+      const isSameExceptServers =
         presentList !== undefined &&
         presentScript === script &&
         withoutServers(present ?? "") === withoutServers(configuration);
-      // A reload keeps the listening socket, so that nobody is refused meanwhile, but ends every connection.
-      if (!(isSameBesides && (await this.#change(placement.servers))))
+      // A reload keeps the listening socket, so no new connection is rejected, but it closes all existing ones.
+      if (!(isSameExceptServers && (await this.#change(placement.servers))))
         await systemctl({ host }, "reload-or-restart", UNITS.balancer, signal);
       await host.writeFile(PATHS.servers, list, 0o644);
     }
-    this.#pointedAt = configuration;
+    this.#appliedConfiguration = configuration;
   }
 
-  /** Has the running haproxy lead to other servers; false if it does not in the end. */
+  /** Changes the running HAProxy's servers through its runtime API. Returns false if they still differ afterwards. */
   async #change(servers: readonly ServerAddress[]): Promise<boolean> {
     const { patience } = this.#host;
-    const look = async (): Promise<readonly string[] | undefined> => {
+    const pendingCommands = async (): Promise<readonly string[] | undefined> => {
       const state = await this.#host.converse(PATHS.balancerSocket, "show servers state");
       if (state === undefined) return undefined;
       return planServers(parseServersState(state), balancedServers(servers), patience);
     };
-    const commands = await look();
+    const commands = await pendingCommands();
     if (!commands) return false;
     if (commands.length > 0) await this.#host.converse(PATHS.balancerSocket, commands.join("; "));
-    return (await look())?.length === 0;
+    return (await pendingCommands())?.length === 0;
   }
 
-  /** The servers it was last pointed at, by an earlier process too. */
+  /** Returns the last configured servers, even if an earlier process set them. */
   async servers(): Promise<readonly ServerAddress[]> {
     const content = await this.#host.readFile(PATHS.servers);
     return content === undefined ? [] : StoredServers.parse(JSON.parse(content));

@@ -3,17 +3,18 @@ import type { LostMember } from "../../distribution.ts";
 import type { Etcd } from "./etcd.ts";
 import { deleteNode, forceDeletePodsOn } from "../nodes.ts";
 
-/** Ways of asking that a server's driver has opened. */
+/** A server's etcd and Kubernetes API clients. */
 export interface OpenServer {
   readonly etcd: Etcd;
   readonly api: KubeClient;
 }
 
 /**
- * Removes a machine that is gone for good - its member of etcd, its Node, its pods -, unless it has come back since that was decided.
- * Who decided may have been frozen for any time before any of these steps, and may lead no more. etcd knows no condition on a removal,
- * but gives a machine that joins again another ID, so this one finds nobody then; and the API deletes the Node only as it was
- * seen before that. Returns whether it was done.
+ * Removes a dead server's etcd member, Node and pods, unless it has come back since the decision. Returns whether it did.
+ *
+ * The caller may have been paused for any time before any step, and may no longer be the leader. etcd has no conditional removal,
+ * but a node that rejoins gets a new member ID, so the old ID no longer matches. The Node is deleted with a precondition on the
+ * resource version that was read before the member's removal.
  */
 export async function bury(
   { etcd, api }: OpenServer,
@@ -27,11 +28,11 @@ export async function bury(
   if (!(await etcd.remove(member, signal))) return false;
   while (seen && !(await deleteNode(api, nodeName, signal, seen.metadata.resourceVersion))) {
     seen = await readNode();
-    // Something was written of it meanwhile: by its own kubelet, if it is ready.
+    // The Node changed in the meantime. If it is Ready, its own kubelet wrote the change.
     if (seen?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True"))
       return false;
   }
-  // kubeadm looks for etcd's endpoints at the pods of all members, so a dead one's must not stay.
+  // kubeadm reads the etcd endpoints from the members' pods, so a dead member's pod must be deleted.
   await forceDeletePodsOn(api, nodeName, signal);
   return true;
 }

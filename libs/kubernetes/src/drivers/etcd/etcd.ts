@@ -3,18 +3,18 @@ import { decodeSnapshotLine, isWell, MemberList, MemberStatus, type EtcdMember }
 import { PATHS } from "../../settings.ts";
 import type { Host, HttpsResponse } from "../host/host.ts";
 
-/** How etcd is reached by who has its keys: differs between distributions. */
+/** The endpoint and client credentials for etcd. They differ between distributions. */
 export interface EtcdAccess {
-  /** This machine's own member. */
+  /** The client URL of this node's member. */
   readonly url: string;
   readonly ca: string;
   readonly certificate: string;
   readonly key: string;
-  /** A member as it lists itself, made one with the node's name and with addresses that answer HTTP. */
+  /** Converts a listed member so that its name is the node name and its client URLs serve HTTP. */
   readonly seenAs: (member: EtcdMember) => EtcdMember;
 }
 
-/** As kubeadm sets it up, with the client certificate that it made for health checks. */
+/** Access to kubeadm's etcd, with the client certificate that kubeadm creates for health checks. */
 export const KUBEADM_ETCD: EtcdAccess = {
   url: "https://127.0.0.1:2379",
   ca: `${PATHS.etcdPki}/ca.crt`,
@@ -23,13 +23,13 @@ export const KUBEADM_ETCD: EtcdAccess = {
   seenAs: (member) => member,
 };
 
-/** What of a machine it takes to speak to etcd. */
+/** The host methods that the etcd client needs. */
 export type EtcdHost = Pick<Host, "readFile" | "request" | "download">;
 
-/** Some hundreds of megabytes, encoded and decoded. */
+/** A snapshot can be several hundred megabytes, and is base64-encoded in transit. */
 const SNAPSHOT_TIMEOUT_MS = 300_000;
 
-/** Two gigabytes are read and written. */
+/** Defragmentation reads and writes up to two gigabytes. */
 const DEFRAGMENT_TIMEOUT_MS = 120_000;
 
 export async function saveSnapshot(
@@ -43,29 +43,29 @@ export async function saveSnapshot(
   await etcd.save(path, signal);
 }
 
-/** etcd's members, by the JSON gateway of its gRPC API (etcd documentation, "gRPC gateway"). One member is asked. */
+/** A client for one etcd member. It uses the JSON gateway of the gRPC API (etcd documentation, "gRPC gateway"). */
 export class Etcd {
   readonly #host: EtcdHost;
   readonly #url: string;
   readonly #ca: string;
   readonly #client: { readonly certificate: string; readonly key: string };
-  readonly #seenAs: EtcdAccess["seenAs"];
+  readonly #normalizeMember: EtcdAccess["seenAs"];
 
   private constructor(
     host: EtcdHost,
     url: string,
     ca: string,
     client: { readonly certificate: string; readonly key: string },
-    seenAs: EtcdAccess["seenAs"],
+    normalizeMember: EtcdAccess["seenAs"],
   ) {
     this.#host = host;
     this.#url = url;
     this.#ca = ca;
     this.#client = client;
-    this.#seenAs = seenAs;
+    this.#normalizeMember = normalizeMember;
   }
 
-  /** undefined where this machine has no certificates of etcd, hence is no server. */
+  /** Returns a client for the local member, or undefined if this node has no etcd certificates and so is not a server. */
   static async open(host: EtcdHost, access: EtcdAccess): Promise<Etcd | undefined> {
     const [ca, certificate, key] = await Promise.all(
       [access.ca, access.certificate, access.key].map((path) => host.readFile(path)),
@@ -74,25 +74,25 @@ export class Etcd {
     return new Etcd(host, access.url, ca, { certificate, key }, access.seenAs);
   }
 
-  /** The same identity, asking another member. */
+  /** Returns a client for another member, with the same credentials. */
   at(url: string): Etcd {
-    return new Etcd(this.#host, url, this.#ca, this.#client, this.#seenAs);
+    return new Etcd(this.#host, url, this.#ca, this.#client, this.#normalizeMember);
   }
 
   async members(signal: AbortSignal, timeoutMs = 5000): Promise<readonly EtcdMember[]> {
-    // A member's own view may be old, but it is all that a server without a quorum can give.
+    // The member's local view may be stale, but it is the only one available without a quorum.
     return this.#list(false, signal, timeoutMs);
   }
 
-  /** As a majority knows it at this moment; throws while there is none. */
+  /** Lists the members with a linearizable read. Throws without a quorum. */
   agreedMembers(signal: AbortSignal, timeoutMs = 5000): Promise<readonly EtcdMember[]> {
     return this.#list(true, signal, timeoutMs);
   }
 
-  /** How the asked member is; undefined if it does not answer within a second, or does not do its part. */
+  /** Returns the member's status, or undefined if it is unhealthy or does not respond within a second. */
   async status(signal: AbortSignal): Promise<MemberStatus | undefined> {
     try {
-      const status = MemberStatus.parse(await this.#look("maintenance/status", {}, signal, 1000));
+      const status = MemberStatus.parse(await this.#query("maintenance/status", {}, signal, 1000));
       return isWell(status) ? status : undefined;
     } catch {
       signal.throwIfAborted();
@@ -100,58 +100,58 @@ export class Etcd {
     }
   }
 
-  /** How another member says it is. One that never started has no address to ask. */
+  /** Returns another member's status. A member that never started has no client URL to query. */
   async statusOf(member: EtcdMember, signal: AbortSignal): Promise<MemberStatus | undefined> {
     const [url] = member.clientURLs;
     return url === undefined ? undefined : this.at(url).status(signal);
   }
 
-  /** Announces a member that copies but does not vote yet. etcd allows one such at a time. */
+  /** Adds a learner, which replicates data but does not vote. etcd allows one learner at a time. */
   async addLearner(peerUrl: string, signal: AbortSignal): Promise<void> {
     await this.#post("cluster/member/add", { peerURLs: [peerUrl], isLearner: true }, signal);
   }
 
-  /** Makes a learner a voter. Refused as long as it has not copied enough. */
+  /** Promotes a learner to a voter. etcd rejects this until the learner has caught up. */
   async promote(member: EtcdMember, signal: AbortSignal): Promise<void> {
     await this.#post("cluster/member/promote", { ID: member.ID }, signal);
   }
 
-  /** One that is removed already is no failure, for the answer to an earlier call may have been lost; then it returns false. */
+  /** Removes a member. Returns false if it is already removed, for example by a call whose response was lost. */
   async remove(member: Pick<EtcdMember, "ID">, signal: AbortSignal): Promise<boolean> {
-    const answer = await this.#ask("cluster/member/remove", { ID: member.ID }, signal, 10_000);
-    if (answer.status === 404) return false;
-    this.#read("cluster/member/remove", answer);
+    const response = await this.#request("cluster/member/remove", { ID: member.ID }, signal, 10_000);
+    if (response.status === 404) return false;
+    this.#parse("cluster/member/remove", response);
     return true;
   }
 
-  /** Hands the leadership over; the asked member must be the leader. */
+  /** Transfers the leadership to `target`. This client's member must be the leader. */
   async handOver(target: EtcdMember, signal: AbortSignal): Promise<void> {
     await this.#post("maintenance/transfer-leadership", { targetID: target.ID }, signal);
   }
 
-  /** Has all members forget what was before a revision, but for what is so still. The room for it stays in their files. */
+  /** Compacts the history before `revision` on all members. Their database files do not shrink. */
   async compact(revision: string, signal: AbortSignal): Promise<void> {
-    const answer = await this.#ask(
+    const response = await this.#request(
       "kv/compaction",
       { revision, physical: true },
       signal,
       DEFRAGMENT_TIMEOUT_MS,
     );
-    // Refused where somebody was faster.
-    if (!answer.body.includes("has been compacted")) this.#read("kv/compaction", answer);
+    // Another client may have compacted first.
+    if (!response.body.includes("has been compacted")) this.#parse("kv/compaction", response);
   }
 
-  /** Has the asked member make its file anew, without what was forgotten. It answers nobody meanwhile. */
+  /** Rewrites the member's database file to release compacted space. The member serves no requests meanwhile. */
   async defragment(signal: AbortSignal): Promise<void> {
     await this.#post("maintenance/defragment", {}, signal, DEFRAGMENT_TIMEOUT_MS);
   }
 
-  /** Says that a member has room again. */
+  /** Disarms a member's NOSPACE alarm. */
   async takeAlarmBack(memberID: string, signal: AbortSignal): Promise<void> {
     await this.#post("maintenance/alarm", { action: "DEACTIVATE", memberID, alarm: "NOSPACE" }, signal);
   }
 
-  /** All that the asked member has, into a file of mode 0600; that ends with the hash of what is before. */
+  /** Saves a snapshot of the member to a file (mode 0600). The file ends with a hash of its content. */
   async save(path: string, signal: AbortSignal): Promise<void> {
     const request = { method: "POST", url: `${this.#url}/v3/maintenance/snapshot`, body: "{}" } as const;
     const access = { ca: this.#ca, client: this.#client, timeoutMs: SNAPSHOT_TIMEOUT_MS };
@@ -159,20 +159,20 @@ export class Etcd {
   }
 
   async #list(linearizable: boolean, signal: AbortSignal, timeoutMs: number): Promise<readonly EtcdMember[]> {
-    const answer = await this.#look("cluster/member/list", { linearizable }, signal, timeoutMs);
-    return MemberList.parse(answer).members.map(this.#seenAs);
+    const response = await this.#query("cluster/member/list", { linearizable }, signal, timeoutMs);
+    return MemberList.parse(response).members.map(this.#normalizeMember);
   }
 
-  /** Changes nothing, so that it may be repeated. */
-  async #look(call: string, body: object, signal: AbortSignal, timeoutMs: number): Promise<unknown> {
-    return this.#read(call, await this.#ask(call, body, signal, timeoutMs, true));
+  /** Sends a read-only request, which is safe to retry. */
+  async #query(call: string, body: object, signal: AbortSignal, timeoutMs: number): Promise<unknown> {
+    return this.#parse(call, await this.#request(call, body, signal, timeoutMs, true));
   }
 
   async #post(call: string, body: object, signal: AbortSignal, timeoutMs = 10_000): Promise<unknown> {
-    return this.#read(call, await this.#ask(call, body, signal, timeoutMs));
+    return this.#parse(call, await this.#request(call, body, signal, timeoutMs));
   }
 
-  #ask(
+  #request(
     call: string,
     body: object,
     signal: AbortSignal,
@@ -183,7 +183,7 @@ export class Etcd {
     return this.#host.request({ ...request, ca: this.#ca, client: this.#client, timeoutMs, isLook }, signal);
   }
 
-  #read(call: string, { status, body }: HttpsResponse): unknown {
+  #parse(call: string, { status, body }: HttpsResponse): unknown {
     if (status === 200) return JSON.parse(body) as unknown;
     throw new KubernetesError(`etcd at ${this.#url} answered ${status} to ${call}: ${body.slice(0, 300)}`);
   }

@@ -7,22 +7,23 @@ import { answering, leaveEtcd } from "./leave.ts";
 import { Etcd, type EtcdAccess } from "./etcd.ts";
 import { knownPlacement } from "../kubeadm/machine.ts";
 
-/** A member whose machine has just booted answers within this time, if it ever does. */
-const ANSWER_MS = 30_000;
+/** How long to wait for a quorum. It is enough for a member whose node has just booted. */
+const QUORUM_TIMEOUT_MS = 30_000;
 
-/** A server that joined others, as its distribution knows it. */
+/** The distribution-specific details of a server that joined an existing cluster. */
 export interface JoinedServer {
   readonly etcd: EtcdAccess;
-  /** Where etcd answers on a server, by its mesh address. */
+  /** Returns the etcd client URL of the server with this mesh address. */
   readonly urlAt: (meshAddress: string) => string;
-  /** Starts what runs its member, if that does not run. */
+  /** Starts the unit that runs the local member, if it is stopped. */
   readonly start: () => Promise<void>;
 }
 
 /**
- * Before a join that did not get through is wiped: etcd forgets this machine's member, while that one can still consent.
- * It may have its vote already, and two voters of which one is wiped never have a majority again. Throws while no majority
- * tells, does not consent, or would be left: until then this data may be what they need. `servers` are those of this moment.
+ * Removes this node's etcd member before a failed join is wiped, while the member can still vote for its own removal. It may
+ * already be a voter, and a two-voter cluster never regains its quorum after one voter is wiped. Throws if no quorum responds,
+ * commits the removal or would remain afterwards, because the others may then need this node's data. `servers` are the current
+ * servers.
  */
 export async function giveVoteBack(
   context: Context,
@@ -35,38 +36,38 @@ export async function giveVoteBack(
   if (!etcd) return;
   await server.start();
   const others = withoutServer(servers, nodeName).map(({ address }) => etcd.at(server.urlAt(address)));
-  // The others first: they may have gone on without this machine, or begun anew, and its own member would not know.
-  const members = await agreed(context, [...others, etcd], signal);
+  // Query the others first. They may have removed this node or been restored, and the local member would not know.
+  const members = await membersFromQuorum(context, [...others, etcd], signal);
   const own = memberOf(members, { nodeName, address: meshAddress });
   if (!own) return;
   const healthy = await answering(etcd, members, signal);
-  const heir = successor(members, healthy, own);
-  // etcd refuses it as well (--strict-reconfig-check), in words that name nobody.
-  if (!heir || !isMajorityWithout(members, healthy, own)) {
+  const nextLeader = successor(members, healthy, own);
+  // etcd also rejects this (--strict-reconfig-check), but its error does not name the node.
+  if (!nextLeader || !isMajorityWithout(members, healthy, own)) {
     throw new KubernetesError(
       `${nodeName} is an etcd voter, and the other reachable voters would have no quorum without it: its data is kept ` +
         "until another voter responds or is revoked",
     );
   }
-  await leaveEtcd(etcd, own, heir, signal);
+  await leaveEtcd(etcd, own, nextLeader, signal);
 }
 
-/** The members by the first that speaks for a majority. */
-async function agreed(
+/** Returns the member list from the first client that can reach a quorum. */
+async function membersFromQuorum(
   { host }: Context,
-  asked: readonly Etcd[],
+  clients: readonly Etcd[],
   signal: AbortSignal,
 ): Promise<readonly EtcdMember[]> {
-  const ask = async (): Promise<readonly EtcdMember[] | undefined> => {
-    for (const etcd of asked) {
+  const query = async (): Promise<readonly EtcdMember[] | undefined> => {
+    for (const etcd of clients) {
       const members = await etcd.agreedMembers(signal, 2000 * host.patience).catch(() => undefined);
       if (members) return members;
     }
     return undefined;
   };
-  return waitFor(ask, {
+  return waitFor(query, {
     what: "a response from an etcd quorum, which may depend on this node's vote",
-    timeoutMs: ANSWER_MS * host.patience,
+    timeoutMs: QUORUM_TIMEOUT_MS * host.patience,
     everyMs: 200 * host.patience,
     signal,
   });

@@ -14,21 +14,21 @@ import { installedVersion } from "../kubeadm/version.ts";
 const TIMEOUT_MS = 60_000;
 
 /**
- * Adds this machine to etcd: announced as a learner, filled, started, made a voter. Runs beside `kubeadm join`, as soon
- * as that has written keys and manifests.
+ * Adds this node to etcd: adds it as a learner, lets it catch up, starts its pod and promotes it. Runs concurrently with `kubeadm
+ * join`, as soon as that has written the keys and manifests.
  *
- * kubeadm's own phase does the same and then waits nine seconds more. A new member publishes its address as an entry of
- * the log and serves clients when it sees that entry come back. But the snapshot by which it gets the log already holds
- * the entry, so it never does, and tries again only after etcd's request time-out (5 s + 2 elections). So the member is
- * filled first, by a process of its own that ends when the snapshot is in; the static pod then finds its data, and
- * publishes at once. All that happens while it has no vote: no quorum depends on it.
+ * kubeadm's own phase does the same but takes nine seconds longer. A new member publishes its address as a log entry, and serves
+ * clients once it applies that entry. The snapshot that it receives already contains the entry, so the member never sees it, and
+ * retries only after etcd's request timeout (5 s + 2 election timeouts). To avoid this, a temporary etcd process receives the
+ * snapshot and is then stopped. The static pod finds the data and publishes at once. The member is a learner during all of this,
+ * so the quorum does not depend on it.
  */
 export async function joinEtcd(
   context: Context,
   request: JoinServerRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const { etcd, members } = await firstAnswer(context, request, signal);
+  const { etcd, members } = await firstReachableMember(context, request, signal);
   const self = { nodeName: request.nodeName, address: request.meshAddress };
   const old = memberOf(members, self);
   if (old && !old.isLearner) {
@@ -36,11 +36,11 @@ export async function joinEtcd(
       `${self.nodeName} is still an etcd member from an earlier installation; it has to be removed first`,
     );
   }
-  await allHealthy(context, etcd, members, old, signal);
+  await waitForHealthyMembers(context, etcd, members, old, signal);
   try {
-    if (!old) await announce(context, etcd, self, signal);
+    if (!old) await addLearner(context, etcd, self, signal);
     const cluster = initialCluster(members, self);
-    await fill(context, request, cluster, signal);
+    await catchUp(context, request, cluster, signal);
     await withSecretFile(
       context,
       "etcd.yaml",
@@ -59,8 +59,8 @@ export async function joinEtcd(
   }
 }
 
-/** The member list from the first server that answers, as soon as kubeadm has brought the keys to ask with. */
-async function firstAnswer(
+/** Waits for kubeadm to write the client keys, then returns the member list from the first server that responds. */
+async function firstReachableMember(
   context: Context,
   request: JoinServerRequest,
   signal: AbortSignal,
@@ -87,13 +87,13 @@ async function firstAnswer(
   );
 }
 
-/** Whether kubeadm has made all keys: manifests come after them, the scheduler's last. */
+/** Returns whether kubeadm has written all keys. It writes the manifests after the keys, and the scheduler's last. */
 async function hasKeys({ host }: Context): Promise<boolean> {
   return (await host.readFile(`${PATHS.manifests}/kube-scheduler.yaml`)) !== undefined;
 }
 
-/** A change of members needs the consent of a majority afterwards too, so nobody joins while one is missing. */
-async function allHealthy(
+/** Waits for all members to be healthy. The cluster needs a quorum after the change too, so no node joins while one is down. */
+async function waitForHealthyMembers(
   { host }: Context,
   etcd: Etcd,
   members: readonly EtcdMember[],
@@ -112,21 +112,21 @@ async function allHealthy(
 }
 
 /**
- * etcd lets nobody in before all voters have been connected to the asked one for 5 s, so it may refuse although each of them
- * answers: one has just come back.
+ * Adds the learner, with retries. etcd rejects a new member until all voters have been connected to the queried member for 5 s,
+ * so the request can fail just after a voter has returned, although all voters respond.
  */
-async function announce(
+async function addLearner(
   { host }: Context,
   etcd: Etcd,
   self: { readonly nodeName: string; readonly address: string },
   signal: AbortSignal,
 ): Promise<void> {
-  let isAsked = false;
+  let wasRequested = false;
   await waitFor(
     async () => {
-      // The answer to the call before may have been lost.
-      if (isAsked && memberOf(await etcd.members(signal), self)) return true;
-      isAsked = true;
+      // The response to the previous attempt may have been lost.
+      if (wasRequested && memberOf(await etcd.members(signal), self)) return true;
+      wasRequested = true;
       await etcd.addLearner(peerUrl(self.address), signal);
       return true;
     },
@@ -139,8 +139,8 @@ async function announce(
   );
 }
 
-/** Runs the member until it has the others' data. */
-async function fill(
+/** Runs a temporary etcd process until it has replicated the cluster's data. */
+async function catchUp(
   context: Context,
   request: JoinServerRequest,
   cluster: string,
@@ -150,7 +150,7 @@ async function fill(
   const logPath = `${PATHS.logs}/etcd-join.log`;
   await host.makeFolder(PATHS.etcdFolder, 0o700);
   const args = etcdArguments(request, cluster, context.host.patience);
-  // A log short enough to come without a snapshot ends with the second.
+  // The second message appears if the log is short enough to be replicated without a snapshot.
   const said = /"msg":"(applied snapshot|ready to serve client requests)"/;
   await runEtcdUntil(context, { args, logPath, said, what: "the other members' data" }, signal);
 }
@@ -177,8 +177,8 @@ async function becomeVoter(
 }
 
 /**
- * A learner that did not get through must not stay: etcd has room for one only. One that has its vote after all goes on,
- * for the others need it; it gives that back when it is wiped. Best effort, the act failed anyway.
+ * Removes the learner after a failed join, because etcd allows only one. A member that was already promoted keeps running,
+ * because the quorum needs it; `withdrawMember` removes it before the reset. Best effort: the join has already failed.
  */
 async function withdrawLearner(
   context: Context,
@@ -189,7 +189,7 @@ async function withdrawLearner(
   try {
     const left = memberOf(await etcd.members(signal), self);
     if (left && !left.isLearner) return;
-    // Removed first: it may become a voter at this very moment, and by its manifest that is known later.
+    // Remove the member before its manifest. It may be promoted at this moment, and `withdraw` detects that by the manifest.
     if (left) await etcd.remove(left, signal);
     await context.host.remove(`${PATHS.manifests}/etcd.yaml`);
   } catch (error) {

@@ -1,7 +1,7 @@
 import { successor, type EtcdMember } from "../../plan/etcd.ts";
 import type { Etcd } from "./etcd.ts";
 
-/** A healthy member that takes over from one that leaves; undefined if there is none. */
+/** Returns a healthy voter that can take over from the leaving member, or undefined if there is none. */
 export async function findHeir(
   etcd: Etcd,
   members: readonly EtcdMember[],
@@ -11,36 +11,36 @@ export async function findHeir(
   return successor(members, await answering(etcd, members, signal), leaving);
 }
 
-/** The members that answer, by their IDs. */
+/** Returns the IDs of the members that respond and are healthy. */
 export async function answering(
   etcd: Etcd,
   members: readonly EtcdMember[],
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
-  const asked = await Promise.all(
+  const ids = await Promise.all(
     members.map(async (member) => ((await etcd.statusOf(member, signal)) ? [member.ID] : [])),
   );
-  return new Set(asked.flat());
+  return new Set(ids.flat());
 }
 
-/** Before anything else ends here: a leader that goes without this costs the cluster an election. */
+/** Transfers the leadership if `member` is the leader. Call it before stopping anything, to avoid an election. */
 export async function moveLeadership(
   etcd: Etcd,
   member: EtcdMember,
-  heir: EtcdMember,
+  nextLeader: EtcdMember,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await etcd.statusOf(member, signal))?.leader === member.ID) await etcd.handOver(heir, signal);
+  if ((await etcd.statusOf(member, signal))?.leader === member.ID) await etcd.handOver(nextLeader, signal);
 }
 
 export async function leaveEtcd(
   etcd: Etcd,
   member: EtcdMember,
-  heir: EtcdMember,
+  nextLeader: EtcdMember,
   signal: AbortSignal,
 ): Promise<void> {
-  // It may have been elected anew meanwhile.
-  await moveLeadership(etcd, member, heir, signal);
-  // Asked of the heir: a member that removes itself does not live to answer.
-  await etcd.at(heir.clientURLs[0] as string).remove(member, signal);
+  // The member may have been re-elected in the meantime.
+  await moveLeadership(etcd, member, nextLeader, signal);
+  // Send the request to the successor, because a member that removes itself exits before it responds.
+  await etcd.at(nextLeader.clientURLs[0] as string).remove(member, signal);
 }

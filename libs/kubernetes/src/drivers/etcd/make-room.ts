@@ -3,10 +3,10 @@ import { hasRoom, membersOutOfRoom } from "../../plan/etcd.ts";
 import type { Etcd } from "./etcd.ts";
 
 /**
- * Ends that etcd takes no writes since its file has grown to its quota, as far as it grew by what is outdated: all members forget that,
- * and this server's makes its file anew. It answers nobody meanwhile, which costs no write, as there are none. The alarm is taken
- * back once every member that answers has room; each server sees to its own. Where data that is in use fills the quota nothing is done: a
- * person has to say what may go.
+ * Recovers etcd from a NOSPACE alarm: compacts the history on all members and defragments the local one. Each server does this
+ * for its own member. The member is unresponsive meanwhile, but no write is lost, because etcd rejects all writes anyway. The
+ * alarm is disarmed once every responding member has free space. If live data fills the quota, the alarm stays, and an
+ * administrator must decide what to delete.
  */
 export async function makeRoom(etcd: Etcd, logger: Logger, signal: AbortSignal): Promise<void> {
   const own = await etcd.status(signal);
@@ -20,7 +20,7 @@ export async function makeRoom(etcd: Etcd, logger: Logger, signal: AbortSignal):
     logger.warn("etcd was full; compacted and defragmented it", { bytes: own.dbSize });
   }
   const members = await etcd.members(signal);
-  const answers = await Promise.all(members.map((member) => etcd.statusOf(member, signal)));
-  if (!answers.every((status) => !status || hasRoom(status))) return;
+  const statuses = await Promise.all(members.map((member) => etcd.statusOf(member, signal)));
+  if (!statuses.every((status) => !status || hasRoom(status))) return;
   for (const id of alarmed) await etcd.takeAlarmBack(id, signal);
 }

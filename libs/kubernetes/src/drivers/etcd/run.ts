@@ -4,33 +4,33 @@ import type { Context } from "../context.ts";
 
 const TIMEOUT_MS = 60_000;
 
-/** An etcd that runs for one purpose only. */
+/** A temporary etcd process with a single task. */
 export interface EtcdRun {
   readonly args: readonly string[];
-  /** Where its log goes; an earlier one is overwritten. */
+  /** The log file. An existing one is overwritten. */
   readonly logPath: string;
-  /** What its log says once the purpose is reached. */
+  /** Matches the log message that shows the task is complete. */
   readonly said: RegExp;
-  /** The purpose, for people: "the others' data". */
+  /** What the process loads, for error messages: "the other members' data". */
   readonly what: string;
 }
 
-/** Runs etcd on this machine, outside of any pod, until its log says that it has what it is run for. */
+/** Runs etcd directly on the host until its log shows that the task is complete. */
 export async function runEtcdUntil(
   { host }: Context,
   { args, logPath, said, what }: EtcdRun,
   signal: AbortSignal,
 ): Promise<void> {
   await host.remove(logPath);
-  const enough = new AbortController();
-  const until = AbortSignal.any([signal, enough.signal]);
+  const stop = new AbortController();
+  const until = AbortSignal.any([signal, stop.signal]);
   const process = host.run({ file: "etcd", args, timeoutMs: TIMEOUT_MS, logPath }, until);
-  const ended = process.then(
+  const exited = process.then(
     ({ exitCode }) => {
       throw new KubernetesError(`etcd exited (${exitCode}) before it had loaded ${what}: see ${logPath}`);
     },
     (error: unknown) => {
-      if (!enough.signal.aborted) throw error;
+      if (!stop.signal.aborted) throw error;
     },
   );
   const isReached = waitFor(async () => said.test((await host.readFile(logPath)) ?? ""), {
@@ -39,9 +39,9 @@ export async function runEtcdUntil(
     signal: until,
   });
   try {
-    await Promise.race([isReached, ended]);
+    await Promise.race([isReached, exited]);
   } finally {
-    enough.abort();
+    stop.abort();
     await process.catch(() => undefined);
   }
   signal.throwIfAborted();

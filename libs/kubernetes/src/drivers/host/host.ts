@@ -3,16 +3,16 @@ import type { FilePatch } from "../../plan/etcd-log.ts";
 
 export interface Command {
   readonly file: string;
-  /** Never a secret: arguments are visible to everybody on the machine. */
+  /** Must not contain secrets, because all users of the host can see the arguments. */
   readonly args: readonly string[];
-  /** The command is killed after so many milliseconds. */
+  /** The command is killed after this many milliseconds. */
   readonly timeoutMs: number;
-  /** Where standard output and error are added to (mode 0600) instead of being returned. */
+  /** If set, stdout and stderr are appended to this file (mode 0600) instead of being returned. */
   readonly logPath?: string;
 }
 
 export interface CommandResult {
-  /** Undefined when it was killed, by the time-out too. */
+  /** Undefined if the command was killed, including by the timeout. */
   readonly exitCode: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
@@ -23,14 +23,14 @@ export interface HttpsRequest {
   readonly url: string;
   readonly contentType?: string;
   readonly body?: string;
-  /** PEM of the authority that must have issued the server's certificate. */
+  /** The CA certificate (PEM) that the server's certificate is verified against. */
   readonly ca: string;
-  /** PEM of the client's certificate and key, where the server asks for one. */
+  /** The client certificate and key (PEM), if the server requires one. */
   readonly client?: { readonly certificate: string; readonly key: string };
   readonly timeoutMs: number;
   /**
-   * It only asks, and one server itself, no balancer: then it may go over a connection that was kept from the last such request, which
-   * saves what a new one takes of both processors.
+   * Marks a read-only request that goes directly to one server, not through the balancer. It may reuse a keep-alive connection,
+   * which saves the CPU time of a TLS handshake on both sides.
    */
   readonly isLook?: boolean;
 }
@@ -45,38 +45,35 @@ export interface DownloadTarget {
   readonly decode: (line: string) => Uint8Array;
 }
 
-/**
- * The machine as the kubeadm driver touches it. Everything goes through here, so that the driver's steps can be run
- * against a recording fake.
- */
+/** The drivers' interface to the host. All I/O goes through it, so that tests can run a driver against a recording fake. */
 export interface Host {
-  /** How many times longer than on usual hardware everything may take here; 1 on that. */
+  /** The timeout scale: the multiplier for all timeouts on this host. It is 1 on typical hardware. */
   readonly patience: number;
   run(command: Command, signal: AbortSignal): Promise<CommandResult>;
-  /** Throws when no answer came in time; any HTTP status is an answer. */
+  /** Sends an HTTPS request. Throws if no response arrives in time, but not for any HTTP status. */
   request(request: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse>;
-  /** Writes the lines of an answer into a file (0600), each decoded; whole or not at all. Any status but 200 is an error. */
+  /** Decodes each line of a response and writes the result to a file (0600) atomically. Throws unless the status is 200. */
   download(request: HttpsRequest, target: DownloadTarget, signal: AbortSignal): Promise<void>;
-  /** What the program answers that listens on this socket of the machine; undefined if none does, or not within a second. */
+  /** Sends a line to a Unix socket and returns the response, or undefined if none arrives within a second. */
   converse(socketPath: string, line: string): Promise<string | undefined>;
-  /** undefined if there is no such file. */
+  /** Returns undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>;
-  /** Replaces the file atomically if its content differs, and says whether it did. */
+  /** Replaces the file atomically if its content differs, and returns whether it did. */
   writeFile(path: string, content: string, mode: number): Promise<boolean>;
-  /** Writes into a file what is worked out of its content, and has it on the disk when it returns. */
+  /** Applies a patch that is computed from the file's content, and syncs the file to disk. */
   patchFile(path: string, patch: (content: Uint8Array) => FilePatch): Promise<void>;
-  /** Writes a value to a file of the kernel (/proc/sys) unless it is there already; false if there is no such file. */
+  /** Sets a parameter in /proc/sys if its value differs. Returns false if the parameter does not exist. */
   setKernelParameter(name: string, value: string): Promise<boolean>;
   makeFolder(path: string, mode: number): Promise<void>;
-  /** Names in a folder; none if there is no such folder. */
-  list(folder: string): Promise<readonly string[]>;
-  /** Removes a file or a whole folder, on one file system. No error if it is not there. */
+  /** Lists the names in a directory. Returns an empty list if it does not exist. */
+  list(directory: string): Promise<readonly string[]>;
+  /** Removes a file or a directory tree on one file system. A missing path is not an error. */
   remove(path: string): Promise<void>;
-  /** Gives a file a second name, in place of what has it: a hard link, so both are on one file system. */
+  /** Creates a hard link and replaces any existing `to`. Both paths must be on the same file system. */
   link(from: string, to: string): Promise<void>;
-  /** Moves a file or a whole folder, to another file system too. No error if it is not there. */
+  /** Moves a file or a directory, also across file systems. A missing source is not an error. */
   move(from: string, to: string): Promise<void>;
-  /** Empties a folder, which may be a mount point itself. */
-  empty(folder: string): Promise<void>;
+  /** Empties a directory, which may itself be a mount point. */
+  empty(directory: string): Promise<void>;
   inspect(): Promise<MachineFacts>;
 }

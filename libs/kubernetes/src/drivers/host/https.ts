@@ -8,20 +8,20 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { DownloadTarget, HttpsRequest, HttpsResponse } from "./host.ts";
 
-/** A connection that nothing used for so long is closed, in milliseconds: longer than looks are apart. */
+/** Idle timeout of keep-alive connections, in milliseconds. It is longer than the interval between status checks. */
 const IDLE_MS = 15_000;
-const looks = new Agent({ keepAlive: true, timeout: IDLE_MS });
+const keepAliveAgent = new Agent({ keepAlive: true, timeout: IDLE_MS });
 
 /**
- * One HTTPS exchange on a connection of its own, so that it goes where the balancer points now and not where an older
- * connection still leads; looks at one server share theirs.
+ * Sends one HTTPS request on a new connection, so that it follows the balancer's current routing. Only requests marked `isLook`
+ * share keep-alive connections.
  */
 export async function requestHttps(options: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse> {
   const incoming = await exchange(options, signal);
   return { status: incoming.statusCode ?? 0, body: await text(incoming) };
 }
 
-/** An answer that is too long to be held: line by line into a file, which has its name once it is whole. */
+/** Streams a large response line by line to a temporary file, and renames the file when it is complete. */
 export async function downloadHttps(
   options: HttpsRequest,
   target: DownloadTarget,
@@ -30,26 +30,26 @@ export async function downloadHttps(
   await saveLines(await exchange(options, signal), target);
 }
 
-/** Throws unless the answer's status is 200. */
+/** Writes the decoded lines of a response to `path`. Throws unless the status is 200. */
 export async function saveLines(incoming: IncomingMessage, { path, decode }: DownloadTarget): Promise<void> {
   if (incoming.statusCode !== 200)
     throw new Error(`answered ${incoming.statusCode}: ${(await text(incoming)).slice(0, 300)}`);
   await mkdir(dirname(path), { recursive: true });
-  const draft = `${path}.draft`;
-  await rm(draft, { force: true });
+  const temporary = `${path}.draft`;
+  await rm(temporary, { force: true });
   try {
     const lines = createInterface({ input: incoming, crlfDelay: Infinity });
     await pipeline(
       async function* () {
         for await (const line of lines) if (line !== "") yield decode(line);
-        // readline ends quietly where its input broke off.
+        // readline reports no error if its input is truncated.
         if (!incoming.complete) throw new Error("the response was cut off");
       },
-      createWriteStream(draft, { mode: 0o600, flush: true }),
+      createWriteStream(temporary, { mode: 0o600, flush: true }),
     );
-    await rename(draft, path);
+    await rename(temporary, path);
   } finally {
-    await rm(draft, { force: true });
+    await rm(temporary, { force: true });
   }
 }
 
@@ -63,7 +63,7 @@ function exchange(options: HttpsRequest, signal: AbortSignal): Promise<IncomingM
       options.url,
       {
         method: options.method,
-        agent: options.isLook ? looks : false,
+        agent: options.isLook ? keepAliveAgent : false,
         ca: options.ca,
         ...(options.client && { cert: options.client.certificate, key: options.client.key }),
         headers: {
@@ -78,7 +78,7 @@ function exchange(options: HttpsRequest, signal: AbortSignal): Promise<IncomingM
       resolve,
     );
     outgoing.on("error", (cause) => {
-      // The server had closed it, or is another one since: that says nothing of how it is now.
+      // The server closed the reused connection or has restarted. That does not show its current state, so retry.
       if (outgoing.reusedSocket && isReset(cause)) resolve(exchange(options, signal));
       else reject(new Error(`${options.method} ${options.url} got no response: ${cause.message}`, { cause }));
     });

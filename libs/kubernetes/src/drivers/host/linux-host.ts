@@ -23,10 +23,10 @@ import type { Command, CommandResult, Host } from "./host.ts";
 import { downloadHttps, requestHttps } from "./https.ts";
 import { readNameservers } from "./resolver.ts";
 
-/** CGROUP2_SUPER_MAGIC (linux/magic.h): what statfs(2) says of /sys/fs/cgroup where version 2 is mounted. */
+/** CGROUP2_SUPER_MAGIC (linux/magic.h): the file system type that statfs(2) reports for a cgroup v2 mount. */
 const CGROUP2_MAGIC = 0x63677270;
 
-/** The machine this process runs on. Needs root. */
+/** The host that this process runs on. Requires root. */
 export const linuxHost: Host = {
   patience: 1,
   run,
@@ -41,22 +41,22 @@ export const linuxHost: Host = {
     await mkdir(path, { recursive: true });
     await chmod(path, mode);
   },
-  list: (folder) => readdir(folder).catch(ifMissing<string[]>([])),
+  list: (directory) => readdir(directory).catch(ifMissing<string[]>([])),
   remove: (path) => rm(path, { recursive: true, force: true }),
   link: async (from, to) => {
     await mkdir(dirname(to), { recursive: true });
-    // A name that is there already is only replaced by a rename (link(2)).
-    const draft = `${to}.new`;
-    await rm(draft, { force: true });
-    await link(from, draft);
-    await rename(draft, to);
-    // Two names of one file are left as they are by a rename (rename(2)).
-    await rm(draft, { force: true });
+    // link(2) cannot replace an existing name, so link to a temporary name and rename it.
+    const temporary = `${to}.new`;
+    await rm(temporary, { force: true });
+    await link(from, temporary);
+    await rename(temporary, to);
+    // rename(2) does nothing if both names refer to the same file, which leaves the temporary name behind.
+    await rm(temporary, { force: true });
   },
   move,
-  empty: async (folder) => {
-    const names = await readdir(folder).catch(ifMissing<string[]>([]));
-    for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
+  empty: async (directory) => {
+    const names = await readdir(directory).catch(ifMissing<string[]>([]));
+    for (const name of names) await rm(join(directory, name), { recursive: true, force: true });
   },
   inspect,
 };
@@ -75,7 +75,7 @@ async function run(command: Command, signal: AbortSignal): Promise<CommandResult
     reject: false,
   });
   signal.throwIfAborted();
-  // Neither ended nor killed: it never ran, for example because there is no such program.
+  // The command neither exited nor was killed, so it never started, for example because the binary is missing.
   if (result.exitCode === undefined && !result.isTerminated && !result.timedOut) throw result as Error;
   return { exitCode: result.exitCode, stdout: result.stdout ?? "", stderr: result.stderr ?? "" };
 }
@@ -99,14 +99,14 @@ async function move(from: string, to: string): Promise<void> {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return;
     if (code !== "EXDEV") throw error;
-    // Between file systems that is said before anybody looks whether there is something to move (rename(2)).
-    if (!(await isThere(from))) return;
+    // rename(2) reports EXDEV before it checks whether the source exists.
+    if (!(await exists(from))) return;
     await cp(from, to, { recursive: true, preserveTimestamps: true });
     await rm(from, { recursive: true, force: true });
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return lstat(path)
     .then(() => true)
     .catch(ifMissing(false));

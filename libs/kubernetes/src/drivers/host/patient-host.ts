@@ -1,8 +1,8 @@
 import type { Host } from "./host.ts";
 
 /**
- * The same machine with all time-outs so many times longer: hardware that needs minutes where usual hardware needs seconds
- * is slow and not ill, and what is ended early and begun anew there never gets through.
+ * Wraps a host so that all timeouts are multiplied by the timeout scale. Slow hardware can need minutes instead of seconds, and
+ * an operation that is repeatedly killed and restarted there would never complete.
  */
 export function patientHost(host: Host, patience: number): Host {
   if (patience === 1) return host;

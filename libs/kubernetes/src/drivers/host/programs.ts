@@ -1,7 +1,7 @@
 import { KubernetesError } from "../../errors.ts";
 import type { Host } from "./host.ts";
 
-/** Runs a program that has to succeed, and returns what it printed. */
+/** Runs a command and returns its stdout. Throws if it fails. */
 export async function execute(
   { host }: { readonly host: Host },
   file: string,
@@ -34,13 +34,13 @@ export async function systemctl(
   }
 }
 
-/** The last error, or the last line that says something: kubeadm follows an error with advice for people at a terminal. */
+/** Returns the last error line, or else the last non-empty line. kubeadm prints advice after its error. */
 export function lastError(text: string): string {
   const lines = text.split("\n").map((line) => line.trim());
   const at = lines.findLastIndex((line) => /^error(:| execution)/.test(line));
   const last = at < 0 ? lines.findLast((line) => line !== "") : lines[at];
   if (last?.endsWith("preflight checks failed") !== true) return last ?? "no output";
-  // What the checks before the act found is told before it, line by line, below a heading.
+  // kubeadm lists the failed preflight checks before the error, one per line below a heading.
   const heading = lines.findLastIndex(
     (line, index) => index < at && line.startsWith("[preflight] Some fatal"),
   );

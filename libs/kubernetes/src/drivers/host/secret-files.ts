@@ -2,7 +2,7 @@ import { randomInteger, toHex, type Rng } from "@cluster-os/std";
 import { RUN_FOLDER } from "../../settings.ts";
 import type { Context } from "../context.ts";
 
-/** Hands out the path of a file that exists only while `use` runs, readable by root alone. */
+/** Calls `use` with the path of a temporary file that only root can read, and deletes the file afterwards. */
 export async function withSecretFile<T>(
   { host }: Context,
   name: string,
@@ -19,7 +19,7 @@ export async function withSecretFile<T>(
   }
 }
 
-/** A new bootstrap token: six characters that name it and sixteen that are secret. */
+/** Generates a bootstrap token: a 6-character ID and a 16-character secret. */
 export function bootstrapToken(rng: Rng): string {
   const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789";
   const characters = Array.from({ length: 22 }, () =>
@@ -28,7 +28,7 @@ export function bootstrapToken(rng: Rng): string {
   return `${characters.slice(0, 6)}.${characters.slice(6)}`;
 }
 
-/** A new key for the certificates that wait in the cluster for a server's join. */
+/** Generates the key that encrypts the certificates uploaded for a server's join. */
 export function certificateKey(rng: Rng): string {
   return toHex(rng.bytes(32));
 }

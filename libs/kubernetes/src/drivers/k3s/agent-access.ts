@@ -16,7 +16,7 @@ import { isUp, startK3sUnattended, stopK3s } from "./unit.ts";
 
 const CERTIFICATE = `${K3S.agent}/client-kubelet.crt`;
 const KEY = `${K3S.agent}/client-kubelet.key`;
-/** Exists while the agent has a new token and has not come up with it. */
+/** Exists while the agent has a new token and has not yet started with it. */
 const READMITTING = `${K3S.tokens}/readmitting`;
 
 /** See `Distribution.kubeletAccess`. It queries the API only while the agent is not up. */
@@ -35,7 +35,7 @@ export async function hasValidCertificate({ host, clock }: Context): Promise<boo
   return endOfCertificate((await host.readFile(CERTIFICATE)) ?? "") > clock.wallTime();
 }
 
-/** A kubelet may read its own Node. An API that does not respond has rejected nothing. */
+/** Checks whether the API rejects the kubelet's request for its own Node. An unreachable API does not count as a rejection. */
 async function isRejected(context: Context, signal: AbortSignal): Promise<boolean> {
   const { host } = context;
   const [ca = "", certificate = "", key = ""] = await Promise.all(

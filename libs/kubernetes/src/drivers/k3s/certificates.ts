@@ -9,25 +9,30 @@ import { restart } from "./restart.ts";
 const DAY_MS = 86_400_000;
 
 /**
- * k3s makes certificates for a year, and whenever it starts it renews those that end within 120 days (docs.k3s.io, "k3s
- * certificate"). Two days later, so that it surely thinks so too.
+ * k3s issues certificates for a year, and at each start renews those that expire within 120 days (docs.k3s.io, "k3s
+ * certificate"). The two-day margin ensures that k3s also considers them due.
  */
 const RENEWED_WITHIN_MS = 118 * DAY_MS;
 
-const OF_SERVERS = [`${K3S.server}/tls/client-admin.crt`, `${K3S.server}/tls/serving-kube-apiserver.crt`];
-const OF_ALL = [`${K3S.agent}/client-kubelet.crt`, `${K3S.agent}/serving-kubelet.crt`];
+const SERVER_CERTIFICATES = [
+  `${K3S.server}/tls/client-admin.crt`,
+  `${K3S.server}/tls/serving-kube-apiserver.crt`,
+];
+const KUBELET_CERTIFICATES = [`${K3S.agent}/client-kubelet.crt`, `${K3S.agent}/serving-kubelet.crt`];
 
-/** How things stand with k3s' certificates on a server or a worker. */
+/** Returns the state of the k3s certificates on a server or a worker. */
 export async function certificateState(context: Context): Promise<CertificateState> {
   const { host, clock } = context;
   // Such a worker needs readmission. A restart would not help.
   if ((await lookAtK3s(context)).kind === "worker" && !(await hasValidCertificate(context))) return "current";
-  const texts = await Promise.all([...OF_SERVERS, ...OF_ALL].map((path) => host.readFile(path)));
-  const ends = texts.flatMap((text) => (text === undefined ? [] : [endOfCertificate(text)]));
-  return judgeCertificates(ends, { wallTime: clock.wallTime(), lifeMs: 3 * RENEWED_WITHIN_MS });
+  const texts = await Promise.all(
+    [...SERVER_CERTIFICATES, ...KUBELET_CERTIFICATES].map((path) => host.readFile(path)),
+  );
+  const expiries = texts.flatMap((text) => (text === undefined ? [] : [endOfCertificate(text)]));
+  return judgeCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: 3 * RENEWED_WITHIN_MS });
 }
 
-/** Has k3s start again: the pods go on. */
+/** Renews the certificates by restarting k3s. Pods keep running. */
 export async function renewCertificates(context: Context, signal: AbortSignal): Promise<void> {
   await restart(context, signal);
   const state = await certificateState(context);

@@ -31,7 +31,10 @@ export async function mintCredentials(
 
 const REQUESTS = RESOURCES.certificateSigningRequest;
 
-/** k3s has no command for it: the cluster's own signer is asked, as for node-agents. The key never leaves this machine. */
+/**
+ * Issues a kubeconfig through a CertificateSigningRequest, as for node-agents, because k3s has no command for it. The private key
+ * never leaves this node.
+ */
 export async function issueKubeconfig(
   context: Context,
   request: KubeconfigRequest,

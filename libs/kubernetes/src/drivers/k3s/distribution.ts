@@ -24,7 +24,7 @@ import { setAside } from "./set-aside.ts";
 import { isRestartPending } from "./unit.ts";
 import { readVersions, upgrade } from "./upgrade.ts";
 
-/** k3s: one program that is server or agent, with a container runtime and etcd of its own. */
+/** Creates the k3s driver. k3s is one binary that runs as a server or an agent, with an embedded container runtime and etcd. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareK3s);
   const shutdownPods = new ShutdownPods(context);

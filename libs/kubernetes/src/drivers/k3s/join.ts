@@ -20,7 +20,7 @@ import { ownApiServer } from "../kubeadm/own-api-server.ts";
 import { adoptAccess, keepToken, newToken, openEtcd, readyMachine } from "./machine.ts";
 import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
 
-/** k3s looks every 15 s whether a learner has caught up, and removes one that has not within minutes. */
+/** k3s checks every 15 s whether a learner has caught up, and removes one that has not done so within minutes. */
 const VOTER_TIMEOUT_MS = 120_000;
 
 export async function initServer(
@@ -32,14 +32,14 @@ export async function initServer(
   const self = { nodeName: request.nodeName, address: request.meshAddress };
   await readyMachine(context, { ...request, servers: withServer(request.servers, self) }, signal);
   const serverToken = newToken(context);
-  // The short form: the authority that the secure form names does not exist yet.
+  // Use the short token format, because the CA whose hash is in the secure format does not exist yet.
   await keepToken(context, K3S.serverToken, serverToken);
   await keepToken(context, K3S.agentToken, newToken(context));
   await host.writeFile(K3S.config, renderServerConfig(request, "found", host.patience), 0o600);
   await startK3s(context, "server", signal);
   await ownApiServer(context, request, signal, K3S.serverCa);
   await adoptAccess(context);
-  // From its next start on, this server belongs to a cluster and never founds one.
+  // From its next start on, this server joins an existing cluster and never initializes a new one.
   const ca = await readOwn(context, PATHS.caCertificate);
   await keepToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
   await host.writeFile(K3S.config, renderServerConfig(request, "join", host.patience), 0o600);
@@ -75,7 +75,7 @@ export async function joinWorker(
   await becomeWorker(context, request, secureToken(credentials.caCertificate, credentials.token), signal);
 }
 
-/** The node's name, its password, its containers stay: k3s starts again in the same folder, as a server. */
+/** Restarts k3s as a server in the same data directory. The node keeps its name, password and containers. */
 export async function promote(
   context: Context,
   request: JoinServerRequest,
@@ -88,7 +88,7 @@ export async function promote(
   await context.host.remove(K3S.joinToken);
 }
 
-/** Makes this machine an agent with a token that is good for its first request; afterwards its certificate is. */
+/** Starts k3s as an agent. The token authenticates its first request, and its certificate all later ones. */
 export async function becomeWorker(
   context: Context,
   placement: NodePlacement,
@@ -116,7 +116,7 @@ async function becomeServer(
   await becomeVoter(context, request, signal);
 }
 
-/** k3s joins as a learner, and the leader makes it a voter by itself. */
+/** Waits for the promotion to voter. k3s joins as a learner, and the leader promotes it automatically. */
 async function becomeVoter(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, placement);
   const self = { nodeName: placement.nodeName, address: placement.meshAddress };

@@ -16,28 +16,28 @@ import { becomeWorker } from "./join.ts";
 import { openEtcd } from "./machine.ts";
 import { stopK3s } from "./unit.ts";
 
-/** Removes a machine that is gone for good, as seen from a ready server. */
+/** Permanently removes another node. Runs on a ready server. */
 export async function removeMember(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, await knownPlacement(context));
   const api = await openAdminClient(context.host);
   const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
-  // First: k3s removes the member of a deleted Node itself, but forgets to if its leader restarts at that moment.
+  // Remove the member first. k3s removes a deleted Node's member itself, but not if its leader restarts at that moment.
   if (member) await etcd.remove(member, signal);
   await deleteNode(api, nodeName, signal);
   await deletePassword(api, nodeName, signal);
   await forceDeletePodsOn(api, nodeName, signal);
 }
 
-export async function buryLost(context: Context, lost: LostMember, signal: AbortSignal): Promise<boolean> {
+export async function buryLost(context: Context, failed: LostMember, signal: AbortSignal): Promise<boolean> {
   const etcd = await openEtcd(context, await knownPlacement(context));
   const api = await openAdminClient(context.host);
-  const isDone = await bury({ api, etcd }, lost, signal);
-  if (isDone) await deletePassword(api, lost.nodeName, signal);
+  const isDone = await bury({ api, etcd }, failed, signal);
+  if (isDone) await deletePassword(api, failed.nodeName, signal);
   return isDone;
 }
 
-/** The same for etcd alone: the machine's Node and pods stay. */
+/** Removes another node's etcd member, but keeps its Node and pods. */
 export async function removeVoter(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, await knownPlacement(context));
   const api = await openAdminClient(context.host);
@@ -52,24 +52,24 @@ async function deletePassword(api: KubeClient, nodeName: string, signal: AbortSi
   await api.delete(RESOURCES.secret, secret, { signal }).catch(ignoreNotFound);
 }
 
-/** Makes this server a worker in place. */
+/** Demotes this server to a worker in place. */
 export async function demote(context: Context, signal: AbortSignal): Promise<void> {
   const placement = await knownPlacement(context);
   const { nodeName, meshAddress } = placement;
-  // Opened first: the certificates are wiped below, and both go on working from memory.
+  // Open both clients first. The certificates are wiped below, and the clients keep them in memory.
   const etcd = await openEtcd(context, placement);
   const api = await openAdminClient(context.host);
   const ca = await readOwn(context, PATHS.caCertificate);
   const members = await etcd.members(signal);
   const member = memberOf(members, { nodeName, address: meshAddress });
   const others = withoutServer(await context.balancer.servers(), nodeName);
-  const heir = member && (await findHeir(etcd, members, member, signal));
-  if (others.length === 0 || (member && !heir)) {
+  const nextLeader = member && (await findHeir(etcd, members, member, signal));
+  if (others.length === 0 || (member && !nextLeader)) {
     throw new KubernetesError(
       `${nodeName} cannot be demoted: no other server could take over. Add one first`,
     );
   }
-  if (member && heir) await moveLeadership(etcd, member, heir, signal);
+  if (member && nextLeader) await moveLeadership(etcd, member, nextLeader, signal);
   await context.balancer.point({ ...placement, servers: others }, signal);
   const token = await mintBootstrapToken(
     context,
@@ -77,11 +77,11 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
     { role: "worker", group: K3S_BOOTSTRAP_GROUP },
     signal,
   );
-  if (member && heir) await leaveEtcd(etcd, member, heir, signal);
-  // At once: a server that finds itself removed ends, and started again it would join as a new member.
+  if (member && nextLeader) await leaveEtcd(etcd, member, nextLeader, signal);
+  // Stop at once. A removed server exits, and if systemd restarted it, it would join as a new member.
   await stopK3s(context, "server", signal);
   await wipeServerFiles(context);
-  // After the stop: as long as it runs, the server writes them back.
+  // Remove the labels and annotations after the stop, because a running server restores them.
   await patchNode(api, nodeName, withoutRole(), signal);
   await becomeWorker(
     context,
@@ -91,7 +91,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   );
 }
 
-/** The server's part of k3s' folder and whatever opens the cluster; a worker keeps the authority's certificate. */
+/** Deletes the k3s server directory and all administrative credentials. A worker keeps the CA certificate. */
 async function wipeServerFiles({ host }: Context): Promise<void> {
   for (const path of [K3S.serverToken, K3S.agentToken, K3S.kubeconfig, PATHS.adminKubeconfig])
     await host.remove(path);

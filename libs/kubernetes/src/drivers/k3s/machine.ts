@@ -11,15 +11,15 @@ import { Etcd, type EtcdAccess } from "../etcd/etcd.ts";
 import { knownPlacement, placeMachine } from "../kubeadm/machine.ts";
 import type { Look } from "../status.ts";
 
-/** Gigabytes may be copied, from a USB stick too. */
+/** Allows for copying gigabytes, even from a USB drive. */
 const IMAGES_TIMEOUT_MS = 300_000;
 
-/** k3s brings its own container runtime and imports images itself: all there is to do is to lay them out. */
+/** Links the image archives into the directory from which k3s imports them. k3s includes its own container runtime. */
 export async function prepareK3s(context: Pick<Context, "host">, signal: AbortSignal): Promise<void> {
   await execute(context, K3S.linkImages, [K3S.images, ...K3S.packagedImages], signal, IMAGES_TIMEOUT_MS);
 }
 
-/** Everything k3s finds on a machine with this placement, but for its configuration. Repeating it changes nothing. */
+/** Sets up everything that k3s needs on the host, except its configuration file. Idempotent. */
 export async function placeK3s(
   context: Context,
   placement: MachinePlacement,
@@ -33,7 +33,7 @@ export async function placeK3s(
   await placeMachine(context, placement, signal);
 }
 
-/** Images and place are independent of each other. */
+/** Prepares the images and the host concurrently, because they are independent. */
 export async function readyMachine(
   context: Context,
   placement: NodePlacement,
@@ -49,7 +49,7 @@ export async function hasEtcdData({ host }: Context): Promise<boolean> {
   return (await host.list(`${K3S.server}/db/etcd`)).includes("member");
 }
 
-/** Keeps a token where only root, and k3s, reads it. */
+/** Writes a token to a file that only root can read. */
 export async function keepToken({ host }: Context, path: string, token: string): Promise<void> {
   await host.makeFolder(K3S.tokens, 0o700);
   await host.writeFile(path, `${token}\n`, 0o600);
@@ -60,8 +60,8 @@ export function newToken({ rng }: Context): string {
 }
 
 /**
- * Puts the administrator's access and the authority's certificate where every distribution has them. k3s' own file leads
- * to this machine's API server alone; this one leads to whichever answers.
+ * Copies the administrator's kubeconfig and the CA certificate to the paths that all distributions share. k3s's own kubeconfig
+ * points at the local API server; the copy points at the balancer.
  */
 export async function adoptAccess({ host }: Context): Promise<void> {
   const [kubeconfig, ca] = await Promise.all([host.readFile(K3S.kubeconfig), host.readFile(K3S.serverCa)]);
@@ -84,7 +84,7 @@ export async function refreshAccess(context: Context): Promise<void> {
   if (kubeconfig?.includes("client-key-data")) await adoptAccess(context);
 }
 
-/** How this server's own member of etcd is asked. */
+/** Returns the endpoint and credentials for this server's etcd member. */
 export function etcdAccess(placement: Pick<MachinePlacement, "meshAddress">): EtcdAccess {
   return {
     url: memberUrl(placement.meshAddress),
@@ -95,7 +95,7 @@ export function etcdAccess(placement: Pick<MachinePlacement, "meshAddress">): Et
   };
 }
 
-/** etcd as this server has its keys. */
+/** Opens an etcd client with this server's keys. Throws if the node is not a server. */
 export async function openEtcd(
   { host }: Context,
   placement: Pick<MachinePlacement, "meshAddress">,
@@ -105,7 +105,7 @@ export async function openEtcd(
   throw new KubernetesError("only a server can do this: this node has no etcd");
 }
 
-/** A server has the token that servers share, a worker the one it joined by. */
+/** Detects the node's role from its token files: a server has the shared server token, and a worker has its join token. */
 export async function lookAtK3s(context: Context): Promise<Look> {
   const { host } = context;
   const isServer = (await host.readFile(K3S.serverToken)) !== undefined;

@@ -8,7 +8,7 @@ import { ownApiServer } from "../kubeadm/own-api-server.ts";
 import { adoptAccess, hasEtcdData, lookAtK3s, readyMachine } from "./machine.ts";
 import { isRestartPending, isUp, startAndWait, startK3sUnattended, stopK3s } from "./unit.ts";
 
-/** See `Distribution.resume`. A running k3s keeps its configuration until `restart`, for which servers take turns. */
+/** See `Distribution.resume`. A running k3s keeps its configuration until `restart`, which servers run one at a time. */
 export async function resume(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   const { host } = context;
   const { kind } = await lookAtK3s(context);
@@ -36,7 +36,7 @@ export async function restart(context: Context, signal: AbortSignal): Promise<vo
   await adoptAccess(context);
 }
 
-/** A worker whose Node is missing does not come up by this alone: readmission follows. */
+/** Restarts k3s. This alone does not recover a worker whose Node is missing: readmission follows. */
 export async function registerAgain(context: Context, signal: AbortSignal): Promise<void> {
   const { kind } = await lookAtK3s(context);
   await startK3sUnattended(context, kind === "server" ? "server" : "worker", "restart", signal);

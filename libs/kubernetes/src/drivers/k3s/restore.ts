@@ -10,11 +10,11 @@ import { hasEtcdData, lookAtK3s, readyMachine } from "./machine.ts";
 import { restart } from "./restart.ts";
 import { stopK3s } from "./unit.ts";
 
-/** k3s refuses a reset while `server` is set. The unit never reads this file, so it cannot found a second cluster. */
+/** k3s rejects a reset while `server` is set. The unit never reads this file, so it cannot initialize a second cluster. */
 const CONFIG = `${K3S.tokens}/reset.yaml`;
-/** The ID of the last restoration whose reset completed. */
+/** The ID of the last restore whose reset completed. */
 const RESTORED = `${K3S.tokens}/restored`;
-/** k3s writes this when a reset begins, and refuses another one while it exists. */
+/** k3s writes this file when a reset starts, and rejects another reset while it exists. */
 const RESET_FLAG = `${K3S.server}/db/reset-flag`;
 const RESET_TIMEOUT_MS = 600_000;
 
@@ -30,7 +30,7 @@ export async function restore(
   if (source.kind === "own" && !(await hasEtcdData(context)))
     throw new KubernetesError("this server has no etcd data");
   const placement = await knownPlacement(context);
-  // After a reboot, a restoration continues without `resume`.
+  // After a reboot, a restore continues without `resume`.
   await readyMachine(context, { ...placement, servers: await context.balancer.servers() }, signal);
   if ((await host.readFile(RESTORED)) !== id) {
     await stopK3s(context, "server", signal);

@@ -6,8 +6,8 @@ import { reset } from "./reset.ts";
 import { stopK3s } from "./unit.ts";
 
 /**
- * Ends k3s here and moves a server's state away. An agent needs a token that only a server gives, so the machine is
- * nothing of Kubernetes afterwards, and joins anew.
+ * Stops k3s and archives the server's state. An agent needs a token that only a server can issue, so the node has no role
+ * afterwards and must join again.
  */
 export async function setAside(context: Context, signal: AbortSignal): Promise<void> {
   await stopK3s(context, "server", signal);

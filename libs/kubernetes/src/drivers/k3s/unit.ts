@@ -8,7 +8,7 @@ import { execute, systemctl } from "../host/programs.ts";
 
 type Kind = keyof typeof K3S_UNITS;
 
-/** k3s unpacks itself, imports images and makes certificates before it says that it is up. */
+/** k3s unpacks itself, imports images and generates certificates before it reports that it is ready. */
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 100_000;
 
@@ -43,7 +43,7 @@ export async function startAndWait(context: Context, kind: Kind, signal: AbortSi
   }
 }
 
-/** The same without waiting: after a loss of power, a server is up only once a majority of them is. */
+/** Starts k3s without waiting. After a power cut, a server becomes ready only once a majority of servers are running. */
 export async function startK3sUnattended(
   context: Context,
   kind: Kind,
@@ -55,12 +55,12 @@ export async function startK3sUnattended(
   await context.host.writeFile(K3S.startedWith, digest, 0o600);
 }
 
-/** Stops k3s; the pods it started run on. */
+/** Stops k3s. Its pods keep running. */
 export async function stopK3s(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
   await systemctl(context, "stop", K3S_UNITS[kind], signal, STOP_TIMEOUT_MS);
 }
 
-/** Unlike `context.isActive`, this never gives an answer from before a restart. */
+/** Returns whether the unit is active. Unlike `context.isActive`, it never returns a state cached before a restart. */
 export function isUp(context: Context, kind: Kind, signal: AbortSignal): Promise<boolean> {
   return attempt(context, "systemctl", ["is-active", "--quiet", K3S_UNITS[kind]], signal);
 }

@@ -5,7 +5,7 @@ import { installedVersion } from "../kubeadm/version.ts";
 import { lookAtK3s, prepareK3s } from "./machine.ts";
 import { restart } from "./restart.ts";
 
-/** See {@link Distribution.versions}. k3s is all of it in one program. */
+/** See {@link Distribution.versions}. All k3s components are one binary, so they have the same version. */
 export async function readVersions(context: Context): Promise<KubernetesVersions> {
   const installed = await installedVersion(context, K3S.version);
   const running = (await context.host.readFile(K3S.runningVersion))?.trim();
@@ -13,7 +13,7 @@ export async function readVersions(context: Context): Promise<KubernetesVersions
   return { installed, controlPlane: kind === "server" ? (running ?? "") : undefined, kubelet: running };
 }
 
-/** See {@link Distribution.upgrade}. It is another k3s once it starts anew: a server's kubelet with its control plane. */
+/** See {@link Distribution.upgrade}. A restart upgrades k3s, so a server's kubelet is upgraded with its control plane. */
 export async function upgrade(context: Context, part: UpgradePart, signal: AbortSignal): Promise<void> {
   const { host } = context;
   const { installed, controlPlane, kubelet } = await readVersions(context);

@@ -23,7 +23,7 @@ import { replaceManifest } from "./static-pods.ts";
 
 const PKI = `${PATHS.kubernetes}/pki`;
 
-/** Pairs of a certificate and its key that `kubeadm certs renew all` makes anew, without their suffixes. */
+/** The certificate and key pairs that `kubeadm certs renew all` regenerates, without their file extensions. */
 const PAIRS = {
   etcd: [`${PKI}/etcd/server`, `${PKI}/etcd/peer`, `${PKI}/etcd/healthcheck-client`],
   "kube-apiserver": [
@@ -36,46 +36,47 @@ const PAIRS = {
   "kube-scheduler": [],
 } as const satisfies Record<(typeof CONTROL_PLANE_PODS)[number], readonly string[]>;
 
-/** Access that it makes anew; who reads it reads it only when it starts. */
+/** The kubeconfigs that it regenerates. Components read them only at startup. */
 const KUBECONFIGS = {
   etcd: [],
   "kube-apiserver": [],
   "kube-controller-manager": [`${PATHS.kubernetes}/controller-manager.conf`],
   "kube-scheduler": [`${PATHS.kubernetes}/scheduler.conf`],
 } as const satisfies Record<(typeof CONTROL_PLANE_PODS)[number], readonly string[]>;
-/** People's access, which no program is started with. The last is on the first server alone. */
-const ADMINISTRATORS = [PATHS.adminKubeconfig, `${PATHS.kubernetes}/super-admin.conf`];
+/** The administrators' kubeconfigs, which no component uses. super-admin.conf exists only on the first server. */
+const ADMIN_KUBECONFIGS = [PATHS.adminKubeconfig, `${PATHS.kubernetes}/super-admin.conf`];
 
 const ALL_PAIRS = CONTROL_PLANE_PODS.flatMap((pod): readonly string[] => PAIRS[pod]);
 const ALL_KUBECONFIGS = [
   ...CONTROL_PLANE_PODS.flatMap((pod): readonly string[] => KUBECONFIGS[pod]),
-  ...ADMINISTRATORS,
+  ...ADMIN_KUBECONFIGS,
 ];
 
 /**
- * A renewal that is under way, and what there was before it: kubeadm replaces file by file, and not at once, so a loss of power may
- * leave halves. Empty once all are whole and new. In the folder of keys, because there is none on a machine that is a server no more.
+ * Marks a renewal in progress and holds a backup of the old files. kubeadm replaces them one by one and not atomically, so a
+ * power cut can leave partial files. The backup is emptied once all new files are complete. The file is in the PKI directory, so
+ * that it is wiped when the node stops being a server.
  */
-const UNDER_WAY = `${PKI}/renewal.json`;
-const Before = z.record(z.string(), z.string());
-type Before = z.infer<typeof Before>;
+const RENEWAL_JOURNAL = `${PKI}/renewal.json`;
+const Backup = z.record(z.string(), z.string());
+type Backup = z.infer<typeof Backup>;
 
-/** How things stand with the certificates of a server; those of a worker are its kubelet's, which renews them itself. */
+/** Returns the state of a server's certificates. A worker has only the kubelet's, which the kubelet renews itself. */
 export async function certificateState(context: Context): Promise<CertificateState> {
   const { host, clock, certificateLifeMs } = context;
   if ((await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`)) === undefined) return "current";
-  if ((await host.readFile(UNDER_WAY)) !== undefined) return "begun";
-  const ends = (await readCertificates(context)).map(endOfCertificate);
-  return judgeCertificates(ends, { wallTime: clock.wallTime(), lifeMs: certificateLifeMs() });
+  if ((await host.readFile(RENEWAL_JOURNAL)) !== undefined) return "begun";
+  const expiries = (await readCertificates(context)).map(endOfCertificate);
+  return judgeCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: certificateLifeMs() });
 }
 
-/** Renews them all, and has everything that runs here take them up, one program after the other. */
+/** Renews all certificates, and restarts the control-plane components in order so that they load them. */
 export async function renewCertificates(context: Context, signal: AbortSignal): Promise<void> {
   const { host } = context;
   const placement = await knownPlacement(context);
-  const kept = await host.readFile(UNDER_WAY);
-  if (kept !== "{}")
-    await renewFiles(context, kept === undefined ? undefined : Before.parse(JSON.parse(kept)), signal);
+  const saved = await host.readFile(RENEWAL_JOURNAL);
+  if (saved !== "{}")
+    await renewFiles(context, saved === undefined ? undefined : Backup.parse(JSON.parse(saved)), signal);
   await restart(context, "etcd", signal);
   await ownEtcd(context, placement.nodeName, signal);
   await restart(context, "kube-apiserver", signal);
@@ -85,19 +86,19 @@ export async function renewCertificates(context: Context, signal: AbortSignal): 
     (both) => restart(context, "kube-controller-manager", both),
     (both) => restart(context, "kube-scheduler", both),
   );
-  await host.remove(UNDER_WAY);
+  await host.remove(RENEWAL_JOURNAL);
   const state = await certificateState(context);
   if (state !== "current") {
     throw new KubernetesError(`kubeadm renewed this server's certificates, but they are still ${state}`);
   }
 }
 
-/** `kept` is what an earlier try had put aside. When kubeadm fails, all is as it was. */
-async function renewFiles(context: Context, kept: Before | undefined, signal: AbortSignal): Promise<void> {
+/** Renews the files, and restores the old ones if kubeadm fails. `saved` is the backup of an interrupted attempt. */
+async function renewFiles(context: Context, saved: Backup | undefined, signal: AbortSignal): Promise<void> {
   const { host } = context;
-  if (kept) await putBack(context, kept);
-  const before = kept ?? (await readAll(context));
-  await host.writeFile(UNDER_WAY, JSON.stringify(before), 0o600);
+  if (saved) await restoreBackup(context, saved);
+  const before = saved ?? (await readAll(context));
+  await host.writeFile(RENEWAL_JOURNAL, JSON.stringify(before), 0o600);
   const configuration = renderRenewalConfiguration(
     await installedVersion(context),
     await knownPlacement(context),
@@ -108,18 +109,18 @@ async function renewFiles(context: Context, kept: Before | undefined, signal: Ab
       kubeadm(context, "renew-certificates", ["certs", "renew", "all", "--config", path], signal),
     );
   } catch (error) {
-    await putBack(context, before);
-    await host.remove(UNDER_WAY);
+    await restoreBackup(context, before);
+    await host.remove(RENEWAL_JOURNAL);
     throw error;
   }
   await flush(context, signal);
-  await host.writeFile(UNDER_WAY, "{}", 0o600);
+  await host.writeFile(RENEWAL_JOURNAL, "{}", 0o600);
 }
 
-/** Everything that kubeadm is about to replace, by its path. */
-async function readAll({ host }: Context): Promise<Before> {
+/** Reads all files that kubeadm is about to replace, keyed by path. */
+async function readAll({ host }: Context): Promise<Backup> {
   const pairs = ALL_PAIRS.flatMap((pair) => [`${pair}.crt`, `${pair}.key`]);
-  const all: Before = {};
+  const all: Backup = {};
   for (const path of [...pairs, ...ALL_KUBECONFIGS]) {
     const content = await host.readFile(path);
     if (content !== undefined) all[path] = content;
@@ -127,12 +128,12 @@ async function readAll({ host }: Context): Promise<Before> {
   return all;
 }
 
-async function putBack({ host }: Context, before: Before): Promise<void> {
+async function restoreBackup({ host }: Context, before: Backup): Promise<void> {
   for (const [path, content] of Object.entries(before))
     await host.writeFile(path, content, path.endsWith(".crt") ? 0o644 : 0o600);
 }
 
-/** All there are, as PEM. One that is missing is not for a renewal to mend. */
+/** Reads all existing certificates as PEM. Missing ones are skipped, because a renewal does not recreate them. */
 async function readCertificates({ host }: Context): Promise<readonly string[]> {
   const certificates = await Promise.all(ALL_PAIRS.map((pair) => host.readFile(`${pair}.crt`)));
   const kubeconfigs = await Promise.all(ALL_KUBECONFIGS.map((path) => host.readFile(path)));
@@ -142,7 +143,7 @@ async function readCertificates({ host }: Context): Promise<readonly string[]> {
   ];
 }
 
-/** The certificates that a program is started with, as PEM. All of them have to be there. */
+/** Reads the certificates that a component starts with, as PEM. Throws if one is missing. */
 async function certificatesOf(
   context: Context,
   pod: (typeof CONTROL_PLANE_PODS)[number],
@@ -152,7 +153,7 @@ async function certificatesOf(
   return Promise.all([...certificates, ...access]);
 }
 
-/** Changes the pod's manifest, which has the kubelet start it anew, and waits for the container that follows. */
+/** Changes the pod's manifest so that the kubelet restarts it, and waits for the new container. */
 async function restart(
   context: Context,
   pod: (typeof CONTROL_PLANE_PODS)[number],

@@ -5,7 +5,7 @@ import { patientPods } from "../../render/patient-pods.ts";
 import type { Context } from "../context.ts";
 import { applyObject } from "../admin-client.ts";
 
-/** Has the cluster run its own name server, which asks this machine's for what is outside. */
+/** Installs the cluster DNS, which forwards external names to this node's name servers. */
 export async function applyClusterDns(
   { host }: Pick<Context, "host">,
   api: KubeClient,

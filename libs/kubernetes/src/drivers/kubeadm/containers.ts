@@ -7,8 +7,8 @@ export async function runningContainers(
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const ofControlPlane = 'labels."io.kubernetes.pod.namespace"==kube-system';
-  const filters = names.map((name) => `${ofControlPlane},labels."io.kubernetes.container.name"==${name}`);
+  const namespaceFilter = 'labels."io.kubernetes.pod.namespace"==kube-system';
+  const filters = names.map((name) => `${namespaceFilter},labels."io.kubernetes.container.name"==${name}`);
   const known = await execute(
     context,
     "ctr",

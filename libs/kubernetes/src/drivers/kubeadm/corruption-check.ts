@@ -7,9 +7,9 @@ import { Etcd, KUBEADM_ETCD } from "../etcd/etcd.ts";
 import { replaceManifest } from "./static-pods.ts";
 
 /**
- * To be called before etcd starts on a machine that served. kubeadm has it compare its data with each other member's first, and one
- * that differs stays out. After a power cut they all begin at once, and each waits for the others, which serve nobody either: 8 s for
- * each of them. So it compares only where somebody serves.
+ * Enables etcd's initial corruption check only if another member is serving. Call it before etcd starts on an existing server.
+ * With the check, which kubeadm enables, a member compares its data with each peer's and does not start if they differ. After a
+ * power cut all members start at once and none is serving, so each would wait 8 s per peer.
  */
 export async function chooseCorruptionCheck(
   context: Context,
@@ -21,7 +21,7 @@ export async function chooseCorruptionCheck(
   const manifest = await host.readFile(`${PATHS.manifests}/etcd.yaml`);
   const others = servers.filter(({ address }) => address !== meshAddress);
   if (!etcd || manifest === undefined || others.length === 0) return;
-  // With another manifest it would begin anew.
+  // Changing the manifest would restart a running etcd.
   if ((await runningContainers(context, ["etcd"], signal)).length > 0) return;
   const found = await Promise.all(
     others.map(({ address }) => etcd.at(`https://${address}:2379`).status(signal)),

@@ -12,10 +12,10 @@ import { knownPlacement } from "./machine.ts";
 import { installedVersion } from "./version.ts";
 import { bootstrapToken, certificateKey, withSecretFile } from "../host/secret-files.ts";
 
-/** How long a machine has from being given credentials to having joined, in milliseconds. */
+/** How long a node has to join after its credentials are issued, in milliseconds. */
 const TOKEN_LIFETIME_MS = 15 * 60_000;
 
-/** The group whose members kubeadm lets ask for a node's certificate. */
+/** The group that kubeadm allows to request node certificates. */
 export const BOOTSTRAP_GROUP = "system:bootstrappers:kubeadm:default-node-token";
 
 export async function mintCredentials(
@@ -46,7 +46,7 @@ export async function mintCredentials(
   return { distribution, role, token, caCertificate, certificateKey: key, secretsKey };
 }
 
-/** A new bootstrap token that lives long enough for one join. */
+/** Creates a bootstrap token that is valid long enough for one join. */
 export async function mintBootstrapToken(
   { rng, clock }: Context,
   api: KubeClient,
@@ -88,7 +88,7 @@ export async function issueKubeconfig(
   await context.host.writeFile(request.path, `${kubeconfig}\n`, 0o600);
 }
 
-/** A file that every server has. */
+/** Reads a file that every server has. Throws if it is missing. */
 export async function readOwn({ host }: Context, path: string): Promise<string> {
   const content = await host.readFile(path);
   if (content === undefined) throw new KubernetesError(`${path} does not exist: this node is not a server`);

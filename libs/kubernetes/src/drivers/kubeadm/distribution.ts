@@ -24,7 +24,7 @@ import { setAside } from "./set-aside.ts";
 import { lookAtMachine, readStatus } from "../status.ts";
 import { loadImages, readVersions, upgrade } from "./upgrade.ts";
 
-/** Upstream Kubernetes by kubeadm: static pods on servers, a kubelet and a balancer everywhere. */
+/** Creates the kubeadm driver for upstream Kubernetes: static pods on servers, and a kubelet and a balancer on every node. */
 export function kubeadmDistribution(options: DistributionOptions): Distribution {
   const context = makeContext(options, prepareRuntime);
   const { balancer, prepare } = context;
@@ -47,7 +47,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
     removeMember: (nodeName, signal) => removeMember(context, nodeName, signal),
-    bury: (lost, signal) => buryLost(context, lost, signal),
+    bury: (failed, signal) => buryLost(context, failed, signal),
     removeVoter: (nodeName, signal) => removeVoter(context, nodeName, signal),
     setAside: (signal) => setAside(context, signal),
     makeRoom: async (signal) => {

@@ -33,7 +33,7 @@ export async function initServer(
 ): Promise<void> {
   const { host, rng } = context;
   const self = { nodeName: request.nodeName, address: request.meshAddress };
-  await readyMachine(context, { ...request, servers: withServer(request.servers, self) }, signal);
+  await prepareNode(context, { ...request, servers: withServer(request.servers, self) }, signal);
   await host.writeFile(PATHS.secretsEncryption, renderSecretsEncryption(toBase64(rng.bytes(32))), 0o600);
   await withSecretFile(
     context,
@@ -62,7 +62,7 @@ export async function joinWorker(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = workerCredentials(request, "kubeadm");
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await kubeadmJoin(context, "join-worker", request, credentials, [], signal);
 }
 
@@ -72,14 +72,14 @@ export async function joinServer(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = kubeadmServerCredentials(request);
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await becomeServer(context, "join-server", request, credentials, [], signal);
 }
 
 /**
- * The kubelet asks to be registered at growing intervals, up to seven seconds, and kubeadm waits for it; so it is
- * started afresh as soon as there is an API to ask. That restart is due anyway: it is what kubeadm's last phase but one
- * ends with, after making the kubelet use a certificate that renews itself.
+ * Restarts the kubelet as soon as the API server is ready. The kubelet retries its registration with a back-off of up to seven
+ * seconds, and kubeadm waits for it. The restart is needed anyway: kubeadm's second-to-last phase switches the kubelet to a
+ * rotating certificate and then restarts it.
  */
 async function registerEarly(
   context: Context,
@@ -97,8 +97,8 @@ async function registerEarly(
 }
 
 /**
- * The worker's kubelet, certificate, pods and network stay: kubeadm's join runs without the phases that would make
- * them, which refuse a node that is already there.
+ * Promotes a worker, which keeps its kubelet, certificate, pods and network. `kubeadm join` runs without the phases that create
+ * them, because those reject an existing node.
  */
 export async function promote(
   context: Context,
@@ -106,13 +106,13 @@ export async function promote(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = kubeadmServerCredentials(request);
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await becomeServer(context, "promote", request, credentials, ["preflight", "kubelet-start"], signal);
 }
 
 async function becomeServer(
   context: Context,
-  act: string,
+  operation: string,
   request: JoinServerRequest,
   credentials: KubeadmServerCredentials,
   skipped: readonly string[],
@@ -120,16 +120,17 @@ async function becomeServer(
 ): Promise<void> {
   const { host } = context;
   await host.writeFile(PATHS.secretsEncryption, renderSecretsEncryption(credentials.secretsKey), 0o600);
-  // kubeadm's look at etcd's health would take this machine's unfinished member for a sick one.
+  // kubeadm's etcd health check would consider this node's unfinished member unhealthy.
   const phases = [...skipped, "check-etcd", "etcd-join", "control-plane-join", "wait-control-plane"];
   await together(
     signal,
-    (both) => kubeadmJoin(context, act, request, credentials, [`--skip-phases=${phases.join(",")}`], both),
+    (both) =>
+      kubeadmJoin(context, operation, request, credentials, [`--skip-phases=${phases.join(",")}`], both),
     (both) => joinEtcd(context, request, both),
   );
   const api = await openAdminClient(host);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, ""]));
-  // This machine has a vote now, which it would have to give back to begin again: an API that is slow is waited for.
+  // This node is a voter now and would have to leave etcd to retry the join, so wait for a slow API.
   await waitFor(() => patchNode(api, request.nodeName, { metadata: { labels } }, signal).then(() => true), {
     what: "the API to accept this server's labels",
     timeoutMs: LABELS_TIMEOUT_MS * host.patience,
@@ -137,13 +138,13 @@ async function becomeServer(
     signal,
   });
   await ownApiServer(context, request, signal);
-  // From Kubernetes 1.35 on kubeadm binds it to this machine's own API server, with which it would fall.
+  // Since Kubernetes 1.35, kubeadm points the kubelet at the local API server, so the two would fail together.
   await pointKubeletAtBalancer(context, request.meshAddress, signal);
 }
 
 async function kubeadmJoin(
   context: Context,
-  act: string,
+  operation: string,
   placement: NodePlacement,
   credentials: KubeadmServerCredentials | WorkerCredentials,
   args: readonly string[],
@@ -156,13 +157,13 @@ async function kubeadmJoin(
       context,
       "join.yaml",
       renderJoinConfiguration(placement, token, discovery, server, context.host.patience),
-      (path) => kubeadm(context, act, ["join", "--config", path, ...args], signal),
+      (path) => kubeadm(context, operation, ["join", "--config", path, ...args], signal),
     ),
   );
 }
 
-/** Runtime and place are independent of each other, and the images may still be on their way in. */
-async function readyMachine(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
+/** Prepares the runtime and the host concurrently. They are independent, and the image import may still be running. */
+async function prepareNode(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   await Promise.all([
     context.prepare(signal),
     placeKubeadm(context, placement, signal).then(() => context.balancer.point(placement, signal)),

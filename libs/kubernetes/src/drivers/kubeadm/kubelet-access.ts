@@ -8,26 +8,26 @@ import type { Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
 import { BOOTSTRAP_GROUP, issueKubeconfig } from "./credentials.ts";
 
-/** The certificate by which the API knows the kubelet; the kubelet renews it, as long as anybody believes it. */
+/** The kubelet's client certificate. The kubelet can renew it only while it is valid. */
 const CERTIFICATE = `${PATHS.kubeletFolder}/pki/kubelet-client-current.pem`;
-/** With this a kubelet whose certificate has ended asks for another one (its flag --bootstrap-kubeconfig). */
+/** The kubeconfig with which a kubelet requests a new certificate after the old one expired (--bootstrap-kubeconfig). */
 const BOOTSTRAP = `${PATHS.kubernetes}/bootstrap-kubelet.conf`;
-/** What a server gives its own kubelet lasts until the API is back, which it may have to wait for. */
-const OWN_HOURS = 24;
+/** The bootstrap certificate that a server issues to its own kubelet must stay valid until the API is back. */
+const SELF_ISSUED_VALIDITY_HOURS = 24;
 
 /** See {@link Distribution.kubeletAccess}. */
 export async function kubeletAccess({ host, clock }: Context): Promise<KubeletAccess> {
   const certificate = await host.readFile(CERTIFICATE);
-  const isAsking = (await host.readFile(BOOTSTRAP)) !== undefined;
-  // A server has none until its kubelet has made it from what kubeadm gave it.
-  if (certificate === undefined) return isAsking ? "asking" : "good";
-  // Its key is in the same file. One that cannot be read is believed by nobody either.
-  const hasEnded = endOfCertificate(certificate) <= clock.wallTime();
-  if (hasEnded) return isAsking ? "asking" : "ended";
-  return isAsking ? "granted" : "good";
+  const hasBootstrapConfig = (await host.readFile(BOOTSTRAP)) !== undefined;
+  // A server has no such file until its kubelet has created it from kubeadm's credentials.
+  if (certificate === undefined) return hasBootstrapConfig ? "asking" : "good";
+  // The key is in the same file. An unreadable certificate counts as expired.
+  const hasExpired = endOfCertificate(certificate) <= clock.wallTime();
+  if (hasExpired) return hasBootstrapConfig ? "asking" : "ended";
+  return hasBootstrapConfig ? "granted" : "good";
 }
 
-/** See {@link Distribution.readmit}. A server has the authority's key, and perhaps nobody else's API answers either. */
+/** See {@link Distribution.readmit}. A server uses its own CA key, because no other API server may be reachable. */
 export async function readmit(
   context: Context,
   request: ReadmissionRequest,
@@ -42,15 +42,19 @@ export async function readmit(
     if ((await host.readFile(`${PATHS.kubernetes}/pki/ca.key`)) === undefined)
       throw new KubernetesError("only a server can issue its own kubelet certificate");
     const name = { commonName: `system:bootstrap:${nodeName}`, organizations: [BOOTSTRAP_GROUP] };
-    await issueKubeconfig(context, { ...name, validityHours: OWN_HOURS, path: BOOTSTRAP }, signal);
+    await issueKubeconfig(
+      context,
+      { ...name, validityHours: SELF_ISSUED_VALIDITY_HOURS, path: BOOTSTRAP },
+      signal,
+    );
   }
-  // A kubelet would pass over one that has ended, and ends itself at one that it cannot read.
+  // The kubelet ignores an expired certificate, but exits on an unreadable one.
   const certificate = await host.readFile(CERTIFICATE);
   if (certificate !== undefined && endOfCertificate(certificate) === 0) await host.remove(CERTIFICATE);
   await systemctl(context, "restart", UNITS.kubelet, signal);
 }
 
-/** See {@link Distribution.endReadmission}. The kubelet has read it, and would not need it again. */
+/** See {@link Distribution.endReadmission}. The kubelet no longer needs the bootstrap kubeconfig. */
 export async function endReadmission({ host }: Context): Promise<void> {
   await host.remove(BOOTSTRAP);
 }

@@ -20,26 +20,26 @@ import { deleteNode, forceDeletePod, forceDeletePodsOn, nodeAddress, patchNode }
 import { knownPlacement } from "./machine.ts";
 import { stopPods } from "./static-pods.ts";
 
-/** Removes a machine that is gone for good, as seen from a ready server. */
+/** Permanently removes another node. Runs on a ready server. */
 export async function removeMember(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const [api, etcd] = await openServer(context);
   const member = memberOf(await etcd.members(signal), {
     nodeName,
     address: await nodeAddress(api, nodeName, signal),
   });
-  // First of all: kubeadm asks every listed member how it is before it lets another join.
+  // Remove the member first, because kubeadm checks the health of every listed member before another can join.
   if (member) await etcd.remove(member, signal);
   await deleteNode(api, nodeName, signal);
-  // kubeadm looks for etcd's endpoints at the pods of all members, so a dead one's must not stay.
+  // kubeadm reads the etcd endpoints from the members' pods, so a dead member's pod must be deleted.
   await forceDeletePodsOn(api, nodeName, signal);
 }
 
-export async function buryLost(context: Context, lost: LostMember, signal: AbortSignal): Promise<boolean> {
+export async function buryLost(context: Context, failed: LostMember, signal: AbortSignal): Promise<boolean> {
   const [api, etcd] = await openServer(context);
-  return bury({ api, etcd }, lost, signal);
+  return bury({ api, etcd }, failed, signal);
 }
 
-/** The same for etcd alone: the machine's Node and pods stay. */
+/** Removes another node's etcd member, but keeps its Node and pods. */
 export async function removeVoter(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
   const [api, etcd] = await openServer(context);
   const address = await nodeAddress(api, nodeName, signal);
@@ -47,29 +47,29 @@ export async function removeVoter(context: Context, nodeName: string, signal: Ab
   if (member) await etcd.remove(member, signal);
 }
 
-/** Makes this server a worker in place. */
+/** Demotes this server to a worker in place. */
 export async function demote(context: Context, signal: AbortSignal): Promise<void> {
   const placement = await knownPlacement(context);
   const { nodeName, meshAddress } = placement;
-  // Opened first: the certificates are wiped below, and both go on working from memory.
+  // Open both clients first. The certificates are wiped below, and the clients keep them in memory.
   const [api, etcd] = await openServer(context);
   const members = await etcd.members(signal);
   const member = memberOf(members, { nodeName, address: meshAddress });
   const others = withoutServer(await context.balancer.servers(), nodeName);
-  const heir = member && (await findHeir(etcd, members, member, signal));
-  if (others.length === 0 || (member && !heir)) {
+  const nextLeader = member && (await findHeir(etcd, members, member, signal));
+  if (others.length === 0 || (member && !nextLeader)) {
     throw new KubernetesError(
       `${nodeName} cannot be demoted: no other server could take over. Add one first`,
     );
   }
-  if (member && heir) await moveLeadership(etcd, member, heir, signal);
+  if (member && nextLeader) await moveLeadership(etcd, member, nextLeader, signal);
   await context.balancer.point({ ...placement, servers: others }, signal);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, null]));
   await patchNode(api, nodeName, { metadata: { labels } }, signal);
   await pointKubeletAtBalancer(context, meshAddress, signal);
   // An API server that loses its etcd while it shuts down hangs until it is killed, so etcd goes last.
   await stopPods(context, ["kube-apiserver", "kube-controller-manager", "kube-scheduler"], signal);
-  if (member && heir) await leaveEtcd(etcd, member, heir, signal);
+  if (member && nextLeader) await leaveEtcd(etcd, member, nextLeader, signal);
   await stopPods(context, ["etcd"], signal);
   await wipeServerFiles(context);
   // A mirror pod that stays in the API keeps a later promotion waiting for its volumes.
@@ -86,7 +86,7 @@ async function openServer({ host }: Context): Promise<readonly [KubeClient, Etcd
   return [await openAdminClient(host), etcd];
 }
 
-/** kubeadm may have pointed a server's kubelet at its own API server, which is about to go. */
+/** Points the kubelet at the balancer if kubeadm pointed it at the local API server. */
 export async function pointKubeletAtBalancer(
   context: Context,
   meshAddress: string,
@@ -99,7 +99,7 @@ export async function pointKubeletAtBalancer(
   await systemctl(context, "restart", UNITS.kubelet, signal);
 }
 
-/** Keys, kubeconfigs and data of a server; a worker keeps the CA's certificate and its kubelet's own. */
+/** Deletes a server's keys, kubeconfigs and etcd data. A worker keeps the CA certificate and the kubelet's certificate. */
 async function wipeServerFiles({ host }: Context): Promise<void> {
   for (const name of ["admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf"]) {
     await host.remove(`${PATHS.kubernetes}/${name}`);

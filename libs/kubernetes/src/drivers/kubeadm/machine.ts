@@ -13,24 +13,24 @@ import { execute, systemctl } from "../host/programs.ts";
 import { setNodePorts } from "../repair/packet-rules.ts";
 import { installedVersion, kubeletVersion, linkKubelet, noteKubelet } from "./version.ts";
 
-/** An import reads and writes some hundreds of megabytes; on a USB stick that takes its time. */
+/** An import reads and writes several hundred megabytes, which is slow on a USB drive. */
 export const IMPORT_TIMEOUT_MS = 300_000;
 
 type RuntimeContext = Pick<Context, "host">;
 
-/** Container runtime and images: what needs no cluster yet. */
+/** Starts the container runtime and imports the images. Neither needs a cluster. */
 export async function prepareRuntime(context: RuntimeContext, signal: AbortSignal): Promise<void> {
-  const machine = await context.host.inspect();
+  const facts = await context.host.inspect();
   const isChanged = await context.host.writeFile(
     PATHS.containerdConfig,
-    renderContainerdConfig(machine),
+    renderContainerdConfig(facts),
     0o644,
   );
   await systemctl(context, isChanged ? "restart" : "start", UNITS.containerd, signal);
   await systemctl(context, "start", UNITS.images, signal, IMPORT_TIMEOUT_MS);
 }
 
-/** What kubeadm and the kubelet it starts need besides. Repeating it changes nothing. */
+/** Sets up everything that kubeadm and the kubelet need on the host. Idempotent. */
 export async function placeKubeadm(
   context: Context,
   placement: MachinePlacement,
@@ -50,23 +50,23 @@ export async function placeKubeadm(
     await linkKubelet(context);
     await noteKubelet(context, await installedVersion(context));
   }
-  // The kubelet watches this folder only if it is there when it starts; a later promotion puts files into it.
+  // The kubelet watches this directory only if it exists at startup, and a later promotion writes manifests into it.
   await host.makeFolder(PATHS.manifests, 0o755);
   await placeMachine(context, placement, signal);
 }
 
-/** Everything on the machine, outside Kubernetes, that a node with this placement needs. Repeating it changes nothing. */
+/** Stores the placement and configures the host for it: /etc/hosts, CNI and packet forwarding. Idempotent. */
 export async function placeMachine(
   context: Context,
   placement: MachinePlacement,
   signal: AbortSignal,
 ): Promise<void> {
   const { host } = context;
-  // Parsed, because a request carries credentials besides its placement.
+  // Parsing strips the credentials that a request carries in addition to its placement.
   const stored = JSON.stringify(StoredPlacement.parse(placement), undefined, 2);
   await host.writeFile(PATHS.placement, `${stored}\n`, 0o644);
   await host.writeFile(PATHS.hosts, withApiName((await host.readFile(PATHS.hosts)) ?? ""), 0o644);
-  // Before the kubelet starts: it takes any network it finds here, and a late one costs every pod a back-off.
+  // Do this before the kubelet starts: it uses any CNI configuration it finds, and a late one delays every pod by a back-off.
   for (const name of await host.list(PATHS.cniFolder)) {
     if (`${PATHS.cniFolder}/${name}` !== PATHS.cniConfig) await host.remove(`${PATHS.cniFolder}/${name}`);
   }
@@ -83,12 +83,12 @@ async function openForwarding(
   if (!(await host.setKernelParameter("net.ipv4.ip_forward", "1"))) {
     throw new KubernetesError("this kernel has no net.ipv4.ip_forward, so pods cannot reach other nodes");
   }
-  // Needed where pods of one machine talk through a Service. Built in or absent in some kernels, hence no error.
+  // Needed for Service traffic between pods on one node. Some kernels have it built in or lack it, so ignore a failure.
   await attempt(context, "modprobe", ["br_netfilter"], signal);
   await host.setKernelParameter("net.bridge.bridge-nf-call-iptables", "1");
   for (const { table, chain, match } of firewallRules(placement, context.meshInterface)) {
-    const isThere = await attempt(context, "iptables", ["-w", "-t", table, "-C", chain, ...match], signal);
-    if (!isThere) await execute(context, "iptables", ["-w", "-t", table, "-A", chain, ...match], signal);
+    const exists = await attempt(context, "iptables", ["-w", "-t", table, "-C", chain, ...match], signal);
+    if (!exists) await execute(context, "iptables", ["-w", "-t", table, "-A", chain, ...match], signal);
   }
 }
 
@@ -103,7 +103,7 @@ export async function closeForwarding(
   await setNodePorts(context, [], signal);
 }
 
-/** The placement this machine was last given; an error if it never was. */
+/** Reads this node's stored placement. Throws if there is none. */
 export async function knownPlacement(context: Context): Promise<MachinePlacement> {
   const content = await context.host.readFile(PATHS.placement);
   if (content === undefined) {

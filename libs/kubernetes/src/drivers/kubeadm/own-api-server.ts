@@ -3,7 +3,7 @@ import type { MachinePlacement } from "../../distribution.ts";
 import { API_SERVER_PORT, PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
 
-/** Waits until this machine's own API server takes requests. */
+/** Waits until this node's API server is ready. */
 export async function ownApiServer(
   context: Context,
   placement: MachinePlacement,

@@ -10,7 +10,7 @@ import { KUBEADM_ETCD } from "../etcd/etcd.ts";
 import { giveVoteBack } from "../etcd/give-vote-back.ts";
 import { closeForwarding, knownPlacement } from "./machine.ts";
 
-/** Where Kubernetes leaves things. The folders stay: some are mount points. */
+/** The directories that hold Kubernetes state. A reset empties them but does not remove them, because some are mount points. */
 export const FOLDERS = [
   PATHS.kubeletFolder,
   PATHS.kubeletAdditions,
@@ -19,40 +19,40 @@ export const FOLDERS = [
   PATHS.cniFolder,
   "/var/lib/cni",
   "/run/cni-ipam",
-  // The kubelet counts restarts by the logs it finds.
+  // The kubelet derives restart counts from the log files.
   "/var/log/pods",
   "/var/log/containers",
 ] as const;
 
-/** See {@link giveVoteBack}. */
+/** See {@link withdrawMember}. */
 export async function withdraw(
   context: Context,
   servers: readonly ServerAddress[],
   signal: AbortSignal,
 ): Promise<void> {
   const manifest = await context.host.readFile(`${PATHS.manifests}/etcd.yaml`);
-  // The first server's etcd begins as a cluster of its own; a joined one's is told that it is none.
+  // The first server's etcd starts as a new cluster. Only a joined server's manifest has this flag.
   if (!manifest?.includes("--initial-cluster-state=existing")) return;
   const start = (): Promise<void> => systemctl(context, "start", UNITS.kubelet, signal);
   const urlAt = (address: string): string => `https://${address}:2379`;
   await giveVoteBack(context, { etcd: KUBEADM_ETCD, urlAt, start }, servers, signal);
 }
 
-/** Wipes what init or join began. Images, the balancer and its list of servers stay. */
+/** Wipes the state that init or join created. Keeps the images, the balancer and its server list. */
 export async function reset(context: Context, signal: AbortSignal): Promise<void> {
   await systemctl(context, "stop", UNITS.kubelet, signal, 40_000);
   await stopPods(context, signal);
   await unmountBelow(context, PATHS.kubeletFolder, signal);
-  for (const folder of FOLDERS) await context.host.empty(folder);
+  for (const directory of FOLDERS) await context.host.empty(directory);
   await context.host.remove(RUN_FOLDER);
-  // The next cluster may be of another version: its kubelet is what the package brings then.
+  // The next cluster may run another version, so its kubelet must come from the package that is installed then.
   await context.host.remove(dirname(PATHS.kubelet));
-  // The next cluster may give this machine another pod network, which the old bridge would not take.
+  // The next cluster may assign this node another pod network, which the old bridge would reject.
   await attempt(context, "ip", ["link", "delete", "cni0"], signal);
   await forgetPlacement(context, signal);
 }
 
-/** Where this machine was placed, and what was opened for its pods. */
+/** Removes the stored placement and the packet rules for the node's pods. */
 export async function forgetPlacement(context: Context, signal: AbortSignal): Promise<void> {
   if ((await context.host.readFile(PATHS.placement)) === undefined) return;
   await closeForwarding(context, await knownPlacement(context), signal);
@@ -60,9 +60,9 @@ export async function forgetPlacement(context: Context, signal: AbortSignal): Pr
 }
 
 /**
- * kubeadm's own reset removes the pods from the container runtime. It must not ask the cluster, which may be gone: its
- * etcd phase is left out, and the administrator's kubeconfig taken away. Nor is it believed: whatever it leaves is
- * wiped afterwards.
+ * Runs `kubeadm reset` to remove the pods from the container runtime. It must not contact the cluster, which may be gone, so its
+ * etcd phase is skipped and the administrator's kubeconfig is deleted first. A failure is only logged, because the caller wipes
+ * whatever remains.
  */
 async function stopPods(context: Context, signal: AbortSignal): Promise<void> {
   const args = ["reset", "--force", "--cri-socket", CRI_SOCKET, "--skip-phases=preflight,remove-etcd-member"];
@@ -75,10 +75,10 @@ async function stopPods(context: Context, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Volumes may hold somebody's data: a folder in which one is still mounted is not emptied. */
-export async function unmountBelow(context: Context, folder: string, signal: AbortSignal): Promise<void> {
+/** Unmounts everything below a directory. Throws if a mount remains, because emptying the directory would delete volume data. */
+export async function unmountBelow(context: Context, directory: string, signal: AbortSignal): Promise<void> {
   const mounted = async (): Promise<readonly string[]> =>
-    mountsBelow((await context.host.readFile("/proc/self/mountinfo")) ?? "", folder);
+    mountsBelow((await context.host.readFile("/proc/self/mountinfo")) ?? "", directory);
   for (const path of await mounted()) {
     const isGone = await attempt(context, "umount", [path], signal, 5000);
     if (!isGone) await attempt(context, "umount", ["--lazy", path], signal, 5000);

@@ -13,18 +13,18 @@ import { moveAside } from "./set-aside.ts";
 import { stopControlPlane } from "./static-pods.ts";
 
 const WORK = `${STATE_FOLDER}/restore`;
-const KEPT = `${WORK}/manifests`;
+const SAVED_MANIFESTS = `${WORK}/manifests`;
 const SOURCE = `${WORK}/source.db`;
-const OWN = `${WORK}/own`;
+const LOCAL_COPY = `${WORK}/own`;
 const RESTORED = `${WORK}/restored`;
-/** Which restoration all of that is of. */
+/** The ID of the restore that these files belong to. */
 const ID = `${WORK}/id`;
-/** A copy of some hundreds of megabytes on a slow disk. */
+/** Allows for copying several hundred megabytes on a slow disk. */
 const COPY_TIMEOUT_MS = 300_000;
 
 /**
- * Makes etcd begin anew on this machine alone, from its own data or from a snapshot, and the control plane with it. What
- * it had is moved aside, never changed. Cut off anywhere, it goes on when it is called again.
+ * Recreates etcd with this node as its only member, from its own data or from a snapshot, and restarts the control plane. The
+ * previous data is archived unchanged. After an interruption at any point, the next call resumes the restore.
  */
 export async function restore(
   context: Context,
@@ -32,33 +32,33 @@ export async function restore(
   signal: AbortSignal,
 ): Promise<void> {
   const placement = await knownPlacement(context);
-  await begin(context, id, source, signal);
+  await startRestore(context, id, source, signal);
   for (;;) {
-    const { kind } = planRestore(await look(context));
+    const { kind } = planRestore(await observe(context));
     context.logger.info("restoring etcd", { step: kind });
     switch (kind) {
       case "refuse":
         throw new KubernetesError("this node has no control plane to restore");
       case "keep-manifests":
-        await keepManifests(context);
+        await saveManifests(context);
         break;
       case "stop":
         await stopControlPlane(context, signal);
         break;
       case "keep-source":
-        await keepSource(context, source, signal);
+        await saveSource(context, source, signal);
         break;
       case "set-aside":
-        await setDataAside(context);
+        await archiveData(context);
         break;
       case "restore":
-        await makeData(context, source, placement, signal);
+        await restoreData(context, source, placement, signal);
         break;
       case "start":
-        await putBack(context, signal);
+        await restoreManifests(context, signal);
         await ownApiServer(context, placement, signal);
-        // What is left says that it is through.
-        for (const path of [KEPT, SOURCE]) await context.host.remove(path);
+        // The remaining files mark the restore as complete.
+        for (const path of [SAVED_MANIFESTS, SOURCE]) await context.host.remove(path);
         return;
       default:
         kind satisfies never;
@@ -66,8 +66,8 @@ export async function restore(
   }
 }
 
-/** Forgets another restoration; manifests that it kept are still needed. */
-async function begin(
+/** Discards the state of an earlier restore, except its saved manifests, which are still needed. */
+async function startRestore(
   context: Context,
   id: string,
   source: RestoreSource,
@@ -75,7 +75,7 @@ async function begin(
 ): Promise<void> {
   const { host } = context;
   if ((await host.readFile(ID)) === id) return;
-  // While everything is as it was: a file that is no snapshot ends nothing.
+  // Validate the snapshot before changing anything, so that an invalid file does not stop the control plane.
   if (source.kind === "snapshot")
     await execute(context, "etcdutl", ["snapshot", "status", source.path], signal);
   await host.makeFolder(WORK, 0o700);
@@ -83,39 +83,39 @@ async function begin(
   await host.writeFile(ID, id, 0o600);
 }
 
-async function look({ host }: Context): Promise<RestoreObserved> {
-  const podsIn = async (folder: string): Promise<readonly string[]> =>
-    (await host.list(folder)).flatMap((name) => (name.endsWith(".yaml") ? [name.slice(0, -5)] : []));
+async function observe({ host }: Context): Promise<RestoreObserved> {
+  const podsIn = async (directory: string): Promise<readonly string[]> =>
+    (await host.list(directory)).flatMap((name) => (name.endsWith(".yaml") ? [name.slice(0, -5)] : []));
   return {
     manifests: await podsIn(PATHS.manifests),
-    kept: await podsIn(KEPT),
+    kept: await podsIn(SAVED_MANIFESTS),
     hasSource: (await host.list(WORK)).includes("source.db"),
     hasData: (await host.list(PATHS.etcdFolder)).length > 0,
     isRestored: (await host.list(WORK)).includes("restored"),
   };
 }
 
-async function keepManifests({ host }: Context): Promise<void> {
+async function saveManifests({ host }: Context): Promise<void> {
   for (const pod of CONTROL_PLANE_PODS) {
     const manifest = await host.readFile(`${PATHS.manifests}/${pod}.yaml`);
-    if (manifest !== undefined) await host.writeFile(`${KEPT}/${pod}.yaml`, manifest, 0o600);
+    if (manifest !== undefined) await host.writeFile(`${SAVED_MANIFESTS}/${pod}.yaml`, manifest, 0o600);
   }
 }
 
-/** Whole or not at all: a copy that was cut off has another name. */
-async function keepSource(context: Context, source: RestoreSource, signal: AbortSignal): Promise<void> {
-  const from = source.kind === "own" ? await ownData(context, signal) : source.path;
-  const draft = `${SOURCE}.draft`;
-  await context.host.remove(draft);
-  await execute(context, "cp", ["--", from, draft], signal, COPY_TIMEOUT_MS * context.host.patience);
-  await execute(context, "sync", ["--", draft], signal, COPY_TIMEOUT_MS * context.host.patience);
-  // A snapshot was looked at before anything was stopped, which etcd's own file cannot be while etcd has it.
-  if (source.kind === "own") await requireReadable(context, draft, signal);
-  await context.host.move(draft, SOURCE);
-  await context.host.remove(OWN);
+/** Copies the source atomically: an interrupted copy keeps its temporary name. */
+async function saveSource(context: Context, source: RestoreSource, signal: AbortSignal): Promise<void> {
+  const from = source.kind === "own" ? await localData(context, signal) : source.path;
+  const temporary = `${SOURCE}.draft`;
+  await context.host.remove(temporary);
+  await execute(context, "cp", ["--", from, temporary], signal, COPY_TIMEOUT_MS * context.host.patience);
+  await execute(context, "sync", ["--", temporary], signal, COPY_TIMEOUT_MS * context.host.patience);
+  // A snapshot was validated before the stop. etcd's own database cannot be validated while etcd has it open.
+  if (source.kind === "own") await requireReadable(context, temporary, signal);
+  await context.host.move(temporary, SOURCE);
+  await context.host.remove(LOCAL_COPY);
 }
 
-/** Before what is there is moved: each try would move what the one before has made of it, and fill the disk. */
+/** Validates the database before the data is archived. Otherwise each retry would archive another copy and fill the disk. */
 async function requireReadable(context: Context, file: string, signal: AbortSignal): Promise<void> {
   const timeoutMs = COPY_TIMEOUT_MS * context.host.patience;
   try {
@@ -127,10 +127,10 @@ async function requireReadable(context: Context, file: string, signal: AbortSign
   }
 }
 
-/** With what only its log has; without that where the log cannot be read, for then the data is all that there is. */
-async function ownData(context: Context, signal: AbortSignal): Promise<string> {
+/** Returns the local database with the write-ahead log applied, or the database alone if the log cannot be read. */
+async function localData(context: Context, signal: AbortSignal): Promise<string> {
   try {
-    return await collectOwnData(context, OWN, signal);
+    return await collectOwnData(context, LOCAL_COPY, signal);
   } catch (error) {
     signal.throwIfAborted();
     context.logger.warn("cannot read etcd's log; the most recent writes may be lost", {
@@ -140,12 +140,12 @@ async function ownData(context: Context, signal: AbortSignal): Promise<string> {
   }
 }
 
-async function setDataAside(context: Context): Promise<void> {
+async function archiveData(context: Context): Promise<void> {
   const names = await context.host.list(PATHS.etcdFolder);
   await moveAside(context, { etcd: names.map((name) => `${PATHS.etcdFolder}/${name}`) });
 }
 
-async function makeData(
+async function restoreData(
   context: Context,
   source: RestoreSource,
   { nodeName, meshAddress }: { readonly nodeName: string; readonly meshAddress: string },
@@ -162,10 +162,10 @@ async function makeData(
   await context.host.writeFile(RESTORED, "yes\n", 0o600);
 }
 
-async function putBack(context: Context, signal: AbortSignal): Promise<void> {
+async function restoreManifests(context: Context, signal: AbortSignal): Promise<void> {
   const { host } = context;
   for (const pod of CONTROL_PLANE_PODS) {
-    const manifest = await host.readFile(`${KEPT}/${pod}.yaml`);
+    const manifest = await host.readFile(`${SAVED_MANIFESTS}/${pod}.yaml`);
     if (manifest !== undefined) await host.writeFile(`${PATHS.manifests}/${pod}.yaml`, manifest, 0o600);
   }
   await systemctl(context, "start", UNITS.kubelet, signal);

@@ -7,8 +7,8 @@ import { knownPlacement } from "./machine.ts";
 import { stopControlPlane } from "./static-pods.ts";
 
 /**
- * Makes this machine a worker without asking anybody: its control plane ends, and everything of it is moved away, keys
- * and etcd's data as they are. For what a machine was while it was away, and for a promotion that was cut off.
+ * Turns this server into a worker without contacting the cluster: stops its control plane and archives its keys and etcd data
+ * unchanged. Used for a server that was removed while it was offline, and after an interrupted promotion.
  */
 export async function setAside(context: Context, signal: AbortSignal): Promise<void> {
   const { meshAddress } = await knownPlacement(context);
@@ -21,23 +21,23 @@ export async function setAside(context: Context, signal: AbortSignal): Promise<v
     .map((name) => `${PATHS.kubernetes}/pki/${name}`)
     .filter((path) => path !== PATHS.caCertificate);
   const data = (await host.list(PATHS.etcdFolder)).map((name) => `${PATHS.etcdFolder}/${name}`);
-  // The keys last: by them a cut is seen, and what is left is moved the next time.
+  // Move the keys last. They show that the operation was interrupted, so the next call moves the rest.
   await moveAside(context, {
     etcd: data,
     kubernetes: files.map((name) => `${PATHS.kubernetes}/${name}`),
     pki: keys,
   });
-  // Its Node may have been deleted meanwhile, and the kubelet makes one only when it starts.
+  // The Node may have been deleted in the meantime, and the kubelet creates it only at startup.
   await systemctl(context, "restart", UNITS.kubelet, signal);
 }
 
-/** Moves files and folders into a new folder, kept apart by where they came from. */
+/** Moves files and directories into a new archive directory, with one subdirectory for each key of `parts`. */
 export async function moveAside(
   { host, clock, logger }: Context,
   parts: Readonly<Record<string, readonly string[]>>,
 ): Promise<void> {
   const stamp = new Date(clock.wallTime()).toISOString().replace(/[-:]|\.\d+/g, "");
-  // Never over what was moved there before, however close in time.
+  // Never overwrite an earlier archive, even one from the same second.
   const taken = await host.list(SET_ASIDE_FOLDER);
   let folder = `${SET_ASIDE_FOLDER}/${stamp}`;
   for (let count = 2; taken.includes(basename(folder)); count += 1)

@@ -4,19 +4,19 @@ import { runningContainers } from "./containers.ts";
 import { attempt, type Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
 
-/** The kubelet starts the pod anew with it. */
+/** Replaces a static pod's manifest atomically, which makes the kubelet restart the pod. */
 export async function replaceManifest(
   host: Context["host"],
   pod: (typeof CONTROL_PLANE_PODS)[number],
   manifest: string,
 ): Promise<void> {
-  // Written elsewhere and moved there: whatever lies in that folder, the kubelet takes for a pod.
-  const draft = `${PATHS.kubernetes}/${pod}.yaml.new`;
-  await host.writeFile(draft, manifest, 0o600);
-  await host.move(draft, `${PATHS.manifests}/${pod}.yaml`);
+  // Write it outside the manifest directory, because the kubelet treats every file in there as a pod.
+  const temporary = `${PATHS.kubernetes}/${pod}.yaml.new`;
+  await host.writeFile(temporary, manifest, 0o600);
+  await host.move(temporary, `${PATHS.manifests}/${pod}.yaml`);
 }
 
-/** Takes the manifests away, and waits until the kubelet has ended the containers. */
+/** Removes the manifests and waits until the kubelet has stopped the containers. */
 export async function stopPods(
   context: Context,
   pods: readonly (typeof CONTROL_PLANE_PODS)[number][],
@@ -32,15 +32,15 @@ export async function stopPods(
 }
 
 /**
- * Ends a control plane whose etcd answers nobody any more. Its API server has nothing left to finish, and would wait for etcd as
- * long as it is let, which is half a minute.
+ * Stops a control plane whose etcd is unavailable. It kills the API server, which has no work to finish and would otherwise wait
+ * for etcd for its whole grace period of 30 s.
  */
 export async function stopControlPlane(context: Context, signal: AbortSignal): Promise<void> {
   const apiServer = "kube-apiserver";
   await context.host.remove(`${PATHS.manifests}/${apiServer}.yaml`);
-  // Without the kubelet nobody would end them.
+  // Only a running kubelet stops the pods.
   await systemctl(context, "start", UNITS.kubelet, signal);
-  // Once these have ended, the kubelet knows that the API server is to end, too, and starts it no more.
+  // Once these have stopped, the kubelet has also seen the API server's removal and will not restart it.
   const others = CONTROL_PLANE_PODS.filter((pod) => pod !== apiServer);
   await stopPods(context, others, signal);
   for (const id of await runningContainers(context, [apiServer], signal)) {

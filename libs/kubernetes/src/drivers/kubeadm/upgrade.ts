@@ -18,30 +18,30 @@ import { withSecretFile } from "../host/secret-files.ts";
 import { installedVersion, kubeletVersion, linkKubelet, noteKubelet } from "./version.ts";
 
 /**
- * There while an upgrade of this server's control plane is under way: what is upgraded, and by which of kubeadm's commands. In the
- * folder of keys, because there is none on a machine that is a server no more.
+ * Exists while this server's control plane is being upgraded, and records the old version and the kubeadm subcommand. It is in
+ * the PKI directory, so that it is wiped when the node stops being a server.
  */
-const UPGRADE_UNDER_WAY = `${PATHS.kubernetes}/pki/upgrade.json`;
-const UnderWay = z.object({ from: z.string(), verb: z.enum(["apply", "node"]) });
-type UnderWay = z.infer<typeof UnderWay>;
+const UPGRADE_JOURNAL = `${PATHS.kubernetes}/pki/upgrade.json`;
+const UpgradeJournal = z.object({ from: z.string(), verb: z.enum(["apply", "node"]) });
+type UpgradeJournal = z.infer<typeof UpgradeJournal>;
 
-/** kubeadm waits five minutes for each of four pods at most. */
+/** kubeadm waits up to five minutes for each of four pods. */
 const KUBEADM_TIMEOUT_MS = 1_300_000;
 
-/** Where kubeadm puts copies of etcd's data and the manifests of before. */
+/** kubeadm's backups of the etcd data and the old manifests. */
 const BACKUPS = `${PATHS.kubernetes}/tmp`;
 
-/** Where kubeadm keeps what all servers have in common. */
+/** The ConfigMap with kubeadm's cluster-wide configuration. */
 const CONFIGURATION = { namespace: "kube-system", name: "kubeadm-config" };
 const KubeadmConfig = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 const ClusterConfiguration = z.object({ kubernetesVersion: z.string() });
 
 /** See {@link Distribution.versions}. */
 export async function readVersions(context: Context): Promise<KubernetesVersions> {
-  const underWay = await readUnderWay(context);
+  const journal = await readJournal(context);
   return {
     installed: await installedVersion(context),
-    controlPlane: underWay?.from ?? (await manifestVersion(context)),
+    controlPlane: journal?.from ?? (await manifestVersion(context)),
     kubelet: await kubeletVersion(context),
   };
 }
@@ -61,7 +61,7 @@ export async function upgrade(context: Context, part: UpgradePart, signal: Abort
   }
 }
 
-/** The first server of all changes what the cluster has in common, too. */
+/** Upgrades this server's control plane. The first server also updates the cluster-wide configuration. */
 async function upgradeControlPlane(
   context: Context,
   { from, to }: { readonly from: string; readonly to: string },
@@ -71,22 +71,31 @@ async function upgradeControlPlane(
   const placement = await knownPlacement(context);
   await loadImages(context, signal);
   await placeKubeadm(context, placement, signal);
-  const { verb } = (await readUnderWay(context)) ?? (await begin(context, from, to, signal));
-  if (verb === "apply") await renewConfiguration(context, to, signal);
+  const { verb } = (await readJournal(context)) ?? (await startJournal(context, from, to, signal));
+  if (verb === "apply") await migrateConfiguration(context, to, signal);
   await runKubeadm(context, { part: "control-plane", verb, version: to }, signal);
   await ownEtcd(context, placement.nodeName, signal);
   await ownApiServer(context, placement, signal);
   await host.remove(BACKUPS);
-  await host.remove(UPGRADE_UNDER_WAY);
+  await host.remove(UPGRADE_JOURNAL);
 }
 
 /**
- * Once the cluster says the new version, the first server would take itself for another one when it goes on after a loss of power: so
- * what it is is written down.
+ * Chooses the kubeadm subcommand and records it. Otherwise the first server, resuming after a power cut, could see the new
+ * cluster version and mistake itself for a later server.
  */
-async function begin(context: Context, from: string, to: string, signal: AbortSignal): Promise<UnderWay> {
-  const verb = (await versionInCommon(context, signal)) === to ? "node" : "apply";
-  await context.host.writeFile(UPGRADE_UNDER_WAY, JSON.stringify({ from, verb } satisfies UnderWay), 0o600);
+async function startJournal(
+  context: Context,
+  from: string,
+  to: string,
+  signal: AbortSignal,
+): Promise<UpgradeJournal> {
+  const verb = (await clusterVersion(context, signal)) === to ? "node" : "apply";
+  await context.host.writeFile(
+    UPGRADE_JOURNAL,
+    JSON.stringify({ from, verb } satisfies UpgradeJournal),
+    0o600,
+  );
   return { from, verb };
 }
 
@@ -99,14 +108,18 @@ async function upgradeKubelet(context: Context, version: string, signal: AbortSi
   await noteKubelet(context, version);
 }
 
-/** See {@link Distribution.loadImages}. The unit imports what it has not imported yet, but only when it starts. */
+/** See {@link Distribution.loadImages}. The unit imports new images only when it starts. */
 export async function loadImages(context: Context, signal: AbortSignal): Promise<void> {
   await systemctl(context, "restart", UNITS.images, signal, IMPORT_TIMEOUT_MS);
 }
 
 async function runKubeadm(
   context: Context,
-  { part, verb, version }: { readonly part: UpgradePart; readonly version: string } & Pick<UnderWay, "verb">,
+  {
+    part,
+    verb,
+    version,
+  }: { readonly part: UpgradePart; readonly version: string } & Pick<UpgradeJournal, "verb">,
   signal: AbortSignal,
 ): Promise<void> {
   const configuration = renderUpgradeConfiguration(version, part, context.host.patience);
@@ -116,32 +129,35 @@ async function runKubeadm(
   await flush(context, signal);
 }
 
-async function readUnderWay({ host }: Context): Promise<UnderWay | undefined> {
-  const text = await host.readFile(UPGRADE_UNDER_WAY);
-  return text === undefined ? undefined : UnderWay.parse(JSON.parse(text));
+async function readJournal({ host }: Context): Promise<UpgradeJournal | undefined> {
+  const text = await host.readFile(UPGRADE_JOURNAL);
+  return text === undefined ? undefined : UpgradeJournal.parse(JSON.parse(text));
 }
 
-/** Of the API server, as its manifest says; undefined on a worker. */
+/** Returns the API server's version from its manifest, or undefined on a worker. */
 async function manifestVersion({ host }: Context): Promise<string | undefined> {
   const manifest = await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`);
   return manifest === undefined ? undefined : imageTag(manifest);
 }
 
-/** What the cluster's servers are to run, as kubeadm keeps it in the API. */
-async function versionInCommon({ host }: Context, signal: AbortSignal): Promise<string> {
+/** Returns the cluster's target version from kubeadm's ConfigMap. */
+async function clusterVersion({ host }: Context, signal: AbortSignal): Promise<string> {
   const api = await openAdminClient(host);
-  return ClusterConfiguration.parse(parse(await configurationInCommon(api, signal))).kubernetesVersion;
+  return ClusterConfiguration.parse(parse(await readClusterConfiguration(api, signal))).kubernetesVersion;
 }
 
-/** Before kubeadm of the new version reads them. Those of the old one do without: a server then joins some seconds later. */
-async function renewConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
+/**
+ * Migrates the ClusterConfiguration before the new kubeadm reads it. The old kubeadm works without the removed feature gates, but
+ * a server then takes a few seconds longer to join.
+ */
+async function migrateConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
   const api = await openAdminClient(host);
-  const text = renewedConfiguration(await configurationInCommon(api, signal), version, host.patience);
+  const text = renewedConfiguration(await readClusterConfiguration(api, signal), version, host.patience);
   if (text !== undefined)
     await api.patch(RESOURCES.configMap, CONFIGURATION, { data: { ClusterConfiguration: text } }, { signal });
 }
 
-async function configurationInCommon(api: KubeClient, signal: AbortSignal): Promise<string> {
+async function readClusterConfiguration(api: KubeClient, signal: AbortSignal): Promise<string> {
   const found = await api.find(RESOURCES.configMap, CONFIGURATION, { signal });
   if (found === undefined)
     throw new KubernetesError("the cluster has no ConfigMap kube-system/kubeadm-config");

@@ -26,7 +26,7 @@ const IS_UP = 1;
 export interface RepairTargets {
   /** The units that must run on this node. */
   readonly units: () => Promise<readonly string[]>;
-  /** Further files to keep, as content by path. */
+  /** Additional files to maintain, as content by path. */
   readonly files: (placement: MachinePlacement) => Promise<Readonly<Record<string, string>>>;
 }
 

@@ -7,8 +7,8 @@ import { ignoreNotFound } from "../nodes.ts";
 
 const EVERY_MS = 300_000;
 
-/** Ended pods of Deployments. DaemonSets and StatefulSets delete theirs, and those of Jobs are a record. */
-const ENDED_PODS = {
+/** Terminated pods of Deployments. DaemonSets and StatefulSets delete their own, and the pods of Jobs are kept as a record. */
+const TERMINATED_PODS = {
   labelSelector: "pod-template-hash",
   fieldSelector: "status.phase!=Running,status.phase!=Pending,status.phase!=Unknown",
   limit: 100,
@@ -26,7 +26,7 @@ const Page = z.object({
 
 /**
  * Deletes the pods of Deployments that a node's shutdown stopped or rejected. They have been replaced, but Kubernetes keeps
- * them until the cluster has 12,500 ended pods.
+ * them until the cluster has 12,500 terminated pods.
  */
 export class ShutdownPods {
   readonly #context: Pick<Context, "host" | "clock" | "logger">;
@@ -53,7 +53,7 @@ export class ShutdownPods {
     const api = await openAdminClient(this.#context.host);
     let next = "";
     do {
-      const page = Page.parse(await api.list(RESOURCES.pod, { ...ENDED_PODS, continue: next, signal }));
+      const page = Page.parse(await api.list(RESOURCES.pod, { ...TERMINATED_PODS, continue: next, signal }));
       for (const { metadata, status } of page.items) {
         if (status.reason === "NodeShutdown" || status.message.includes("imminent node shutdown"))
           await api.delete(RESOURCES.pod, metadata, { signal }).catch(ignoreNotFound);
