@@ -5,7 +5,7 @@ import type { Clock, Logger } from "@cluster-os/std";
 import type { Probe } from "./host.ts";
 
 export interface MountView {
-  /** The state of the mount at /srv/cluster-os. Only "Mounted" means that it answered its last probe. */
+  /** The state of the mount at /srv/cluster-os. Only "Mounted" means that it responded to its last probe. */
   readonly state: StorageNodeStatus["mount"]["state"];
   /** Changes with each new mount, and survives a restart of the agent. Absent while nothing is mounted. */
   readonly id?: string | undefined;

@@ -26,7 +26,7 @@ export interface CephLogin {
   readonly timeoutMs: number;
 }
 
-/** No quorum answered, or it refused the key. */
+/** No quorum responded, or it rejected the key. */
 export class CephConnectError extends Error {
   readonly isDenied: boolean;
 
@@ -71,7 +71,7 @@ export interface Host {
   run(program: string, args: readonly string[], timeoutMs?: number): Promise<string>;
   /** Throws a {@link CephConnectError} if it cannot connect. */
   connectCeph(login: CephLogin): Promise<CephConnection>;
-  /** The JSON answer of a daemon's admin socket, or undefined if the daemon does not answer. */
+  /** The JSON response of a daemon's admin socket, or undefined if the daemon does not respond. */
   askDaemon(socket: string, prefix: string, timeoutMs: number, args?: DaemonArguments): Promise<unknown>;
   hasAddress(address: string): boolean;
   readProc(name: "self/mountinfo" | "filesystems" | "partitions"): Promise<string>;

@@ -28,7 +28,7 @@ if (limit !== undefined && limitBytes === undefined) {
   process.exit(2);
 }
 
-/** Storage must start even if bootstrap does not answer. */
+/** Storage must start even if bootstrap does not respond. */
 async function patience(): Promise<number> {
   const status = await new LocalApiClient({ timeoutMs: 20_000 }).status().catch(() => undefined);
   return Math.min(MAX_PATIENCE, Math.max(1, status?.patience ?? 1));

@@ -14,13 +14,13 @@ import { BUSY_MS, loginAs, type CephNode } from "./node.ts";
 import { takeSnapshot } from "./queries.ts";
 
 const STEADY_MS = 10_000;
-/** One change is usually followed by others, so the leader looks more often for this long. */
+/** One change is usually followed by others, so the leader polls more often for this long. */
 const SETTLING_MS = 30_000;
 const REPORT_LIFETIME_MS = 60_000;
 const ETIMEDOUT = -110;
 
 /** Measures how long a value has stayed the same. */
-class Steadiness {
+class StabilityTimer {
   #value: string | undefined;
   #since = 0;
 
@@ -36,11 +36,11 @@ class Steadiness {
 export class Leader {
   readonly #node: CephNode;
   readonly #isLeader: () => boolean;
-  readonly #monitors = new Steadiness();
-  readonly #outdated = new Steadiness();
-  readonly #cluster = new Steadiness();
+  readonly #monitors = new StabilityTimer();
+  readonly #outdated = new StabilityTimer();
+  readonly #cluster = new StabilityTimer();
   #last: { ceph: CephSnapshot; report: StorageClusterReport; at: number } | undefined;
-  #refusal: string | undefined;
+  #rejection: string | undefined;
   /** Stays open between rounds, because connecting costs more than a round. */
   #connection: CephConnection | undefined;
 
@@ -55,9 +55,9 @@ export class Leader {
     return isFresh && this.#isLeader() ? this.#last?.report : undefined;
   }
 
-  /** The last command that Ceph refused, as long as it does. */
+  /** The last command that Ceph rejected, until it succeeds. */
   refusal(): string | undefined {
-    return this.#isLeader() ? this.#refusal : undefined;
+    return this.#isLeader() ? this.#rejection : undefined;
   }
 
   async round(): Promise<number> {
@@ -110,7 +110,7 @@ export class Leader {
     return this.#pauseAfter(ceph, report, now);
   }
 
-  /** A refused command does not hold up the others. Resolves to whether Ceph accepted any. */
+  /** A rejected command does not block the others. Resolves to whether Ceph accepted any. */
   async #apply(send: CephSend, commands: readonly CephCommand[]): Promise<boolean> {
     let isChanged = false;
     let refusal: string | undefined;
@@ -120,9 +120,9 @@ export class Leader {
       else refusal ??= `Ceph refused ${JSON.stringify(command.arguments)} (${code}): ${message}`;
       isChanged ||= code === 0;
     }
-    if (refusal !== undefined && refusal !== this.#refusal)
+    if (refusal !== undefined && refusal !== this.#rejection)
       this.#node.logger.warn("a command failed", { refusal });
-    this.#refusal = refusal;
+    this.#rejection = refusal;
     return isChanged;
   }
 

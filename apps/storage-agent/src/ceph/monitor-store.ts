@@ -1,4 +1,4 @@
-/** Creates a monitor's store and its keys, and sets them aside. A store appears by one rename, so it is whole or absent. */
+/** Creates a monitor's store and its keys, and archives the store. A store appears by one rename, so it is whole or absent. */
 import { rename, rm } from "node:fs/promises";
 import { writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import {

@@ -24,7 +24,7 @@ import {
 import { BUSY_MS, clientLogin, IDLE_MS, loginAs, withCeph, type CephNode } from "./node.ts";
 import { demand, query } from "./queries.ts";
 
-/** How often a monitor without a quorum asks whether it has been removed. */
+/** How often a monitor without a quorum checks whether it has been removed. */
 const REMOVAL_CHECK_MS = 15_000;
 
 /** This node's monitor, with the manager and the MDS that run beside it. */

@@ -1,4 +1,4 @@
-/** Creates and erases the OSD's data. After a power cut at any step, the record says how to go on. */
+/** Creates and erases the OSD's data. After a power cut at any step, the record shows where to resume. */
 import { rm, symlink } from "node:fs/promises";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import {

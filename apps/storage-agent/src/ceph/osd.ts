@@ -10,7 +10,7 @@ import { createOsd, eraseOsd, findOsdSpace, readOsdRecord, writeOsdRecord } from
 import { listDataPartitions } from "./partition.ts";
 import { query } from "./queries.ts";
 
-/** How often an OSD that is not up asks whether it has been purged. */
+/** How often an OSD that is not up checks whether it has been purged. */
 const PURGE_CHECK_MS = 15_000;
 
 /** This node's storage daemon. */

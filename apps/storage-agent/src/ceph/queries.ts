@@ -52,7 +52,7 @@ export async function takeSnapshot(send: CephSend, before?: CephSnapshot): Promi
     revision: await readRevision(send),
     df: await query(send, "df", Df),
     ...(status.mgrmap.available && osdMap.pools.length > 0
-      ? await askManager(send, osdMap, before)
+      ? await queryManager(send, osdMap, before)
       : NO_MANAGER),
   };
 }
@@ -68,7 +68,7 @@ async function readRevision(send: CephSend): Promise<number> {
 type ManagerFacts = Pick<CephSnapshot, "pgs" | "okToStop" | "safeToDestroy">;
 const NO_MANAGER: ManagerFacts = { pgs: [], okToStop: [], safeToDestroy: [] };
 
-async function askManager(
+async function queryManager(
   send: CephSend,
   { osds, epoch }: OsdDump,
   before?: CephSnapshot,
@@ -77,13 +77,13 @@ async function askManager(
   if (dump.code !== 0) return NO_MANAGER;
   const approved = async (prefix: string, candidates: OsdDump["osds"]): Promise<number[]> => {
     const ids: number[] = [];
-    // In JSON format, safe-to-destroy succeeds whatever its verdict is.
+    // In JSON format, safe-to-destroy succeeds regardless of its result.
     for (const { osd } of candidates)
       if ((await send(managerCommand(prefix, { ids: [String(osd)] }))).code === 0) ids.push(osd);
     return ids;
   };
   const pgs = parse("pg dump", dump.output, PgDump).pg_stats;
-  // The answers depend on nothing else, and the manager logs each "no" as an error.
+  // The results depend on nothing else, and the manager logs each "no" as an error.
   const isUnchanged = before?.osdMap.epoch === epoch && isDeepStrictEqual(before.pgs, pgs);
   return {
     pgs,

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import type { DaemonArguments } from "../host.ts";
 
-/** Ceph's admin socket takes a JSON command that ends in a zero byte, and answers with a 32-bit length and that many bytes. */
+/** Ceph's admin socket takes a JSON command that ends in a zero byte, and responds with a 32-bit length and that many bytes. */
 export function askAdminSocket(
   path: string,
   prefix: string,
@@ -20,7 +20,7 @@ export function askAdminSocket(
       try {
         resolve(JSON.parse(Buffer.concat(chunks).subarray(4).toString("utf8")));
       } catch {
-        // A daemon that is starting answers with text or with nothing.
+        // A daemon that is starting responds with text or with nothing.
         resolve(undefined);
       }
     });

@@ -29,7 +29,7 @@ for line in sys.stdin:
 os._exit(0)
 `;
 
-const Answer = z.object({ code: z.number(), output: z.string(), message: z.string() });
+const RadosResponse = z.object({ code: z.number(), output: z.string(), message: z.string() });
 const EPERM = -1;
 const EACCES = -13;
 
@@ -51,7 +51,7 @@ export async function connectRados(login: CephLogin): Promise<CephConnection> {
       if (child.killed) return undefined;
       throw new Error(`cannot talk to Ceph through python3-rados: ${problem.trim()}`);
     }
-    const answer = Answer.parse(JSON.parse(line.value));
+    const answer = RadosResponse.parse(JSON.parse(line.value));
     return { ...answer, output: Buffer.from(answer.output, "base64") };
   };
 

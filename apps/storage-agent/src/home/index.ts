@@ -111,7 +111,7 @@ class Home implements StoragePart<HomeStatus> {
     try {
       await this.#keepBound(signal);
     } finally {
-      // Once the marker exists, SLURM holds jobs by itself until /shared is bound.
+      // Once the marker exists, SLURM holds jobs automatically until /shared is bound.
       await rm(paths.holdJobs, { force: true });
     }
   }

@@ -74,23 +74,23 @@ export async function returnToLocal(paths: HomePaths): Promise<void> {
 async function inspect(
   paths: HomePaths,
   base: string,
-  mindsJobs = true,
+  blocksOnAnyJob = true,
 ): Promise<{ accounts: readonly Account[]; toCopy: readonly string[]; obstacle: Obstacle | undefined }> {
   const accounts = await readManagedAccounts(paths);
   // Users first: while one is active, the homes need not be compared.
   const busy = await activityObstacle(accounts, false);
   if (busy !== undefined) return { accounts, toCopy: [], obstacle: busy };
   const toCopy = await findFilesToCopy(base, accounts, paths.skeleton);
-  const obstacle = mindsJobs && toCopy.length > 0 ? await activityObstacle(accounts, true) : undefined;
+  const obstacle = blocksOnAnyJob && toCopy.length > 0 ? await activityObstacle(accounts, true) : undefined;
   return { accounts, toCopy, obstacle };
 }
 
 async function activityObstacle(
   accounts: readonly Account[],
-  mindsJobs: boolean,
+  blocksOnAnyJob: boolean,
 ): Promise<Obstacle | undefined> {
   const { users, hasJobs } = await readActivity(accounts);
-  if (hasJobs && (mindsJobs || users.length > 0))
+  if (hasJobs && (blocksOnAnyJob || users.length > 0))
     return {
       message: "jobs are running on this node; wait for them, or drain the node",
       retryMs: BUSY_RETRY_MS,

@@ -63,7 +63,7 @@ export class MountKeeper {
     this.#marker = mountedMarker(node.layout.cluster, options.target.name);
   }
 
-  /** Undefined before the first look. */
+  /** Undefined before the first probe. */
   status(): MountStatus | undefined {
     return this.#status;
   }
@@ -106,10 +106,10 @@ export class MountKeeper {
     this.#brokenSince ??= clock.now();
     const pause = clock.now() - this.#brokenSince < EAGER_MS * patience ? BUSY_MS : IDLE_MS;
 
-    const service = await this.#askCeph();
+    const service = await this.#queryCeph();
     const unexplainedForMs = this.#unexplainedForMs(service);
     if (service !== "serving" && service !== "degraded") {
-      // Before the first mount, a refused key only means that the leader has yet to add it.
+      // Before the first mount, a rejected key only means that the leader has yet to add it.
       this.#failures = service === "denied" && wasEverMounted ? this.#failures + 1 : 0;
       report(EXPLANATIONS[service]);
       return service === "down" ? pause : 2 * pause;
@@ -129,7 +129,7 @@ export class MountKeeper {
     return 0;
   }
 
-  /** The kernel's client, unless it keeps failing: then the two take turns. */
+  /** The kernel's client, unless it keeps failing: then the two alternate. */
   async #chooseClient(): Promise<ClientKind> {
     const triesFuse = this.#failures >= 2 && this.#failures % 2 === 0;
     return !triesFuse && (await hasKernelClient(this.#node.host)) ? "kernel" : "fuse";
@@ -138,7 +138,7 @@ export class MountKeeper {
   async #repair(attachment: Attachment, probe: Exclude<MountProbe, "ok">): Promise<number> {
     const { clock, logger, patience } = this.#node;
     this.#brokenSince ??= clock.now();
-    const service = probe === "disconnected" ? "serving" : await this.#askCeph();
+    const service = probe === "disconnected" ? "serving" : await this.#queryCeph();
     const { state, replace } = judgeBrokenMount({
       probe,
       brokenForMs: clock.now() - this.#brokenSince,
@@ -170,7 +170,7 @@ export class MountKeeper {
     this.#brokenSince = this.#unexplainedSince = undefined;
   }
 
-  async #askCeph(): Promise<Service> {
+  async #queryCeph(): Promise<Service> {
     try {
       return await withCeph(this.#node, clientLogin(this.#node), async (send) => {
         const filesystems = await query(send, "fs dump", FsDump);

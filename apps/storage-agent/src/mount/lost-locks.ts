@@ -16,19 +16,19 @@ import type { DaemonArguments } from "../host.ts";
 import { fuseSocket } from "./client.ts";
 
 const CACHE_SIZE = "client_cache_size";
-/** ceph-fuse trims once a second. It needs one turn to make the kernel forget its unused files, and another to free their inodes. */
+/** ceph-fuse trims once a second. One pass makes the kernel forget its unused files, and another frees their inodes. */
 const EMPTYING_MS = 4_000;
 
 /**
  * Makes the files that were locked during an eviction lockable again, by making ceph-fuse drop the inodes that are not in use.
- * Open files, working directories and bind mounts are not affected. The kernel's client recovers by itself.
+ * Open files, working directories and bind mounts are not affected. The kernel's client recovers automatically.
  */
 export class LockRecovery {
   readonly #node: CephNode;
   readonly #wait: (ms: number) => Promise<void>;
   #sessions: FuseSessions | undefined;
   /** Undefined while no file is marked. */
-  #loss: { readonly at: number; readonly nextLookAt: number } | undefined;
+  #loss: { readonly at: number; readonly nextCheckAt: number } | undefined;
   /** True at first, because an earlier agent may have been killed while it emptied the cache. */
   #mustRestoreCache = true;
 
@@ -40,18 +40,18 @@ export class LockRecovery {
   async round(): Promise<number> {
     const { clock, logger } = this.#node;
     const answer = await this.#send("mds_sessions");
-    // MountKeeper deals with a ceph-fuse that does not answer.
+    // MountReconciler handles a ceph-fuse that does not respond.
     if (answer === undefined) return IDLE_MS;
     if (this.#mustRestoreCache) await this.#restoreCache();
     const sessions = FuseSessions.parse(answer);
-    if (mayHaveLostSession(this.#sessions, sessions)) this.#loss = { at: clock.now(), nextLookAt: 0 };
+    if (mayHaveLostSession(this.#sessions, sessions)) this.#loss = { at: clock.now(), nextCheckAt: 0 };
     this.#sessions = sessions;
-    if (this.#loss === undefined || clock.now() < this.#loss.nextLookAt) return IDLE_MS;
+    if (this.#loss === undefined || clock.now() < this.#loss.nextCheckAt) return IDLE_MS;
 
     const { at } = this.#loss;
     // Set first, so that attempts that fail back off too.
-    this.#loss = { at, nextLookAt: clock.now() + lostLocksPauseMs(clock.now() - at) };
-    let lostLocks = await this.#look();
+    this.#loss = { at, nextCheckAt: clock.now() + lostLocksPauseMs(clock.now() - at) };
+    let lostLocks = await this.#findLostLocks();
     if (shouldEmptyCache(lostLocks)) {
       lostLocks = await this.#emptyCache();
       logger.info("emptied ceph-fuse's cache to clear lost file locks", { remaining: lostLocks });
@@ -60,29 +60,29 @@ export class LockRecovery {
     return IDLE_MS;
   }
 
-  async #look(): Promise<LostLocks> {
-    if ((await this.#ask("status", FuseStatus)).inode_count > MAX_DUMPED_INODES) return "unknown";
-    return lostLocksIn(await this.#ask("dump_cache", FuseCache));
+  async #findLostLocks(): Promise<LostLocks> {
+    if ((await this.#query("status", FuseStatus)).inode_count > MAX_DUMPED_INODES) return "unknown";
+    return lostLocksIn(await this.#query("dump_cache", FuseCache));
   }
 
   /** Resolves to what is left, as seen before the cache fills again. */
   async #emptyCache(): Promise<LostLocks> {
     this.#mustRestoreCache = true;
     try {
-      await this.#ask("config set", z.object({ success: z.string() }), { var: CACHE_SIZE, val: ["0"] });
+      await this.#query("config set", z.object({ success: z.string() }), { var: CACHE_SIZE, val: ["0"] });
       await this.#wait(EMPTYING_MS * this.#node.patience);
-      return await this.#look();
+      return await this.#findLostLocks();
     } finally {
       await this.#restoreCache();
     }
   }
 
   async #restoreCache(): Promise<void> {
-    await this.#ask("config unset", z.strictObject({}), { var: CACHE_SIZE });
+    await this.#query("config unset", z.strictObject({}), { var: CACHE_SIZE });
     this.#mustRestoreCache = false;
   }
 
-  async #ask<T>(prefix: string, schema: z.ZodType<T>, args?: DaemonArguments): Promise<T> {
+  async #query<T>(prefix: string, schema: z.ZodType<T>, args?: DaemonArguments): Promise<T> {
     const answer = schema.safeParse(await this.#send(prefix, args));
     if (answer.success) return answer.data;
     throw new Error(

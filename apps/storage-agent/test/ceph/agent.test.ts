@@ -46,7 +46,7 @@ describe("the agent's first report", () => {
     });
   });
 
-  it("says that the mesh address is missing, and nothing has started", async () => {
+  it("reports that the mesh address is missing, and nothing has started", async () => {
     using test = new TestNode();
     writeFileSync(`${test.roots.state}/desired.json`, JSON.stringify(test.spec));
     expect((await firstReport(test)).mount.message).to.include("waiting for the mesh address");

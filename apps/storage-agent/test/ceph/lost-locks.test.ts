@@ -48,7 +48,7 @@ class FuseNode extends TestNode {
 }
 
 describe("the recovery of lost locks", () => {
-  it("looks once and leaves the cache alone if no file is marked", async () => {
+  it("checks once and leaves the cache alone if no file is marked", async () => {
     using test = new FuseNode();
     await test.rounds(test.startAgent(), 5);
     expect([test.times("dump_cache"), test.times("config set")]).to.deep.equal([1, 0]);
@@ -95,7 +95,7 @@ describe("the recovery of lost locks", () => {
     expect(test.marked).to.equal(undefined);
   });
 
-  it("restores the cache in a later round if ceph-fuse does not answer", async () => {
+  it("restores the cache in a later round if ceph-fuse does not respond", async () => {
     using test = new FuseNode();
     const recovery = test.startAgent();
     await test.rounds(recovery, 1);

@@ -11,7 +11,7 @@ function founder() {
 }
 
 describe("the monitor", () => {
-  it("founds once, also after a power cut, and then starts without Ceph or a key in the desired state", async () => {
+  it("creates the cluster once, also after a power cut, and then starts without Ceph or a key in the desired state", async () => {
     using test = founder();
     test.answers = undefined;
     test.onRun = (line) => {
@@ -47,7 +47,7 @@ describe("the monitor", () => {
     expect(test.ran).to.deep.equal([]);
   });
 
-  it("runs until a quorum has removed it, and then sets its store aside", async () => {
+  it("runs until a quorum has removed it, and then archives its store", async () => {
     using test = founder();
     const monitor = new Monitor(test.node);
     const map = (name: string) => ({

@@ -1,4 +1,4 @@
-/** A node whose files are real, in a temporary directory. Its programs, Ceph's answers and its clock are the test's. */
+/** A node whose files are real, in a temporary directory. Its programs, Ceph's responses and its clock are fakes. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { StorageNodeSpec } from "@cluster-os/api";
