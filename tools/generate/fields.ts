@@ -1,14 +1,14 @@
 import type { JsonSchema } from "@cluster-os/api";
 
 export interface Field {
-  /** From the top: "mesh.peers[].name". */
+  /** The path from the root, such as "mesh.peers[].name". */
   readonly path: string;
   readonly type: string;
   readonly isRequired: boolean;
   readonly description: string;
 }
 
-/** Every field of a schema with what is in it, in the order in which a person would read them. */
+/** Lists every field of a schema depth-first, in reading order. */
 export function fieldsOf(schema: JsonSchema, prefix: string = ""): readonly Field[] {
   if (schema["type"] === "array") return fieldsOf(schema["items"] as JsonSchema, `${prefix}[].`);
   const properties = (schema["properties"] ?? {}) as Readonly<Record<string, JsonSchema>>;
@@ -20,7 +20,7 @@ export function fieldsOf(schema: JsonSchema, prefix: string = ""): readonly Fiel
   });
 }
 
-/** A Markdown table. Empty cells where nothing is to be said. */
+/** Renders fields as a Markdown table. */
 export function fieldTable(fields: readonly Field[]): string {
   const rows = fields.map(({ path, type, isRequired, description }) => [
     `\`${path}\``,
@@ -63,10 +63,10 @@ function rangeOf({ minimum, maximum }: JsonSchema): string {
 }
 
 function text(schema: JsonSchema): string {
-  const { description, default: usual } = schema;
-  const isTold = ["string", "number", "boolean"].includes(typeof usual);
+  const { description, default: defaultValue } = schema;
+  const showsDefault = ["string", "number", "boolean"].includes(typeof defaultValue);
   if (typeof description === "string")
-    return isTold ? `${description} Default: \`${String(usual)}\`.` : description;
+    return showsDefault ? `${description} Default: \`${String(defaultValue)}\`.` : description;
   const items = schema["items"] as JsonSchema | undefined;
   return typeof items?.["description"] === "string" ? items["description"] : "";
 }

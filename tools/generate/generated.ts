@@ -14,14 +14,14 @@ import {
   softwareEnvironmentPage,
 } from "./workspace-pages.ts";
 
-/** How to write the generated files again. */
+/** The command that regenerates the files. */
 export const GENERATE_COMMAND = "npx nx run @cluster-os/tools:generate";
 
 const YAML_HEADER = "# Generated from libs/api by tools/generate/main.ts; a change here is lost.\n";
 
 const PLAIN = { lineWidth: 0, aliasDuplicateObjects: false } as const;
 
-/** Everything that is made from the schemas in libs/api, by its path in the repository. */
+/** Returns the content of every file that is generated from the schemas in libs/api, by its path in the repository. */
 export function generatedFiles(): ReadonlyMap<string, string> {
   return new Map([
     ...RESOURCE_DEFINITIONS.map((definition): [string, string] => [

@@ -19,7 +19,7 @@ import { fieldsOf, fieldTable, table } from "./fields.ts";
 
 const GENERATED = "<!-- Generated from libs/api by tools/generate/main.ts; a change here is lost. -->";
 
-/** A page from its paragraphs. */
+/** Renders a page from its paragraphs. */
 export function page(title: string, ...paragraphs: readonly string[]): string {
   return [GENERATED, `# ${title}`, ...paragraphs].join("\n\n") + "\n";
 }
@@ -56,7 +56,7 @@ export function localApiPage(): string {
     `## ${endpoint.method} ${endpoint.path}`,
     endpoint.access === "root" ? `${endpoint.description} Requires root.` : endpoint.description,
     ...("request" in endpoint ? ["Request:", fieldTable(fieldsOf(kubernetesSchema(endpoint.request)))] : []),
-    ...answerOf(endpoint.path),
+    ...responseOf(endpoint.path),
   ]);
   return page(
     "Local API",
@@ -69,7 +69,7 @@ export function localApiPage(): string {
   );
 }
 
-function answerOf(path: string): readonly string[] {
+function responseOf(path: string): readonly string[] {
   switch (path) {
     case LOCAL_API.cluster.path:
       return [

@@ -20,7 +20,7 @@ import {
 import { fieldsOf, fieldTable, table } from "./fields.ts";
 import { code, page } from "./pages.ts";
 
-/** How to see objects of a kind. */
+/** Renders a resource page's first paragraph: the description, and how to list the objects. */
 export function opening(resource: ResourceDefinition): string {
   const { plural, shortNames, categories, description, scope } = resource;
   const where = scope === "Cluster" ? "cluster-wide" : "in a namespace";

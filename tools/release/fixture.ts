@@ -1,4 +1,4 @@
-/** Small stand-ins for the build outputs, in the real formats and made by the real tools. */
+/** Small stand-ins for the build outputs, in the real formats and built by the real tools. */
 import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -82,16 +82,16 @@ export async function makePackage(checkout: string, name: string, content: strin
   await shell(checkout, script, name);
 }
 
-/** Runs `make` in a directory that has a copy of system/ with the `changes`. */
+/** Runs `build` in a directory that has a copy of system/ with the `changes`. */
 async function withSystem(
   checkout: string,
   changes: Files,
-  make: (work: string) => Promise<unknown>,
+  build: (work: string) => Promise<unknown>,
 ): Promise<void> {
   const work = mkdtempSync(join(checkout, "work-"));
   cpSync(join(checkout, "system"), join(work, "system"), { recursive: true });
   writeFiles(join(work, "system"), changes);
-  await make(work);
+  await build(work);
   rmSync(work, { recursive: true });
 }
 
@@ -110,15 +110,15 @@ export function makeStick(checkout: string, settings: Files = {}, changes: Files
     mkfs.vfat --offset 2048 disk 2048 && mcopy -s -i disk@@1M settings/* ::/
     mkfs.vfat --offset 6144 disk 2048 && mcopy -s -i disk@@3M live ::/
     gzip -1 <disk >../dist/cluster-os-usb.img.gz`;
-  return makeInstaller(checkout, { "README.txt": "", ...settings }, changes, script);
+  return createInstaller(checkout, { "README.txt": "", ...settings }, changes, script);
 }
 
 export function makeIso(checkout: string, settings: Files = {}): Promise<void> {
   const script = "mv live settings; xorriso -as mkisofs -r -J -o ../dist/cluster-os-installer.iso settings";
-  return makeInstaller(checkout, settings, {}, script);
+  return createInstaller(checkout, settings, {}, script);
 }
 
-function makeInstaller(checkout: string, settings: Files, changes: Files, script: string): Promise<void> {
+function createInstaller(checkout: string, settings: Files, changes: Files, script: string): Promise<void> {
   return withSystem(checkout, changes, async (work) => {
     writeFiles(join(work, "settings"), { "cluster-os.yaml": TEMPLATE, ...settings });
     await shell(work, "mkdir live; mksquashfs system live/filesystem.squashfs");

@@ -19,7 +19,7 @@ export const STICK: Input = { file: "cluster-os-usb.img.gz", command: "make usb"
 export const ISO: Input = { file: "cluster-os-installer.iso", command: "make usb" };
 export const MEDIA = [QCOW2, RAW, STICK, ISO];
 
-/** Built only by those who provide the k3s program, and not installed in the images. */
+/** Built only if the k3s binary is provided, and not installed in the images. */
 export const OPTIONAL_PACKAGE = "cluster-os-k3s";
 
 /** The directories that images are built from, in addition to the packages. */

@@ -1,4 +1,4 @@
-/** Copies files out of disk images, sticks and ISOs. Nothing is mounted, so this needs no root. */
+/** Copies files out of disk images, USB images and ISOs. Nothing is mounted, so this needs no root. */
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { execa } from "execa";

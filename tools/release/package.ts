@@ -53,7 +53,7 @@ export async function readPackage(
 /** What one file of a package or of a container image's layer records. */
 async function componentsIn(scratch: string, path: string, locked: LockedPackages): Promise<Component[]> {
   const text = (file = path): Promise<string> => readFile(join(scratch, file), "utf8");
-  // Python packages bring scripts that our bundler did not make.
+  // Python packages include scripts that did not come from our bundler.
   if (/\/usr\/lib\/cluster-os\/(jupyter|environment-builder)\//.test(path)) return pythonComponents(path);
   const installed = /\/usr\/lib\/cluster-os\/(node_modules\/.+)\/[^/]+$/.exec(path)?.[1];
   if (installed !== undefined)

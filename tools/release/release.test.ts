@@ -62,7 +62,7 @@ describe("a release", function () {
     });
 
   /** Returns the message of a run that must fail and leave dist/ as it was. */
-  const refusal = async (options: Partial<ReleaseOptions> = {}) => {
+  const rejection = async (options: Partial<ReleaseOptions> = {}) => {
     const before = readdirSync(dist(), { recursive: true });
     const error = await run(options).catch((error: unknown) => error);
     expect(error).to.be.instanceOf(ReleaseError);
@@ -112,9 +112,9 @@ describe("a release", function () {
     expect((await verify(`0${checksums}`)).exitCode).not.to.equal(0);
   });
 
-  it("is not made if signing fails", async () => {
+  it("is not created if signing fails", async () => {
     writeFiles(checkout, { key: "not a key" });
-    expect(await refusal({ signingKey: join(checkout, "key") })).to.include("Could not sign");
+    expect(await rejection({ signingKey: join(checkout, "key") })).to.include("Could not sign");
   });
 
   it("does not repeat a key that was given in place of its path", async () => {
@@ -132,10 +132,10 @@ describe("a release", function () {
     const stop = new AbortController();
     const log = (line: string) =>
       void (line.startsWith("Reading") && stop.abort(new ReleaseError("stopped")));
-    expect(await refusal({ signal: stop.signal, log })).to.equal("stopped");
+    expect(await rejection({ signal: stop.signal, log })).to.equal("stopped");
   });
 
-  const refused: [string, () => unknown, RegExp][] = [
+  const rejected: [string, () => unknown, RegExp][] = [
     [
       "missing outputs",
       () => ["cluster-os-node.qcow2", "cluster-os-installer.iso"].forEach((name) => rmSync(dist(name))),
@@ -157,22 +157,22 @@ describe("a release", function () {
       /iso is stale: infra\/image\/cluster-os.yaml is newer/,
     ],
     [
-      "a stick with a join key in UTF-16",
+      "a USB image with a join key in UTF-16",
       () => makeStick(checkout, { "cluster-os.yaml": Buffer.from(`\uFEFF${WITH_KEY}`, "utf16le") }),
       /usb.img.gz contains a join key.*make usb/,
     ],
     [
-      "a stick with a join key in its system",
+      "a USB image with a join key in its system",
       () => makeStick(checkout, {}, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
       /usb.img.gz contains a join key/,
     ],
     [
-      "a stick with logs",
+      "a USB image with logs",
       () => makeStick(checkout, { "logs/install.log": "x" }),
       /contains logs\/install.log/,
     ],
     [
-      "a truncated stick",
+      "a truncated USB image",
       () => truncateSync(dist("cluster-os-usb.img.gz"), 2000),
       /usb.img.gz cannot be read/,
     ],
@@ -197,10 +197,10 @@ describe("a release", function () {
       /differs from the qcow2 image/,
     ],
   ];
-  for (const [what, arrange, message] of refused) {
-    it(`refuses ${what}`, async () => {
+  for (const [what, arrange, message] of rejected) {
+    it(`rejects ${what}`, async () => {
       await arrange();
-      expect(await refusal())
+      expect(await rejection())
         .to.match(message)
         .and.not.include(JOIN_KEY);
     });

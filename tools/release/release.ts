@@ -161,10 +161,10 @@ async function checkMedia(
         throw new ReleaseError(`dist/${file} ${problemOf(cause)} Rebuild it with: ${command}`, { cause });
       }
     });
-  const stick = await check(STICK, openStick);
+  const usb = await check(STICK, openStick);
   const iso = await check(ISO, openIso);
   const raw = await check(RAW, (file, scratch) => openDisk(file, join(draft, QCOW2.file), scratch));
-  return [stick, iso, raw, { ...raw, name: QCOW2.file }];
+  return [usb, iso, raw, { ...raw, name: QCOW2.file }];
 }
 
 function problemOf(error: unknown): string {

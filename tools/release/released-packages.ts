@@ -39,23 +39,23 @@ export async function releasedPackages(
 ): Promise<readonly string[]> {
   const { commit } = release;
   const releases = join(cache, "release");
-  const folder = join(releases, commit);
-  if (!existsSync(folder)) {
+  const directory = join(releases, commit);
+  if (!existsSync(directory)) {
     await requireCommit(repository, commit);
     await mkdir(releases, { recursive: true });
     const draft = await mkdtemp(join(releases, "draft."));
     try {
-      await rename(await build(repository, commit, draft), folder);
+      await rename(await build(repository, commit, draft), directory);
     } finally {
       await rm(draft, { recursive: true, force: true });
     }
   }
-  const files = await readdir(folder);
+  const files = await readdir(directory);
   return packagesOf(release).map((name) => {
     const file = files.find((one) => one.startsWith(`${name}_`));
     if (file === undefined)
-      throw new Error(`${folder} has no package ${name}; remove the folder to rebuild it`);
-    return join(folder, file);
+      throw new Error(`${directory} has no package ${name}; remove the directory to rebuild it`);
+    return join(directory, file);
   });
 }
 
@@ -85,7 +85,7 @@ export async function extractRelease(repository: string, commit: string, source:
   await symlink(resolve(repository, TREE_SCRIPT), join(source, TREE_SCRIPT));
 }
 
-/** Gives the folder with the packages, which is inside `draft`. */
+/** Builds the packages, and returns their directory inside `draft`. */
 async function build(repository: string, commit: string, draft: string): Promise<string> {
   const [source, out] = [join(draft, "source"), join(draft, "packages")];
   console.log(`    building the packages of commit ${commit.slice(0, 7)}, once`);

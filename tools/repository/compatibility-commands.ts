@@ -32,7 +32,7 @@ export async function commands(checkout: Checkout): Promise<readonly string[]> {
   return [...found, ...(await flagsOf(() => settings("operator", [], {}))).map((flag) => `operator ${flag}`)];
 }
 
-/** Stops a program at its call of Node's `parseArgs`, and gives the options that it passed. None if it made no such call. */
+/** Stops a program at its call of Node's `parseArgs`, and returns the options that it passed. None if it made no such call. */
 async function flagsOf(start: () => unknown): Promise<readonly string[]> {
   const { parseArgs } = util;
   let options: NonNullable<ParseArgsConfig["options"]> = {};

@@ -36,7 +36,7 @@ export async function metrics(checkout: Checkout): Promise<readonly string[]> {
   ].flatMap(({ name, labelNames }) => [name, ...labelNames.map((label) => `${name} label ${label}`)]);
 }
 
-/** Of Prometheus' text format. */
+/** Parses Prometheus' text format. */
 function parseSamples(text: string): readonly Metric[] {
   return [...text.matchAll(/^(\w+)(\{.*\})? /gm)].map(([, name = "", labels = ""]) => ({
     name,

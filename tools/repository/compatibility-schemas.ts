@@ -79,7 +79,7 @@ export function resourceFields(checkout: Checkout): readonly string[] {
   });
 }
 
-/** Every other command with `-o json` prints an answer of the local API, whose fields {@link routes} lists. */
+/** Every other command with `-o json` prints a response of the local API, whose fields {@link routes} lists. */
 export async function jsonOutput(checkout: Checkout): Promise<readonly string[]> {
   return [
     ...zodFields("doctor", await checkout.load("libs/api", "DoctorReport")),

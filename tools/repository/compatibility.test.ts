@@ -26,22 +26,22 @@ describe("the released surface", () => {
 });
 
 describe("surface extraction", () => {
-  let folder = "";
+  let directory = "";
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "surface-"));
+    directory = await mkdtemp(join(tmpdir(), "surface-"));
   });
 
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   async function write(files: Readonly<Record<string, string>>): Promise<void> {
     for (const [file, text] of Object.entries(files)) {
-      await mkdir(dirname(join(folder, file)), { recursive: true });
-      await writeFile(join(folder, file), text);
+      await mkdir(dirname(join(directory, file)), { recursive: true });
+      await writeFile(join(directory, file), text);
     }
   }
 
-  it("follows re-exports, and tells values from types", async () => {
+  it("follows re-exports, and distinguishes values from types", async () => {
     const exports = { "./extra": { "@cluster-os/source": "./index.ts" } };
     await write({
       "libs/a/package.json": JSON.stringify({ name: "a", type: "module", exports }),
@@ -49,7 +49,7 @@ describe("surface extraction", () => {
       "libs/a/all.ts": "export const Both = 1; export type Both = number;",
       "libs/a/some.ts": "export class Shown {} export const one = 1; export const hidden = 2;",
     });
-    expect(await surfaceOf(folder, "export")).to.deep.equal([
+    expect(await surfaceOf(directory, "export")).to.deep.equal([
       "export a/extra",
       "export a/extra type Both",
       "export a/extra type Shown",
@@ -60,7 +60,7 @@ describe("surface extraction", () => {
 
   it("counts only make targets that have a rule", async () => {
     await write({ Makefile: ".PHONY: gone a\ngone: NODES = 5\nx:=1\na b: c ## Help\n\techo d: e\n" });
-    expect(await surfaceOf(folder, "make")).to.deep.equal(["make a", "make b"]);
+    expect(await surfaceOf(directory, "make")).to.deep.equal(["make a", "make b"]);
   });
 
   it("finds fields in lists, maps and unions, and the values of enumerations", () => {

@@ -5,16 +5,16 @@ import { files, isText, libraries, read, root } from "./workspace.ts";
 
 describe("documents", () => {
   for (const library of libraries) {
-    it(`${library} says what it is for`, () => {
+    it(`${library} documents its purpose`, () => {
       expect(files, "a README").to.include(`${library}/README.md`);
-      expect(read(`${library}/src/index.ts`), "a comment at the top of what it exports").to.match(
+      expect(read(`${library}/src/index.ts`), "a doc comment at the top of index.ts").to.match(
         /^\/\*\*\s+(\* )?\w/,
       );
     });
   }
 
   for (const file of files.filter((name) => name.endsWith(".md"))) {
-    it(`${file} links to what is there`, () => {
+    it(`${file} has no broken links`, () => {
       const broken = relativeLinks(read(file)).filter((link) => !resolves(file, link));
       expect(broken).to.deep.equal([]);
     });
@@ -48,13 +48,13 @@ describe("documents", () => {
   });
 });
 
-describe("what is not committed", () => {
+describe("content that must not be committed", () => {
   const texts = files.filter((file) => file !== "package-lock.json" && isText(file));
 
-  // Written in pieces, or this file would be found.
+  // The patterns are split into pieces so that they do not match this file.
   const forbidden = [
     {
-      name: "paths of the machine it was written on",
+      name: "paths of a development machine",
       pattern: new RegExp(`(^|[^\\w.-])/(${["wo", "rk"].join("")}|${["fa", "rm"].join("")})/`),
     },
     {
@@ -76,7 +76,7 @@ describe("what is not committed", () => {
     });
   }
 
-  it("the lock file names packages by what they are, not by where this machine gets them", () => {
+  it("the lock file names only the public npm registry, not a local mirror", () => {
     const hosts = [...read("package-lock.json").matchAll(/"resolved": "https?:\/\/([^/"]+)/g)].map(
       ([, host]) => host,
     );

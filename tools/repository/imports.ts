@@ -1,6 +1,9 @@
 import ts from "typescript";
 
-/** A word of a source file that reaches outside: an imported module, or a use of time or chance. */
+/**
+ * A place in a source file that imports a module, or uses the clock, randomness or the environment. `word` is the module or the
+ * expression.
+ */
 export interface Finding {
   readonly word: string;
   /** One-based. */
@@ -8,7 +11,7 @@ export interface Finding {
 }
 
 export interface ImportedModule extends Finding {
-  /** "type" is gone when the program runs; "lazy" runs when the program gets there. */
+  /** A "type" import is erased at run time, and a "lazy" one is a dynamic import. */
   readonly kind: "static" | "type" | "lazy";
 }
 
@@ -39,7 +42,7 @@ export function importsOf(path: string, text: string): readonly ImportedModule[]
 const TIMERS = new Set(["setTimeout", "setInterval", "setImmediate"]);
 const MEMBERS = new Set(["Date.now", "Math.random", "performance.now", "process.hrtime", "process.env"]);
 
-/** Where a source file asks for the time, for chance or for the environment by itself. */
+/** Finds the places where a source file reads the clock, randomness or the environment directly. */
 export function ambientUses(path: string, text: string): readonly Finding[] {
   const found: Finding[] = [];
   visit(path, text, (node, line) => {
@@ -57,7 +60,7 @@ export function ambientUses(path: string, text: string): readonly Finding[] {
       ts.isIdentifier(node.expression) &&
       node.expression.text === "Date"
     ) {
-      // With an argument it only converts a time that was given.
+      // With an argument, it only converts a value.
       if ((node.arguments?.length ?? 0) === 0) found.push({ word: "new Date()", line });
     } else if (
       ts.isImportSpecifier(node) &&
@@ -69,10 +72,10 @@ export function ambientUses(path: string, text: string): readonly Finding[] {
   return found;
 }
 
-function visit(path: string, text: string, look: (node: ts.Node, line: number) => void): void {
+function visit(path: string, text: string, callback: (node: ts.Node, line: number) => void): void {
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.ESNext, false, ts.ScriptKind.TS);
   const walk = (node: ts.Node): void => {
-    look(node, source.getLineAndCharacterOfPosition(node.getStart(source)).line + 1);
+    callback(node, source.getLineAndCharacterOfPosition(node.getStart(source)).line + 1);
     ts.forEachChild(node, walk);
   };
   walk(source);

@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The folder above tools/. */
+/** The repository's root directory. */
 export const root = join(import.meta.dirname, "../..");
 
-/** The files that are part of the repository: tracked, or new and not ignored; those deleted here are left out. */
+/** The repository's files: tracked, or new and not ignored. Files that were deleted in the working tree are left out. */
 export const files: readonly string[] = lines(
   "ls-files",
   "--cached",
@@ -23,20 +23,20 @@ export function read(file: string): string {
   return readFileSync(join(root, file), "utf8");
 }
 
-/** Whether a file is text, judged as git does: no zero byte near its start. */
+/** Whether a file is text by Git's heuristic: no zero byte near its start. */
 export function isText(file: string): boolean {
   return !readFileSync(join(root, file)).subarray(0, 8000).includes(0);
 }
 
-/** Every library's folder, such as "libs/mesh". */
-export const libraries: readonly string[] = foldersIn("libs");
+/** Every library's directory, such as "libs/mesh". */
+export const libraries: readonly string[] = directoriesIn("libs");
 
-/** Every folder with a package.json below the root. */
+/** Every directory below the root that has a package.json. */
 export const projects: readonly string[] = files
   .filter((file) => file.endsWith("/package.json"))
   .map((file) => file.slice(0, -"/package.json".length));
 
-function foldersIn(parent: string): readonly string[] {
+function directoriesIn(parent: string): readonly string[] {
   return [
     ...new Set(
       files

@@ -5,12 +5,12 @@ import { expect } from "chai";
 import { countsOf, exitCodeOf, ONE_PASSED, readCounts, sum, summaryLine } from "./counts.ts";
 
 describe("counts of test runs", () => {
-  let folder = "";
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "cluster-os-counts-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
+  let directory = "";
+  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "cluster-os-counts-"))));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
   const results = (name: string, content: string): string => {
-    const path = join(folder, name);
+    const path = join(directory, name);
     writeFileSync(path, content);
     return path;
   };
@@ -40,7 +40,7 @@ describe("counts of test runs", () => {
   }
 
   it("no results file is a failure that names the file", () => {
-    const counts = readCounts(join(folder, "none.json"));
+    const counts = readCounts(join(directory, "none.json"));
     expect(counts).to.include({ passed: 0, failed: 1 });
     expect(counts.failures.join()).to.include("none.json");
   });
@@ -51,7 +51,7 @@ describe("counts of test runs", () => {
     expect(countsOf(files, 1)).to.include({ passed: 7, failed: 1 });
   });
 
-  it("knows what failed, and why, a line each", () => {
+  it("lists each failure and its reason on one line", () => {
     const failures = [{ title: "mesh drops peers", reason: "it ended with 1:\n  why\n\n" }];
     const file = results("a.json", json({ passed: 2, failed: 1, failures }));
     expect(sum([readCounts(file)]).failures).to.deep.equal(["mesh drops peers: it ended with 1: | why"]);

@@ -11,7 +11,7 @@ const COVERED = ["tools/root-tree/build.sh", "tools/kube/build.sh", "tools/test/
 
 /** Nx would replay a test's result after a file that it reads has changed, unless the project declares that file. */
 describe("files outside a project that its tests read", () => {
-  for (const project of projects.filter((folder) => !["tools", "e2e"].includes(folder))) {
+  for (const project of projects.filter((directory) => !["tools", "e2e"].includes(directory))) {
     it(`${project} lists them in nx.namedInputs.external of its package.json`, () => {
       const { nx } = JSON.parse(read(`${project}/package.json`)) as Manifest;
       const declared = (nx?.namedInputs?.external ?? []).map((glob) => glob.replace("{workspaceRoot}/", ""));

@@ -36,7 +36,7 @@ describe("the plan of a test run", () => {
   });
 
   for (const name of ["linting", "scenarios:", "scenarios:--grep"]) {
-    it(`refuses ${name} and lists the stages`, () => {
+    it(`rejects ${name} and lists the stages`, () => {
       expect(() => plan([name])).to.throw(UsageError, /the stages are format, /);
     });
   }

@@ -53,17 +53,20 @@ export class UsageError extends Error {}
 
 /** The plan for a command line: stage names, `full`, or nothing for the default stages. */
 export function plan(args: readonly string[]): Plan {
-  const asked =
+  const requested =
     args.length === 0 ? DEFAULT_STAGES : args.flatMap((arg) => (arg === "full" ? FULL_STAGES : arg));
-  const unknown = asked.filter((name) => !isScenarios(name) && !STAGE_NAMES.some((known) => known === name));
+  const unknown = requested.filter(
+    (name) => !isScenarios(name) && !STAGE_NAMES.some((known) => known === name),
+  );
   if (unknown.length > 0) {
     throw new UsageError(
       `there is no stage ${unknown.join(", ")}; the stages are ${STAGE_NAMES.join(", ")}, scenarios:<selector> and full`,
     );
   }
-  const chosen = (names: readonly StageName[]): StageName[] => names.filter((name) => asked.includes(name));
+  const chosen = (names: readonly StageName[]): StageName[] =>
+    names.filter((name) => requested.includes(name));
   const [background, foreground] = [chosen(BACKGROUND), chosen(FOREGROUND)];
-  const exclusive = [...chosen(EXCLUSIVE), ...new Set(asked.filter(isScenarios))];
+  const exclusive = [...chosen(EXCLUSIVE), ...new Set(requested.filter(isScenarios))];
   return foreground.length === 0
     ? { background: [], foreground: background, exclusive }
     : { background, foreground, exclusive };

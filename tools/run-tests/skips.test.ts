@@ -13,10 +13,10 @@ const VM = "emulated machines as a Kubernetes cluster form it";
 
 describe("skipped tests", () => {
   it("reach the results file, however they were skipped", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "cluster-os-skips-"));
+    const directory = mkdtempSync(join(tmpdir(), "cluster-os-skips-"));
     try {
       writeFileSync(
-        join(folder, "one.test.ts"),
+        join(directory, "one.test.ts"),
         `it("runs", () => {});
          it("has no body");
          it("skips itself", function () { this.skip(); });
@@ -27,13 +27,13 @@ describe("skipped tests", () => {
          });`,
       );
       const args = ["--reporter-option", "results=counts.json", "one.test.ts"];
-      await execa(process.execPath, [join(root, "tools/test/mocha.ts"), ...args], { cwd: folder });
-      expect(readCounts(join(folder, "counts.json"))).to.deep.equal({
+      await execa(process.execPath, [join(root, "tools/test/mocha.ts"), ...args], { cwd: directory });
+      expect(readCounts(join(directory, "counts.json"))).to.deep.equal({
         ...ONE_PASSED,
         skips: ["has no body", "skips itself", "a hook skips a test", "a hook skips a suite with a test"],
       });
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   });
 

@@ -86,6 +86,6 @@ async function scenarios(
   rmSync(file, { force: true });
   const args = ["--conditions=@cluster-os/source", "run.ts", selector];
   const exitCode = await run(process.execPath, args, { cwd, env });
-  const wasRefused = exitCode === 2 && !existsSync(file);
-  return wasRefused ? oneFailed(`e2e/run.ts has no selector "${selector}"`) : countsOf([file], exitCode);
+  const wasRejected = exitCode === 2 && !existsSync(file);
+  return wasRejected ? oneFailed(`e2e/run.ts has no selector "${selector}"`) : countsOf([file], exitCode);
 }

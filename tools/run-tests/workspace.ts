@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { execa } from "execa";
 
-/** The folder above tools/. */
+/** The repository's root directory. */
 export const root = join(import.meta.dirname, "../..");
 
 /** The environment in which `node` and every tool is the one this workspace installed. */

@@ -37,15 +37,15 @@ export async function runBatch(
   for (const group of groups.values()) {
     const [first] = group;
     if (first === undefined) continue;
-    const folders = group.map(([, { folder }]) => folder);
-    const result = run(first[1], folders, root);
+    const directories = group.map(([, { folder }]) => folder);
+    const result = run(first[1], directories, root);
     for (const [id] of group) results[id] = result;
   }
   return results;
 }
 
-function run({ program, args }: BatchOptions, folders: readonly string[], root: string): Result {
-  const { status, error } = spawnSync(join(root, "node_modules/.bin", program), [...args, ...folders], {
+function run({ program, args }: BatchOptions, directories: readonly string[], root: string): Result {
+  const { status, error } = spawnSync(join(root, "node_modules/.bin", program), [...args, ...directories], {
     cwd: root,
     stdio: ["ignore", "inherit", "inherit"],
   });

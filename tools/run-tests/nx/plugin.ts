@@ -7,11 +7,12 @@ const CHECKS = {
 };
 
 function projectOf(manifest: string): object {
-  const folder = dirname(manifest);
+  const directory = dirname(manifest);
   const targets = Object.entries(CHECKS).map(
-    ([name, options]) => [name, { executor: "./tools:batch", options: { ...options, folder } }] as const,
+    ([name, options]) =>
+      [name, { executor: "./tools:batch", options: { ...options, folder: directory } }] as const,
   );
-  return { projects: { [folder]: { targets: Object.fromEntries(targets) } } };
+  return { projects: { [directory]: { targets: Object.fromEntries(targets) } } };
 }
 
 export const createNodesV2 = [
