@@ -109,7 +109,7 @@ describe("builds", () => {
     });
   }
 
-  it("say when the shared file system is full or missing", async () => {
+  it("report when the shared file system is full or missing", async () => {
     await emptyDisk(STORAGE_MOUNT_POINT, "8k");
     expect(await attempt(succeed)).to.include({ reason: "DiskFull", transient: true });
     await unmount(STORAGE_MOUNT_POINT);

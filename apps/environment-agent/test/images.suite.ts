@@ -112,7 +112,7 @@ describe("images", () => {
     });
   }
 
-  it("are refused if the stored copy is damaged, and the previous version keeps working", async () => {
+  it("are rejected if the stored copy is damaged, and the previous version keeps working", async () => {
     await desire([old, await makeVersion(NEW)]);
     await damage(`${environmentStorePath(NEW)}/image.sqfs`);
     expect((await settle()).images[1]?.message).to.contain("does not match its digest");
@@ -131,7 +131,7 @@ describe("images", () => {
     expect(await digestOf(LOCAL_IMAGE)).to.equal(rebuilt.digest);
   });
 
-  it("are refused if they match the stored manifest but not the desired state", async () => {
+  it("are rejected if they match the stored manifest but not the desired state", async () => {
     await makeVersion(OLD, { content: "other" });
     expect((await settle()).images[0]?.message).to.contain("does not match its digest");
     expect(await readdir(IMAGES_DIRECTORY)).to.deep.equal([]);

@@ -8,11 +8,14 @@ import { execa } from "execa";
 
 const REPOSITORY = resolve(import.meta.dirname, "../../..");
 
-async function prepareSlurm(folder: string): Promise<void> {
-  await mkdir(join(folder, "first"));
+async function prepareSlurm(directory: string): Promise<void> {
+  await mkdir(join(directory, "first"));
   for (const [name, text] of Object.entries(renderConfig("default", {}, []).files))
-    await writeFile(join(folder, "first", name), text);
-  await execa(process.execPath, [join(REPOSITORY, "tools/deb/network-defaults.ts"), join(folder, "package")]);
+    await writeFile(join(directory, "first", name), text);
+  await execa(process.execPath, [
+    join(REPOSITORY, "tools/deb/network-defaults.ts"),
+    join(directory, "package"),
+  ]);
 }
 
 describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", function () {
@@ -30,15 +33,15 @@ describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", funct
 
   for (const suite of ["images", "settled", "builds", "shells", "sessions"]) {
     it(`passes ${suite}.suite.ts`, async () => {
-      const folder = await mkdtemp(join(tmpdir(), "environments-"));
+      const directory = await mkdtemp(join(tmpdir(), "environments-"));
       try {
-        if (suite === "sessions") await prepareSlurm(folder);
+        if (suite === "sessions") await prepareSlurm(directory);
         const env = {
           NODE: process.execPath,
           SUITE: join(import.meta.dirname, `${suite}.suite.ts`),
           TMPDIR: "/tmp",
         };
-        const { exitCode, all } = await execa(join(import.meta.dirname, "on-debian.sh"), [tree, folder], {
+        const { exitCode, all } = await execa(join(import.meta.dirname, "on-debian.sh"), [tree, directory], {
           env,
           reject: false,
           all: true,
@@ -47,7 +50,7 @@ describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", funct
         expect(exitCode, all).to.equal(0);
         expect(all).to.match(/[1-9]\d* passing/);
       } finally {
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       }
     });
   }
