@@ -1,4 +1,4 @@
-/** One look at another machine's clock: when it was asked and when it answered, here, and what it said, Unix milliseconds. */
+/** One reading of another node's clock in Unix milliseconds: the local request and response times, and the remote time. */
 export interface ClockReading {
   readonly askedAt: number;
   readonly answeredAt: number;
@@ -6,17 +6,17 @@ export interface ClockReading {
 }
 
 /**
- * Clocks further apart than this, in milliseconds, are mended before certificates are made: a certificate is valid from the
- * moment its maker's clock shows. chrony needs seconds for it, and sets what is more than one second off.
+ * The largest clock skew at which nodes may issue certificates, in milliseconds. A certificate is valid from the time on its
+ * issuer's clock, so a larger skew must be corrected first. chrony needs only seconds, as it steps any offset above one second.
  */
 export const LARGEST_SKEW_MS = 10_000;
 
-/** How far this clock is ahead of the other, in milliseconds, by the middle of the exchange (as NTP does, RFC 5905). */
+/** Returns how far this clock is ahead of the other in milliseconds, at the midpoint of the exchange (as NTP does, RFC 5905). */
 export function clockOffset({ askedAt, answeredAt, theirs }: ClockReading): number {
   return Math.round((askedAt + answeredAt) / 2 - theirs);
 }
 
-/** Whether machines at these offsets from this one may make certificates for each other. */
+/** Returns whether nodes at these offsets from this one may issue certificates for each other, and the largest offset. */
 export function agreement(offsetsMs: readonly number[]): {
   readonly isClose: boolean;
   readonly worstMs: number;

@@ -1,8 +1,8 @@
-/** A member's place in the cluster, as far as its time service is concerned. */
+/** The properties of a node that determine its chrony configuration. */
 export interface TimePlace {
-  /** Its own address in the mesh. */
+  /** The node's mesh address. */
   readonly address: string;
-  /** The mesh as a CIDR: who may ask for the time. */
+  /** The mesh CIDR, from which clients may query the time. */
   readonly network: string;
   readonly isServer: boolean;
 }
@@ -22,14 +22,14 @@ makestep 1 -1
 `;
 
 /**
- * chrony's configuration. A server answers the mesh; without an outside source, the servers agree on one of them ("orphan
- * mode" of chrony.conf(5)) and go on together at stratum 10. All others answer nobody.
+ * Renders chrony's configuration. A server serves time on the mesh. Without an external source, the servers elect one of
+ * themselves ("orphan mode" in chrony.conf(5)) and stay synchronized at stratum 10. Other nodes serve no time.
  */
-export function renderConfig(place: TimePlace | undefined): string {
-  if (!place?.isServer) return `${COMMON}# This machine serves no time.\nport 0\n`;
+export function renderConfig(node: TimePlace | undefined): string {
+  if (!node?.isServer) return `${COMMON}# This machine serves no time.\nport 0\n`;
   return `${COMMON}# A server of the cluster: answers on the mesh.
-bindaddress ${place.address}
-allow ${place.network}
+bindaddress ${node.address}
+allow ${node.network}
 local stratum 10 orphan
 `;
 }

@@ -1,4 +1,4 @@
-/** One time for all machines: what chrony is to follow, and how far a clock is off. Knows nothing of how it is run. */
+/** Cluster time synchronization: renders chrony's configuration and evaluates clock offsets. Does no I/O. */
 export { agreement, clockOffset, LARGEST_SKEW_MS, type ClockReading } from "./agreement.ts";
 export { renderConfig, servesTime, type TimePlace } from "./config.ts";
 export { describeOffset, judgeClock, type ClockJudgement, type ClockObserved } from "./judge.ts";

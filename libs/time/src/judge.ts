@@ -1,13 +1,13 @@
 import type { Tracking } from "./tracking.ts";
 
 export interface ClockObserved {
-  /** Undefined if chrony does not answer. */
+  /** Undefined if chrony does not respond. */
   readonly tracking: Tracking | undefined;
-  /** Whether this machine may set its clock; a container may not, its host does. */
+  /** Whether this node may set its clock. A container may not, because its host does. */
   readonly canSetClock: boolean;
 }
 
-/** The condition ClockSynchronized, before it is dated. */
+/** The ClockSynchronized condition, without its timestamp. */
 export interface ClockJudgement {
   readonly type: "ClockSynchronized";
   readonly status: "True" | "False" | "Unknown";
@@ -15,40 +15,41 @@ export interface ClockJudgement {
   readonly message: string;
 }
 
-/** Kerberos allows minutes, certificates care about seconds, people read logs side by side to a tenth. */
+/** Kerberos tolerates minutes and certificates seconds, but comparing logs across nodes needs a fraction of a second. */
 const CLOSE_MS = 500;
 
 /**
- * Says nothing that changes while all is well: each change is a write to the API. Which source is followed does change,
- * among sources that agree, so `chronyc tracking` has to be asked for it.
+ * Returns the ClockSynchronized condition. It stays constant while the clock is healthy, because each change is an API write. So
+ * it omits the selected source, which changes among sources that agree; `chronyc tracking` shows it.
  */
 export function judgeClock({ tracking, canSetClock }: ClockObserved): ClockJudgement {
-  const judge = (status: ClockJudgement["status"], reason: string, message: string): ClockJudgement => ({
+  const condition = (status: ClockJudgement["status"], reason: string, message: string): ClockJudgement => ({
     type: "ClockSynchronized",
     status,
     reason,
     message,
   });
-  if (!tracking) return judge("Unknown", "TimeServiceSilent", "chrony is not responding on this node");
+  if (!tracking) return condition("Unknown", "TimeServiceSilent", "chrony is not responding on this node");
   const { source, isOwnClock, offsetMs } = tracking;
   if (isOwnClock)
-    return judge(
+    return condition(
       "True",
       "ReferenceClock",
       "no external time source; the cluster synchronizes with this server's clock",
     );
-  if (source === undefined) return judge("False", "NoSource", "not synchronized with any time source yet");
+  if (source === undefined)
+    return condition("False", "NoSource", "not synchronized with any time source yet");
   const isClose = Math.abs(offsetMs) <= CLOSE_MS;
   if (!isClose) {
-    const way = canSetClock ? "chrony is correcting it" : "correct the clock on this container's host";
-    return judge("False", "ClockOff", `the clock is ${describeOffset(offsetMs)} of ${source}; ${way}`);
+    const remedy = canSetClock ? "chrony is correcting it" : "correct the clock on this container's host";
+    return condition("False", "ClockOff", `the clock is ${describeOffset(offsetMs)} of ${source}; ${remedy}`);
   }
   return canSetClock
-    ? judge("True", "Synchronized", "synchronized with the time sources")
-    : judge("True", "HostClockAgrees", "the host sets the clock, and the time sources agree with it");
+    ? condition("True", "Synchronized", "synchronized with the time sources")
+    : condition("True", "HostClockAgrees", "the host sets the clock, and the time sources agree with it");
 }
 
-/** "1.0 h ahead": coarse, so that it stands still while the clock is off by much. */
+/** Formats an offset, for example "2 h ahead". It is coarse, so that the text stays stable while the offset is large. */
 export function describeOffset(offsetMs: number): string {
   const seconds = Math.abs(offsetMs) / 1000;
   const size =

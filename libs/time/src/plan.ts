@@ -1,12 +1,12 @@
-/** chrony on this machine, as it is. */
+/** The observed state of chrony on this node. */
 export interface TimeObserved {
-  /** Its files; undefined if they are not there. */
+  /** The contents of its files; undefined if they do not exist. */
   readonly config: string | undefined;
   readonly sources: string | undefined;
   readonly isRunning: boolean;
 }
 
-/** chrony on this machine, as it is to be. */
+/** The desired contents of chrony's files on this node. */
 export interface TimeWish {
   readonly config: string;
   readonly sources: string;
@@ -15,19 +15,19 @@ export interface TimeWish {
 export type TimeAction =
   | { readonly kind: "write-config"; readonly text: string }
   | { readonly kind: "write-sources"; readonly text: string }
-  /** Starts it, or starts it anew: it reads its configuration only then. */
+  /** Starts or restarts chrony, which reads its configuration only at startup. */
   | { readonly kind: "restart" }
-  /** It goes on, with the sources that are on disk now. */
+  /** Reloads the sources from disk without a restart. */
   | { readonly kind: "reload-sources" };
 
-/** What to do, in this order; nothing when all is as it should be. Undefined wish: there is nothing to follow yet. */
-export function planTime(observed: TimeObserved, wish: TimeWish | undefined): readonly TimeAction[] {
-  if (!wish) return [];
-  const isConfigNew = observed.config !== wish.config;
-  const areSourcesNew = observed.sources !== wish.sources;
+/** Returns the actions that reach the desired state, in order. `desired` is undefined while there is no source to follow yet. */
+export function planTime(observed: TimeObserved, desired: TimeWish | undefined): readonly TimeAction[] {
+  if (!desired) return [];
+  const isConfigNew = observed.config !== desired.config;
+  const areSourcesNew = observed.sources !== desired.sources;
   return [
-    ...(areSourcesNew ? [{ kind: "write-sources", text: wish.sources } as const] : []),
-    ...(isConfigNew ? [{ kind: "write-config", text: wish.config } as const] : []),
+    ...(areSourcesNew ? [{ kind: "write-sources", text: desired.sources } as const] : []),
+    ...(isConfigNew ? [{ kind: "write-config", text: desired.config } as const] : []),
     ...(isConfigNew || !observed.isRunning ? [{ kind: "restart" } as const] : []),
     ...(!isConfigNew && observed.isRunning && areSourcesNew ? [{ kind: "reload-sources" } as const] : []),
   ];

@@ -2,7 +2,7 @@
 export interface ServingObserved {
   /** How many other servers the cluster has, reachable or not. */
   readonly otherServers: number;
-  /** How far this clock is ahead of each server that answered, in milliseconds. */
+  /** How far this clock is ahead of each server that responded, in milliseconds. */
   readonly offsetsMs: readonly number[];
   /** How long this server has only followed the others, in milliseconds. */
   readonly waitedMs: number;

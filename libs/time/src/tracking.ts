@@ -1,10 +1,10 @@
-/** What chrony says of this machine's clock. */
+/** The state of this node's clock as chrony reports it. */
 export interface Tracking {
-  /** The source it follows; undefined while it follows none. */
+  /** The selected source; undefined if there is none. */
   readonly source: string | undefined;
-  /** Whether its own clock is what it follows: a server that the others look to. */
+  /** Whether chrony uses the local clock as its reference, as the server that the others follow does. */
   readonly isOwnClock: boolean;
-  /** 0 while it follows none. */
+  /** 0 while the clock is not synchronized. */
   readonly stratum: number;
   /** How far this clock is ahead of the source's, in milliseconds; negative when it is behind. */
   readonly offsetMs: number;
@@ -13,7 +13,7 @@ export interface Tracking {
 /** chrony's reference ID of its own clock, 127.127.1.1. */
 const OWN_CLOCK = "7F7F0101";
 
-/** Reads the one line of `chronyc -c tracking`; undefined if it is none. Its fields are those of `chronyc tracking`. */
+/** Parses the line that `chronyc -c tracking` prints (the fields of `chronyc tracking`). Returns undefined for other input. */
 export function parseTracking(line: string): Tracking | undefined {
   const fields = line.trim().split(",");
   const [referenceId = "", name = "", stratumText = "", , correctionText = ""] = fields;
@@ -22,12 +22,12 @@ export function parseTracking(line: string): Tracking | undefined {
   const correctionS = Number(correctionText);
   if (fields.length !== 14 || !Number.isInteger(stratum) || !Number.isFinite(correctionS)) return undefined;
   const isOwnClock = referenceId === OWN_CLOCK;
-  const isLost = leap === "Not synchronised" || stratum === 0;
+  const isUnsynchronized = leap === "Not synchronised" || stratum === 0;
   return {
-    source: isLost || isOwnClock ? undefined : name,
-    isOwnClock: isOwnClock && !isLost,
-    stratum: isLost ? 0 : stratum,
-    // The field is what has to be added to this clock; -0 would read oddly.
+    source: isUnsynchronized || isOwnClock ? undefined : name,
+    isOwnClock: isOwnClock && !isUnsynchronized,
+    stratum: isUnsynchronized ? 0 : stratum,
+    // The field is the correction to add to this clock. Avoid a negative zero.
     offsetMs: correctionS === 0 ? 0 : -correctionS * 1000,
   };
 }

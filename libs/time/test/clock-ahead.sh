@@ -1,6 +1,6 @@
 #!/bin/sh
 # clock-ahead.sh TREE ARGS...: runs `chronyd ARGS` of the Debian in TREE with a clock that is 14 hours ahead, beside a
-# chronyd that serves 127.0.0.1. Both run in a network of their own and without the right to set the clock.
+# chronyd that serves 127.0.0.1. Both run in a private network namespace, without CAP_SYS_TIME.
 set -eu
 if [ "${INSIDE:-}" != yes ]; then
   exec env INSIDE=yes unshare --mount --net --pid --fork --kill-child "$0" "$@"

@@ -22,7 +22,7 @@ describe("measureClock with a real chronyd", function () {
     expect(await measure("127.0.0.1")).to.be.closeTo(14 * 3_600_000, 60_000);
   });
 
-  it("finds nothing when no source answers", async () => {
+  it("returns undefined if no source responds", async () => {
     expect(await measure("127.0.0.2")).to.equal(undefined);
   });
 });

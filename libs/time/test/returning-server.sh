@@ -1,14 +1,14 @@
 #!/bin/sh
 # returning-server.sh TREE RUNNING RETURNING: runs two chronyd of the Debian in TREE with these configurations. The
 # returning one, at the lower address, is an hour behind. Prints its tracking line after four samples of the other.
-# Both run in a network of their own and without the right to set the clock.
+# Both run in a private network namespace, without CAP_SYS_TIME.
 set -eu
 if [ "${INSIDE:-}" != yes ]; then
   exec env INSIDE=yes unshare --mount --net --pid --fork --kill-child "$0" "$@"
 fi
 tree=$1
 ip link set lo up
-for folder in run var/lib/chrony; do mount -t tmpfs tmpfs "$tree/$folder"; done
+for directory in run var/lib/chrony; do mount -t tmpfs tmpfs "$tree/$directory"; done
 mount --rbind /dev "$tree/dev"
 mkdir -m 700 "$tree/run/chrony"
 inside() { setpriv --bounding-set -sys_time chroot "$tree" "$@"; }
@@ -20,8 +20,8 @@ start() {
   shift 2
   inside "$@" chronyd -x -u root -f "/run/$index.conf"
 }
-ask() { inside chronyc -n -c -h /run/chrony/1.sock "$1"; }
+query() { inside chronyc -n -c -h /run/chrony/1.sock "$1"; }
 start 2 "$2"
 start 1 "$3" env LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1 FAKETIME=-1h DONT_FAKE_MONOTONIC=1
-until [ "$(ask sourcestats | cut -d , -f 2)" -ge 4 ]; do sleep 0.2; done
-ask tracking
+until [ "$(query sourcestats | cut -d , -f 2)" -ge 4 ]; do sleep 0.2; done
+query tracking

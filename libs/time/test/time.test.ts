@@ -16,25 +16,25 @@ import {
 
 const SERVER = { address: "10.86.0.1", network: "10.86.0.0/16", isServer: true };
 
-describe("what chrony is told", () => {
-  it("a server answers the mesh, and agrees with the other servers when nobody outside answers", () => {
+describe("chrony's rendered files", () => {
+  it("a server serves the mesh, and uses orphan mode without an external source", () => {
     const config = renderConfig(SERVER);
     expect(config).to.include("bindaddress 10.86.0.1\nallow 10.86.0.0/16\nlocal stratum 10 orphan\n");
     expect(config).to.include("makestep 1 -1\n").and.not.include("port 0");
   });
 
-  for (const [name, place] of [
+  for (const [name, node] of [
     ["a worker", { ...SERVER, isServer: false }],
-    ["a machine without a cluster", undefined],
+    ["a host without a cluster", undefined],
   ] as const) {
-    it(`${name} answers nobody and never takes its own clock for the time`, () => {
-      expect(renderConfig(place))
+    it(`${name} serves no time and never uses its own clock as the reference`, () => {
+      expect(renderConfig(node))
         .to.include("port 0\n")
         .and.not.match(/^(allow|local|bindaddress) /m);
     });
   }
 
-  it("outside sources are preferred, the servers stay", () => {
+  it("external sources are preferred, and the servers are still listed", () => {
     expect(renderSources({ outside: ["ntp.example.org"], servers: ["10.86.0.2", "10.86.0.1"] })).to.equal(
       "server ntp.example.org iburst prefer\n" +
         "server 10.86.0.1 iburst minpoll 4 maxpoll 6\nserver 10.86.0.2 iburst minpoll 4 maxpoll 6\n",
@@ -45,53 +45,53 @@ describe("what chrony is told", () => {
     const address = fc.integer({ min: 1, max: 9 }).map((index) => `10.86.0.${index}`);
     fc.assert(
       fc.property(fc.array(address), fc.array(address), (outside, servers) => {
-        const turned = { outside: [...outside].reverse(), servers: [...servers, ...servers].reverse() };
-        expect(renderSources(turned)).to.equal(renderSources({ outside, servers }));
+        const reordered = { outside: [...outside].reverse(), servers: [...servers, ...servers].reverse() };
+        expect(renderSources(reordered)).to.equal(renderSources({ outside, servers }));
       }),
     );
   });
 });
 
 describe("planTime", () => {
-  const wish: TimeWish = { config: "c", sources: "s" };
+  const desired: TimeWish = { config: "c", sources: "s" };
   const cases: readonly [string, TimeObserved, TimeWish | undefined, readonly string[]][] = [
     ["nothing to follow", { config: undefined, sources: undefined, isRunning: false }, undefined, []],
     [
       "the first time",
       { config: undefined, sources: undefined, isRunning: false },
-      wish,
+      desired,
       ["write-sources", "write-config", "restart"],
     ],
-    ["all as it should be", { ...wish, isRunning: true }, wish, []],
+    ["already in the desired state", { ...desired, isRunning: true }, desired, []],
     [
-      "other servers: it goes on",
-      { ...wish, sources: "", isRunning: true },
-      wish,
+      "changed servers: reloads the sources",
+      { ...desired, sources: "", isRunning: true },
+      desired,
       ["write-sources", "reload-sources"],
     ],
     [
-      "another place: it reads its configuration anew",
-      { ...wish, config: "", isRunning: true },
-      wish,
+      "changed configuration: restarts chrony",
+      { ...desired, config: "", isRunning: true },
+      desired,
       ["write-config", "restart"],
     ],
-    ["it died", { ...wish, isRunning: false }, wish, ["restart"]],
+    ["chrony died", { ...desired, isRunning: false }, desired, ["restart"]],
     [
-      "it died, and there are other servers",
+      "chrony died, and the servers changed",
       { config: "c", sources: "", isRunning: false },
-      wish,
+      desired,
       ["write-sources", "restart"],
     ],
   ];
-  for (const [name, observed, wished, expected] of cases)
-    it(name, () => expect(planTime(observed, wished).map(({ kind }) => kind)).to.deep.equal(expected));
+  for (const [name, observed, target, expected] of cases)
+    it(name, () => expect(planTime(observed, target).map(({ kind }) => kind)).to.deep.equal(expected));
 
-  it("settles on what was asked for, from any state", () => {
+  it("converges to the desired state from any state", () => {
     const text = fc.option(fc.constantFrom<string>("", "a", "c", "s"), { nil: undefined });
     fc.assert(
       fc.property(text, text, fc.boolean(), (config, sources, isRunning) => {
         const chrony = { config, sources, isRunning, follows: isRunning ? `${config} ${sources}` : "" };
-        for (const action of planTime(chrony, wish)) {
+        for (const action of planTime(chrony, desired)) {
           if (action.kind === "write-config") chrony.config = action.text;
           else if (action.kind === "write-sources") chrony.sources = action.text;
           else {
@@ -99,14 +99,14 @@ describe("planTime", () => {
             chrony.follows = `${chrony.config} ${chrony.sources}`;
           }
         }
-        expect(planTime(chrony, wish)).to.deep.equal([]);
-        expect(chrony).to.deep.include({ ...wish, isRunning: true, follows: "c s" });
+        expect(planTime(chrony, desired)).to.deep.equal([]);
+        expect(chrony).to.deep.include({ ...desired, isRunning: true, follows: "c s" });
       }),
     );
   });
 });
 
-// As chronyd 4.6 wrote them: without source, as orphan reference, and with -x an hour ahead.
+// Output of chronyd 4.6: without a source, as the orphan reference, and with -x an hour ahead.
 const UNSYNCHRONISED =
   "00000000,,0,0.000000000,0.000000000,0.000000000,0.000000000,0.000,0.000,0.000,1.000000000,1.000000000,0.0,Not synchronised";
 const OWN =
@@ -115,14 +115,14 @@ const AHEAD =
   "7F000001,127.0.0.1,11,1795255125.838204423,-3600.000000000,-0.000002045,2766.360351562,0.056,-0.034,2.220,0.000023396,0.000005547,1.0,Normal\n";
 
 describe("parseTracking", () => {
-  it("reads a machine without a source", () =>
+  it("reads a node without a source", () =>
     expect(parseTracking(UNSYNCHRONISED)).to.deep.equal({
       source: undefined,
       isOwnClock: false,
       stratum: 0,
       offsetMs: 0,
     }));
-  it("reads a server that the others look to", () =>
+  it("reads a server that is the cluster's reference", () =>
     expect(parseTracking(OWN)).to.deep.equal({
       source: undefined,
       isOwnClock: true,
@@ -137,13 +137,19 @@ describe("parseTracking", () => {
       offsetMs: 3_600_000,
     }));
   for (const text of ["", "506 Cannot talk to daemon", AHEAD.replace("-3600", "far"), `${OWN},x`])
-    it(`makes nothing of "${text.slice(0, 20)}"`, () => expect(parseTracking(text)).to.equal(undefined));
+    it(`returns undefined for "${text.slice(0, 20)}"`, () => expect(parseTracking(text)).to.equal(undefined));
 });
 
-describe("judgeClock", () => {
+describe("evaluateClock", () => {
   const follows = { source: "10.86.0.1", isOwnClock: false, stratum: 11, offsetMs: 3 };
   const cases: readonly [string, Parameters<typeof judgeClock>[0], string, string, RegExp][] = [
-    ["chrony silent", { tracking: undefined, canSetClock: true }, "Unknown", "TimeServiceSilent", /chrony/],
+    [
+      "chrony is unresponsive",
+      { tracking: undefined, canSetClock: true },
+      "Unknown",
+      "TimeServiceSilent",
+      /chrony/,
+    ],
     [
       "no source",
       { tracking: { ...follows, source: undefined }, canSetClock: true },
@@ -190,13 +196,13 @@ describe("judgeClock", () => {
 
   for (const [name, observed, status, reason, message] of cases) {
     it(name, () => {
-      const judged = judgeClock(observed);
-      expect(judged).to.include({ type: "ClockSynchronized", status, reason });
-      expect(judged.message).to.match(message);
+      const condition = judgeClock(observed);
+      expect(condition).to.include({ type: "ClockSynchronized", status, reason });
+      expect(condition.message).to.match(message);
     });
   }
 
-  it("says the same while a good clock wanders", () => {
+  it("returns the same condition while a healthy clock drifts", () => {
     const at = (offsetMs: number) => judgeClock({ tracking: { ...follows, offsetMs }, canSetClock: true });
     expect(at(-400)).to.deep.equal(at(399));
   });
@@ -226,7 +232,7 @@ describe("two clocks", () => {
     );
   });
 
-  it("agree when the worst of them does", () => {
+  it("agree if the largest offset is within the limit", () => {
     expect(agreement([])).to.deep.equal({ isClose: true, worstMs: 0 });
     expect(agreement([200, -9_000])).to.deep.equal({ isClose: true, worstMs: -9_000 });
     expect(agreement([3_600_000, 4])).to.deep.equal({ isClose: false, worstMs: 3_600_000 });

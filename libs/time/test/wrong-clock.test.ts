@@ -12,10 +12,10 @@ describe("mayServeTime", () => {
   for (const [name, otherServers, offsetsMs, waitedMs, expected] of [
     ["the only server serves at once", 0, [], 0, true],
     ["a server that agrees serves at once", 2, [300, -300], 0, true],
-    ["a server waits for the others to answer", 2, [], 29_000, false],
+    ["a server waits for the others to respond", 2, [], 29_000, false],
     ["a server that is left alone serves", 2, [], 30_000, true],
     ["a clock that is ahead follows first", 2, [HOUR_MS, HOUR_MS], 29_000, false],
-    ["the latest clock is served when nobody else serves", 2, [HOUR_MS, 0], 30_000, true],
+    ["the latest clock is served when no other server serves", 2, [HOUR_MS, 0], 30_000, true],
     ["a clock that is behind waits longer", 2, [-HOUR_MS, 0], 299_000, false],
     ["a clock that never catches up is served in the end", 2, [-HOUR_MS], 300_000, true],
   ] as const)

@@ -4,8 +4,8 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 const CAP_SYS_TIME = 25n;
 
 /**
- * Whether this machine may set its clock, by what process 1 may: the asking process may have given the right up. In a
- * container, the clock is the host's.
+ * Returns whether this host may set its clock. It checks the capabilities of process 1, because the caller may have dropped
+ * CAP_SYS_TIME. In a container, the clock belongs to the container's host.
  */
 export async function canSetClock(root: string = "/"): Promise<boolean> {
   const status = (await readFileIfExists(`${root}proc/1/status`))?.toString("utf8") ?? "";

@@ -9,7 +9,7 @@ import { readFallbackPool } from "./fallback-pool.ts";
 import { measureClock } from "./measure-clock.ts";
 import { saveClock } from "./save-clock.ts";
 
-// Where Debian's chrony and its AppArmor profile look.
+// Paths that Debian's chrony and its AppArmor profile expect.
 const CONFIG = "/etc/chrony/cluster-os.conf";
 const SOURCES = "/etc/chrony/sources.d/cluster-os.sources";
 const PID_FILE = "/run/chrony/chronyd.pid";
@@ -17,9 +17,9 @@ const LEASES = "/run/systemd/netif/leases";
 const UNIT = "chrony.service";
 const POOL_TRUSTED = "/var/lib/cluster-os/time-pool-trusted";
 
-/** The chrony of this machine: Debian's unit, with our configuration. */
+/** The host's chrony service: Debian's unit with the Cluster-OS configuration. */
 export class ChronyOfHost {
-  /** Reads files only, so that looking often costs nothing. */
+  /** Returns chrony's current state. Only reads files, so it is cheap to poll. */
   async observe(): Promise<TimeObserved> {
     return {
       config: await readText(CONFIG),
@@ -40,12 +40,12 @@ export class ChronyOfHost {
     return readFallbackPool();
   }
 
-  /** How far this clock is ahead of these sources, in milliseconds; undefined if none answers or it cannot be set. */
+  /** Returns how far this clock is ahead of these sources in milliseconds, or undefined if none responds or it cannot be set. */
   async measure(sources: readonly string[], signal: AbortSignal): Promise<number | undefined> {
     return (await canSetClock()) ? measureClock(sources, signal) : undefined;
   }
 
-  /** Whether this server has found that the pool does not set its cluster back. */
+  /** Returns whether this server has verified that following the pool does not step the cluster's time back too far. */
   async isPoolTrusted(): Promise<boolean> {
     return (await readText(POOL_TRUSTED)) !== undefined;
   }

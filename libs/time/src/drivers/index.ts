@@ -1,4 +1,4 @@
-/** chrony on a real machine. */
+/** The drivers for chrony on a real host. */
 export { ChronyOfHost } from "./chrony-of-host.ts";
 export { canSetClock } from "./can-set-clock.ts";
 export { readTracking } from "./read-tracking.ts";

@@ -3,7 +3,7 @@ import { execa } from "execa";
 const TIMEOUT_S = 3;
 
 /**
- * How far this clock is ahead of the first of these time servers to answer, in milliseconds; undefined if none answers
+ * How far this clock is ahead of the first of these time servers to respond, in milliseconds; undefined if none does
  * within three seconds. `chronyd -Q` never sets the clock, and runs beside the chrony service.
  */
 export async function measureClock(

@@ -1,9 +1,9 @@
 import { execa } from "execa";
 import { parseTracking, type Tracking } from "../tracking.ts";
 
-/** Asks the chrony of this machine; undefined if it does not answer. Needs no rights. */
+/** Queries the local chrony, and returns undefined if it does not respond. Needs no privileges. */
 export async function readTracking(signal?: AbortSignal): Promise<Tracking | undefined> {
-  // -n: the source as an address; a name would be looked up, which takes long where there is no name service.
+  // -n prints the source's address. A name would need a DNS lookup, which is slow without a name server.
   const { stdout, exitCode } = await execa("chronyc", ["-n", "-c", "tracking"], {
     reject: false,
     stdin: "ignore",
