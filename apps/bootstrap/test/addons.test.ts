@@ -73,16 +73,16 @@ describe("the kubelet's serving certificate", function () {
     const clock = { now: () => elapsed, wallTime: () => Date.now() + elapsed };
     const certificate = new ServingCertificate({ directory, clock, rng: seededRng(1), logger: silentLogger });
     const watches = new ServerWatches({ clock, rng: seededRng(2), logger: silentLogger });
-    const round = async () => {
+    const reconcile = async () => {
       await certificate.round(kubelet, NODE, new AbortController().signal);
       return (await server.list(RESOURCES.certificateSigningRequest)).items;
     };
 
-    await round();
+    await reconcile();
     await approveServingRequests(server, watches, () => [{ ...NODE, address: "10.86.0.2" }]);
-    expect((await round()).map(({ status }) => status)).to.deep.equal([{}]);
+    expect((await reconcile()).map(({ status }) => status)).to.deep.equal([{}]);
     await approveServingRequests(server, watches, () => [NODE]);
-    const [request] = await round();
+    const [request] = await reconcile();
     expect(request?.status?.conditions?.[0]?.type).to.equal("Approved");
 
     const { stdout } = await openssl(
@@ -98,13 +98,13 @@ describe("the kubelet's serving certificate", function () {
         `--patch=${signed}`,
       ]),
     );
-    await round();
+    await reconcile();
     const installed = new X509Certificate(await readFile(join(directory, "kubelet.crt")));
     expect(installed.subjectAltName).to.equal("DNS:n-a, IP Address:10.86.0.1");
 
     elapsed = 19 * DAY_MS;
-    expect(await round()).to.have.length(1);
+    expect(await reconcile()).to.have.length(1);
     elapsed = 21 * DAY_MS;
-    expect(await round()).to.have.length(2);
+    expect(await reconcile()).to.have.length(2);
   });
 });

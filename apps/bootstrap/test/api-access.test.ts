@@ -18,7 +18,7 @@ describe("the API on the LAN", () => {
   beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "api-access-"))));
   afterEach(() => rm(directory, { recursive: true }));
 
-  /** A bootstrap process. Its functions run one round, and return what that asked of systemd. */
+  /** Starts a simulated bootstrap process. Each returned function runs one reconcile pass and returns the calls to systemd. */
   function startBootstrap() {
     let now = 0;
     let onRead: (spec: ClusterConfigurationSpec) => void;
@@ -61,7 +61,7 @@ describe("the API on the LAN", () => {
     expect(await read()).to.deep.equal([`stop ${PORT}`, `stop ${ADDRESS}`]);
   });
 
-  it("outlasts a restart of bootstrap, but not the loss of the API", async () => {
+  it("survives a restart of bootstrap, but not the loss of the API", async () => {
     await startBootstrap().read(ACCESS);
     const { read, wait } = startBootstrap();
     expect(await wait(20_000)).to.deep.equal([]);

@@ -15,7 +15,7 @@ describe("the API's floating address, with real DHCP and ARP in private namespac
   const stopping = new AbortController();
   const background = { reject: false, cancelSignal: stopping.signal, env: { API_ADDRESS_PAUSE: "1" } };
   const children: Promise<unknown>[] = [];
-  /** Each is the PID that keeps a network namespace. */
+  /** Each is the PID of a process that keeps a network namespace alive. */
   let [router, first, second] = [0, 0, 0];
 
   const enter = (pid: number, script: string) => [`--target=${pid}`, "--net", "sh", "-ec", script, PROGRAM];
@@ -77,20 +77,20 @@ describe("the API's floating address, with real DHCP and ARP in private namespac
     const address = await run(first, `"$0" lease ${CLIENT_ID}`);
     const shown = (pid: number) => run(pid, `ip -oneline -4 address show to ${address}`);
     const hasOneHolder = async () => ((await shown(first)) === "") !== ((await shown(second)) === "");
-    const answers = () => run(router, `busybox ping -c1 -W1 ${address}`).catch(() => false);
+    const responds = () => run(router, `busybox ping -c1 -W1 ${address}`).catch(() => false);
     start(first, `"$0" hold ${address} ${CLIENT_ID}`);
-    await until("an answer", answers);
+    await until("a ping response", responds);
     const [, label = "eth0"] = /(\S+)\\/.exec(await shown(first)) ?? [];
     expect(isUnderlayInterface(label), label).to.equal(false);
     expect(await run(first, `ip link show ${label}`), "a device that MPI skips").to.contain("state DOWN");
 
     start(second, `"$0" hold ${address} ${CLIENT_ID}`);
     await run(router, `ip link set p${first} nomaster`);
-    await until("the takeover", answers);
+    await until("the takeover", responds);
     expect(await shown(second)).to.contain(address);
 
     await run(router, `ip link set p${first} master lan`);
     await until("one holder after the partition", hasOneHolder);
-    await until("an answer", answers);
+    await until("a ping response", responds);
   });
 });

@@ -89,12 +89,12 @@ describe("the cluster's open ports", () => {
   });
 
   describe("on disk", () => {
-    let folder: string;
-    beforeEach(async () => (folder = await mkdtemp(join(tmpdir(), "cluster-ports-"))));
-    afterEach(() => rm(folder, { recursive: true }));
+    let directory: string;
+    beforeEach(async () => (directory = await mkdtemp(join(tmpdir(), "cluster-ports-"))));
+    afterEach(() => rm(directory, { recursive: true }));
 
     async function restart(clusterId: string | undefined): Promise<ClusterPorts> {
-      const ports = portsAt(join(folder, "open-ports.json"), clusterId);
+      const ports = portsAt(join(directory, "open-ports.json"), clusterId);
       await ports.load();
       return ports;
     }
@@ -111,7 +111,7 @@ describe("the cluster's open ports", () => {
     });
 
     it("are closed if the file is damaged", async () => {
-      await writeFile(join(folder, "open-ports.json"), '{"clusterId":');
+      await writeFile(join(directory, "open-ports.json"), '{"clusterId":');
       expect((await restart("one")).current).to.deep.equal([]);
     });
   });

@@ -32,14 +32,14 @@ const autopilot = {
   at: 0,
 };
 
-describe("the settings that all machines share", () => {
-  let folder: string;
+describe("the cluster-wide settings", () => {
+  let directory: string;
   let path: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "cluster-settings-"));
-    path = join(folder, "kept.json");
+    directory = await mkdtemp(join(tmpdir(), "cluster-settings-"));
+    path = join(directory, "kept.json");
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   const open = (file: ClusterConfigFile = {}): Promise<ClusterSettings> =>
     ClusterSettings.open({ path, seed: settingsOfFile(file), logger: silentLogger });
@@ -58,7 +58,7 @@ describe("the settings that all machines share", () => {
     ]);
   });
 
-  it("are those of the machine's own file until the object was read, and never again", async () => {
+  it("come from the node's config file only until the object has been read once", async () => {
     const settings = await open({ maxServers: 1 });
     expect(settings.current.servers.maximum).to.equal(1);
     await settings.follow({ servers: { maximum: 3 }, admission: { mode: "Approve" } });
@@ -68,7 +68,7 @@ describe("the settings that all machines share", () => {
     expect(restarted.isOpen).to.equal(false);
   });
 
-  it("stay as they were while the object cannot be read, and it is said which field", async () => {
+  it("stay unchanged while the object is invalid, and the problem names the field", async () => {
     const settings = await open();
     await settings.follow({ servers: { maximum: 3 } });
     await settings.follow({ servers: { maximum: 4 }, certificateLife: "soon" });
@@ -81,7 +81,7 @@ describe("the settings that all machines share", () => {
     expect(settings.problem).to.equal(undefined);
   });
 
-  it("let nobody in while all that is known is that they cannot be read", async () => {
+  it("close admission if the only spec read so far is invalid", async () => {
     const settings = await open({ admission: "open" });
     await settings.follow({ admission: { mode: "OnlyOnTuesdays" } });
     expect(settings.isOpen).to.equal(false);
@@ -96,7 +96,7 @@ describe("the settings that all machines share", () => {
     expect(read).to.deep.equal([["80/tcp"], ["80/tcp"], undefined]);
   });
 
-  it("a damaged copy is none", async () => {
+  it("ignore a damaged cache file", async () => {
     await writeFile(path, '{"servers":');
     const settings = await open({ maxServers: 1 });
     expect(settings.current.servers.maximum).to.equal(1);
@@ -104,7 +104,7 @@ describe("the settings that all machines share", () => {
     expect(JSON.parse(await readFile(path, "utf8"))).to.deep.equal(CLUSTER_CONFIGURATION_DEFAULTS);
   });
 
-  it("give autopilot its policy; patience stretches what is not given", () => {
+  it("determine autopilot's policy; the timeout scale applies to values that are not configured", () => {
     const { servers } = settingsOfFile({ maxServers: 3, failedServerGrace: "90s" });
     const spec = {
       ...CLUSTER_CONFIGURATION_DEFAULTS,
@@ -119,7 +119,7 @@ describe("the settings that all machines share", () => {
     expect(autopilotPolicy(CLUSTER_CONFIGURATION_DEFAULTS, 1)).to.deep.equal(DEFAULT_AUTOPILOT_POLICY);
   });
 
-  describe("by their object in the API", () => {
+  describe("in the ClusterConfiguration object", () => {
     let servers = 0;
     let fake: FakeApiServer;
     let kube: KubeClient;
@@ -134,7 +134,7 @@ describe("the settings that all machines share", () => {
 
     async function server(file: ClusterConfigFile) {
       const settings = await ClusterSettings.open({
-        path: join(folder, `${(servers += 1)}.json`),
+        path: join(directory, `${(servers += 1)}.json`),
         seed: settingsOfFile(file),
         logger: silentLogger,
       });
@@ -142,7 +142,7 @@ describe("the settings that all machines share", () => {
     }
     const specOf = async () => (await kube.get(CLUSTER_CONFIGURATIONS, ref)).spec;
 
-    it("the first to lead makes it of its file; another one, with another file, follows it", async () => {
+    it("the first leader creates it from its config file, and a server with a different file follows it", async () => {
       const first = await server({ admission: "approve", maxServers: 3 });
       const second = await server({ admission: "open", failedServerGrace: "1s" });
       for (const { object } of [first, second]) await object.read();
@@ -158,7 +158,7 @@ describe("the settings that all machines share", () => {
       expect(second.settings.isOpen).to.equal(false);
     });
 
-    it("deleted, it is made again as it was, not as a file has it", async () => {
+    it("after a deletion, it is recreated from the last settings and not from a config file", async () => {
       const { settings, object } = await server({ maxServers: 1 });
       await object.read();
       await object.keep(undefined, NOW);
@@ -171,7 +171,7 @@ describe("the settings that all machines share", () => {
       expect(await specOf()).to.deep.equal(settings.current);
     });
 
-    it("the leader says how things stand, once", async () => {
+    it("the leader writes the status once", async () => {
       const { object } = await server({});
       await object.read();
       await object.keep(autopilot, NOW);
@@ -181,8 +181,8 @@ describe("the settings that all machines share", () => {
       }
       const { status, metadata } = await kube.get(CLUSTER_CONFIGURATIONS, ref);
       expect(status?.servers).to.deep.equal({ wanted: 3, answering: 3 });
-      const told = status?.conditions?.map(({ type, status: is, reason }) => `${type} ${is} ${reason}`);
-      expect(told).to.deep.equal(["Ready True Followed", "ServersSettled True Settled"]);
+      const conditions = status?.conditions?.map(({ type, status: is, reason }) => `${type} ${is} ${reason}`);
+      expect(conditions).to.deep.equal(["Ready True Followed", "ServersSettled True Settled"]);
       await object.read();
       await object.keep(autopilot, NOW + 2);
       expect((await kube.get(CLUSTER_CONFIGURATIONS, ref)).metadata.resourceVersion).to.equal(
@@ -190,7 +190,7 @@ describe("the settings that all machines share", () => {
       );
     });
 
-    it("a spec that cannot be read is told of in Ready", async () => {
+    it("an invalid spec is reported in the Ready condition", async () => {
       const { object } = await server({});
       await object.read();
       await object.keep(undefined, NOW);
@@ -206,7 +206,7 @@ describe("the settings that all machines share", () => {
       expect(status?.conditions?.[0]?.message).to.contain("spec.servers.maximum: write 1, 3 or 5");
     });
 
-    it("without a right to it, as before an upgrade is through, the file counts; without an answer nothing does", async () => {
+    it("the config file applies if RBAC denies the read, as during an upgrade; a server error fails the read", async () => {
       const { settings, object } = await server({ maxServers: 1 });
       fake.faults = { ...NO_FAULTS, request: () => ({ kind: "status", code: 403 }) };
       await object.read();
@@ -222,7 +222,7 @@ describe("the settings that all machines share", () => {
   });
 });
 
-describe("what autopilot wants, as a condition", () => {
+describe("autopilot's plan as a condition", () => {
   const nodeId = generateIdentity(seededRng(1)).nodeId;
   const waiting = { action: { kind: "none" }, reason: "it has time to come back", wanted: 3 } as const;
   const cases: readonly { plan: AutopilotPlan; pause?: string; expected: string }[] = [
@@ -246,43 +246,43 @@ describe("what autopilot wants, as a condition", () => {
   }
 });
 
-describe("who asks to be let in", () => {
+describe("a join request", () => {
   const [withKey, withoutKey] = [1, 2].map((seed) => generateIdentity(seededRng(seed)).nodeId);
 
-  async function decide(applications: Applications, isOpen: boolean, admit = () => Promise.resolve()) {
-    const done: string[] = [];
-    await applications.decide({
+  async function decide(requests: Applications, isOpen: boolean, admit = () => Promise.resolve()) {
+    const calls: string[] = [];
+    await requests.decide({
       isOpen,
       admit: async (nodeId) => {
         await admit();
-        done.push(`admit ${nodeId}`);
+        calls.push(`admit ${nodeId}`);
       },
-      ask: (nodeId) => void done.push(`ask ${nodeId}`),
+      ask: (nodeId) => void calls.push(`ask ${nodeId}`),
     });
-    return done;
+    return calls;
   }
 
   function both(): Applications {
-    const applications = new Applications();
-    if (withKey) applications.add(withKey, true);
-    if (withoutKey) applications.add(withoutKey, false);
-    return applications;
+    const requests = new Applications();
+    if (withKey) requests.add(withKey, true);
+    if (withoutKey) requests.add(withoutKey, false);
+    return requests;
   }
 
-  it("with the join key is admitted where that is enough; who has none waits for a person", async () => {
+  it("is admitted with the join key if admission is open, and waits for approval without the key", async () => {
     expect(await decide(both(), true)).to.deep.equal([`admit ${withKey}`, `ask ${withoutKey}`]);
   });
 
-  it("waits for a person where everybody does, by what counts at that moment", async () => {
-    const applications = both();
-    expect(await decide(applications, false)).to.deep.equal([`ask ${withKey}`, `ask ${withoutKey}`]);
-    expect(await decide(applications, true)).to.deep.equal([]);
+  it("waits for approval if admission is closed at the time of the decision", async () => {
+    const requests = both();
+    expect(await decide(requests, false)).to.deep.equal([`ask ${withKey}`, `ask ${withoutKey}`]);
+    expect(await decide(requests, true)).to.deep.equal([]);
   });
 
-  it("is in the next round again when nobody could be admitted", async () => {
-    const applications = both();
-    const failed = decide(applications, true, () => Promise.reject(new Error("no majority")));
+  it("is retried in the next reconcile pass after the admission failed", async () => {
+    const requests = both();
+    const failed = decide(requests, true, () => Promise.reject(new Error("no majority")));
     expect(await failed.catch(() => "failed")).to.equal("failed");
-    expect(await decide(applications, true)).to.deep.equal([`admit ${withKey}`, `ask ${withoutKey}`]);
+    expect(await decide(requests, true)).to.deep.equal([`admit ${withKey}`, `ask ${withoutKey}`]);
   });
 });

@@ -1,6 +1,6 @@
 #!/bin/sh
-# containerd.sh TREE DIRECTORY: runs the containerd of the Debian in TREE, which stays as it is, without a network. Its socket
-# and data are in DIRECTORY. Needs root.
+# containerd.sh TREE DIRECTORY: runs containerd from the Debian tree TREE, without a network and without modifying the tree. Its
+# socket and data are in DIRECTORY. Needs root.
 set -eu
 [ "${STAGE:-}" = inside ] || exec env STAGE=inside unshare --mount --net --pid --fork --kill-child "$0" "$@"
 for directory in run tmp opt; do mount -t tmpfs tmpfs "$1/$directory"; done

@@ -12,15 +12,15 @@ const FACTS: FirewallFacts = {
 };
 const PLAN = chooseAddressPlan([]);
 
-/** A packet filter that keeps what it is given, and spells it as another version of nft might. */
+/** A packet filter that stores the ruleset. `normalize` rewrites it as another version of nft might. */
 class FakeDriver {
   table: Ruleset | undefined;
   writes = 0;
   failure: Error | undefined;
-  spell = (ruleset: Ruleset): Ruleset => ruleset;
+  normalize = (ruleset: Ruleset): Ruleset => ruleset;
 
   observe = () => Promise.resolve(this.table);
-  replace = (ruleset: Ruleset) => this.#write(() => (this.table = this.spell(ruleset)));
+  replace = (ruleset: Ruleset) => this.#write(() => (this.table = this.normalize(ruleset)));
   remove = () => this.#write(() => (this.table = undefined));
 
   #write(change: () => void): Promise<void> {
@@ -33,14 +33,14 @@ class FakeDriver {
 function controller(
   driver: FakeDriver,
   config: ClusterConfigFile = {},
-  now: ClusterConfigFile = config,
+  currentConfig: ClusterConfigFile = config,
   clusterPorts: readonly string[] = [],
 ) {
   return new FirewallController({
     driver,
     readFacts: () => Promise.resolve(FACTS),
     config,
-    readConfig: () => Promise.resolve(now),
+    readConfig: () => Promise.resolve(currentConfig),
     addressPlan: () => PLAN,
     clusterPorts: () => clusterPorts,
     logger: silentLogger,
@@ -49,58 +49,66 @@ function controller(
 
 const rulesOf = (ruleset: Ruleset | undefined) => JSON.stringify(ruleset);
 
-describe("the firewall of a machine", () => {
-  it("is on where the given file says nothing, with SSH's own port open and the cluster's networks closed", () => {
-    const wish = firewallWish({ openPorts: ["443/tcp", "9000-9010/udp"] }, FACTS, PLAN);
-    expect(wish).to.deep.include({ mode: "on", sshPorts: [2222], gossipPort: 8686, wireguardPort: 51_820 });
-    expect(wish?.innerInterfaces, "the pods' bridge is the cluster's").to.deep.equal(["docker0", "lxdbr0"]);
-    expect(wish?.clusterNetworks).to.deep.equal([PLAN.mesh, PLAN.pods, PLAN.services]);
-    expect(wish?.openPorts).to.deep.equal([
+describe("a node's firewall", () => {
+  it("is on by default, with the configured SSH port open and the cluster's networks closed", () => {
+    const desired = firewallWish({ openPorts: ["443/tcp", "9000-9010/udp"] }, FACTS, PLAN);
+    expect(desired).to.deep.include({
+      mode: "on",
+      sshPorts: [2222],
+      gossipPort: 8686,
+      wireguardPort: 51_820,
+    });
+    expect(desired?.innerInterfaces, "the pods' bridge is the cluster's").to.deep.equal([
+      "docker0",
+      "lxdbr0",
+    ]);
+    expect(desired?.clusterNetworks).to.deep.equal([PLAN.mesh, PLAN.pods, PLAN.services]);
+    expect(desired?.openPorts).to.deep.equal([
       { protocol: "tcp", first: 443, last: 443 },
       { protocol: "udp", first: 9000, last: 9010 },
     ]);
     expect(firewallWish({ firewall: "off" }, FACTS, PLAN)).to.equal(undefined);
   });
 
-  it("is put in place once, and looked at ever after", async () => {
+  it("is written once, and then only checked", async () => {
     const driver = new FakeDriver();
     const firewall = controller(driver);
-    for (let round = 0; round < 3; round += 1) await firewall.round();
+    for (let pass = 0; pass < 3; pass += 1) await firewall.round();
     expect(driver.writes).to.equal(1);
   });
 
-  it("is not written again and again where nft spells it in its own way", async () => {
+  it("is not rewritten when nft normalizes the rules", async () => {
     const driver = new FakeDriver();
-    driver.spell = ({ chains }) => ({
+    driver.normalize = ({ chains }) => ({
       chains: chains.map((chain) => ({
         ...chain,
         rules: chain.rules.map((rule) => ({ ...rule, comment: `${rule.comment}!` })),
       })),
     });
     const firewall = controller(driver);
-    for (let round = 0; round < 3; round += 1) await firewall.round();
+    for (let pass = 0; pass < 3; pass += 1) await firewall.round();
     expect(driver.writes).to.equal(1);
     expect((await firewall.report()).changes).to.deep.equal([]);
   });
 
-  it("comes back when somebody removed it, or a rule of it", async () => {
+  it("is restored after the table or one of its chains was removed", async () => {
     const driver = new FakeDriver();
     const firewall = controller(driver);
     await firewall.round();
-    const whole = rulesOf(driver.table);
+    const complete = rulesOf(driver.table);
     for (const change of [undefined, { chains: [] }, { chains: (driver.table?.chains ?? []).slice(1) }]) {
       driver.table = change;
       await firewall.round();
-      expect(rulesOf(driver.table)).to.equal(whole);
+      expect(rulesOf(driver.table)).to.equal(complete);
     }
   });
 
-  it("comes back when another program flushed it right after it was written", async () => {
+  it("is restored when another process flushed it right after it was written", async () => {
     const driver = new FakeDriver();
     const firewall = controller(driver);
-    driver.spell = ({ chains }) => ({ chains: chains.map((chain) => ({ ...chain, rules: [] })) });
+    driver.normalize = ({ chains }) => ({ chains: chains.map((chain) => ({ ...chain, rules: [] })) });
     await firewall.round();
-    driver.spell = (ruleset) => ruleset;
+    driver.normalize = (ruleset) => ruleset;
     await firewall.round();
     expect(driver.table?.chains[0]?.rules).to.not.be.empty;
   });
@@ -124,7 +132,7 @@ describe("the firewall of a machine", () => {
     expect(rulesOf(driver.table)).to.contain("443").and.not.contain("30080");
   });
 
-  it("goes where it is switched off, and when the machine leaves", async () => {
+  it("is removed when it is turned off, and when the node leaves", async () => {
     const driver = new FakeDriver();
     await controller(driver).round();
     await controller(driver, { firewall: "off" }).round();
@@ -135,7 +143,7 @@ describe("the firewall of a machine", () => {
     expect(driver.table).to.equal(undefined);
   });
 
-  it("reports what the given file would change, and changes nothing for it", async () => {
+  it("reports what the edited config file would change, without applying it", async () => {
     const driver = new FakeDriver();
     const firewall = controller(driver, {}, { openPorts: ["443/tcp"] });
     await firewall.round();
@@ -150,7 +158,7 @@ describe("the firewall of a machine", () => {
     expect(driver.writes).to.equal(1);
   });
 
-  it("says why it is not in place, until it is", async () => {
+  it("reports the error until the rules are applied", async () => {
     const driver = new FakeDriver();
     const firewall = controller(driver);
     driver.failure = new Error("there is no nft");
@@ -161,7 +169,7 @@ describe("the firewall of a machine", () => {
     driver.failure = undefined;
     await firewall.round();
     expect(firewall.error).to.equal(undefined);
-    const wish = firewallWish({}, FACTS, PLAN);
-    expect(differences(driver.table, wish && planFirewall(wish))).to.deep.equal([]);
+    const desired = firewallWish({}, FACTS, PLAN);
+    expect(differences(driver.table, desired && planFirewall(desired))).to.deep.equal([]);
   });
 });

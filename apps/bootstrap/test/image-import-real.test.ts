@@ -99,7 +99,7 @@ describe("imported images with a real containerd", function () {
     expect(await unlisted.then(() => "served", String)).to.contain("does not have it");
   });
 
-  it("replaces and removes images, and goes on after a damaged one", async () => {
+  it("replaces and removes images, and continues after a damaged one", async () => {
     await apply(await upload("app", { version: "1" }));
     const second = await upload("app", { version: "2" });
     const [damaged] = await apply(await upload("damaged", { data: "" }, true), second);

@@ -19,7 +19,7 @@ describe("registry and proxy settings", () => {
   beforeEach(async () => (stateDirectory = await mkdtemp(join(tmpdir(), "image-settings-"))));
   afterEach(() => rm(stateDirectory, { recursive: true }));
 
-  it("refuses malformed values", () => {
+  it("rejects malformed values", () => {
     const accepts = (spec: object) => Spec.safeParse(spec).success;
     const mirror = (registry: string, url: string) =>
       accepts({ registries: { mirrors: [{ registry, urls: [url] }] } });
@@ -99,7 +99,7 @@ describe("registry and proxy settings", () => {
       .and.to.match(/NO_PROXY=.*,10.0.0.0\/8,example.org\n/);
   });
 
-  it("brings a worker the settings of a server that has read them recently", async () => {
+  it("gives a worker the settings of a server that has read them recently", async () => {
     let now = 0;
     const create = (...others: readonly SettingsSync[]) =>
       new SettingsSync({

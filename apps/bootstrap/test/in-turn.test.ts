@@ -3,43 +3,53 @@ import type { NodeId } from "@cluster-os/identity";
 import { askInTurn } from "../src/peer-api/in-turn.ts";
 import { PeerApiError } from "../src/peer-api/protocol.ts";
 
-const ANSWER = Uint8Array.of(1);
+const RESPONSE = Uint8Array.of(1);
 const notReady = new PeerApiError(503, "this server is not ready yet");
-const refused = new PeerApiError(403, "not for this node");
+const rejected = new PeerApiError(403, "not for this node");
 const unreachable = new TypeError("fetch failed");
 
-/** Asks servers that reply so, the first one first. */
-async function ask(replies: readonly (Uint8Array | Error)[], signal = new AbortController().signal) {
+/** Queries servers that return `replies`, in that order. */
+async function query(replies: readonly (Uint8Array | Error)[], signal = new AbortController().signal) {
   const servers = replies.map((_, at) => ({ to: `ed25519:${at}` as NodeId, address: String(at) }));
-  let asked = 0;
+  let requests = 0;
   const peers = {
     ask: ({ address }: { readonly address: string }): Promise<Uint8Array> => {
-      asked += 1;
+      requests += 1;
       const reply = replies[Number(address)]!;
       return reply instanceof Error ? Promise.reject(reply) : Promise.resolve(reply);
     },
   };
   const request = { topic: "any", body: new Uint8Array(), signal };
   const outcome = await askInTurn(peers, servers, request).catch((error: unknown) => error);
-  return { outcome, asked };
+  return { outcome, requests };
 }
 
 describe("askInTurn", () => {
   const cases = [
-    { name: "asks no more than it must", replies: [ANSWER, notReady], outcome: ANSWER, asked: 1 },
-    { name: "passes over who is not ready", replies: [notReady, ANSWER], outcome: ANSWER, asked: 2 },
-    { name: "passes over who is not there", replies: [unreachable, ANSWER], outcome: ANSWER, asked: 2 },
-    { name: "takes a refusal for all", replies: [refused, ANSWER], outcome: refused, asked: 1 },
-    { name: "fails as the last one did", replies: [unreachable, notReady], outcome: notReady, asked: 2 },
+    { name: "stops at the first response", replies: [RESPONSE, notReady], outcome: RESPONSE, requests: 1 },
+    {
+      name: "skips a server that is not ready",
+      replies: [notReady, RESPONSE],
+      outcome: RESPONSE,
+      requests: 2,
+    },
+    { name: "skips an unreachable server", replies: [unreachable, RESPONSE], outcome: RESPONSE, requests: 2 },
+    { name: "treats a rejection as final", replies: [rejected, RESPONSE], outcome: rejected, requests: 1 },
+    {
+      name: "fails with the last server's error",
+      replies: [unreachable, notReady],
+      outcome: notReady,
+      requests: 2,
+    },
   ];
-  for (const { name, replies, outcome, asked } of cases)
-    it(name, async () => expect(await ask(replies)).to.deep.equal({ outcome, asked }));
+  for (const { name, replies, outcome, requests } of cases)
+    it(name, async () => expect(await query(replies)).to.deep.equal({ outcome, requests }));
 
-  it("says to ask again where there is nobody", async () => {
-    expect((await ask([])).outcome).to.include({ status: 503, message: "no server is responding yet" });
+  it("returns a retryable error if there is no server", async () => {
+    expect((await query([])).outcome).to.include({ status: 503, message: "no server is responding yet" });
   });
 
-  it("asks nobody else once it is called off", async () => {
-    expect((await ask([unreachable, ANSWER], AbortSignal.abort())).asked).to.equal(1);
+  it("queries no further server once it is aborted", async () => {
+    expect((await query([unreachable, RESPONSE], AbortSignal.abort())).requests).to.equal(1);
   });
 });

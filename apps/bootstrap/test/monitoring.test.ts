@@ -121,17 +121,17 @@ describe("monitoring, with Debian's promtool", function () {
   });
 
   it("the configuration, the rules and the metrics are valid", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "prometheus-"));
+    const directory = await mkdtemp(join(tmpdir(), "prometheus-"));
     try {
       await writeFile(
-        join(folder, "config"),
+        join(directory, "config"),
         prometheusConfig("192.0.2.1", join(REPOSITORY, "infra/monitoring/alerts.yaml")),
       );
-      expect((await promtool(["check", "config", "--lint-fatal", join(folder, "config")])).stdout).to.include(
-        "rules found",
-      );
+      expect(
+        (await promtool(["check", "config", "--lint-fatal", join(directory, "config")])).stdout,
+      ).to.include("rules found");
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
     await promtool(["check", "metrics"], hubMetrics({}) + meshMetrics([], 0));
   });

@@ -5,50 +5,50 @@ import { expect } from "chai";
 
 const MINUTE_MS = 60_000;
 
-/** Programs that prove in full what is proven here in small, and none of it by the clock: all hosts are busy at times. */
-const PROOFS = [
+/** Scaled-down runs of the test programs. None asserts on elapsed time, because any host can be busy. */
+const SAMPLES = [
   {
-    what: "20,000 mutated datagrams and 2,000 streams: nothing is believed, nothing leaks",
-    words: ["bad-input/main.ts", "--datagrams", "20000", "--streams", "2000"],
+    what: "20,000 mutated datagrams and 2,000 streams: none is accepted, and nothing leaks",
+    command: ["bad-input/main.ts", "--datagrams", "20000", "--streams", "2000"],
     needsNamespaces: false,
   },
   {
-    what: "one of five machines is revoked: gone from every list and every WireGuard device",
-    words: ["twenty/revocation.ts", "5", "60"],
+    what: "one of five nodes is revoked: it is removed from every member list and every WireGuard device",
+    command: ["./twenty/revocation.ts", "5", "60"],
     needsNamespaces: true,
   },
   {
-    what: "the ring key is changed among five machines: none misses a message, and one that was away catches up",
-    words: ["twenty/rotation.ts", "5", "3"],
+    what: "five nodes rotate the gossip encryption key: none misses a message, and an offline node catches up",
+    command: ["./twenty/rotation.ts", "5", "3"],
     needsNamespaces: true,
   },
   {
-    what: "a machine gets another lease: its peers reach it again before WireGuard's own keepalive",
-    words: ["twenty/roaming.ts", "lease"],
+    what: "a node gets another DHCP lease: its peers reach it again before WireGuard's own keepalive",
+    command: ["./twenty/roaming.ts", "lease"],
     needsNamespaces: true,
   },
   {
-    what: "a machine gets another card: the same, on link-local addresses alone",
-    words: ["twenty/roaming.ts", "card"],
+    what: "a node gets another NIC: its peers reach it again with only link-local addresses",
+    command: ["./twenty/roaming.ts", "card"],
     needsNamespaces: true,
   },
   {
     what: "the address plan avoids a late lease, an overlap is reported, and a worker follows the cluster's open ports",
-    words: ["twenty/networks.ts"],
+    command: ["./twenty/networks.ts"],
     needsNamespaces: true,
   },
 ] as const;
 
-const obstacle = await whyNotHere();
+const skipReason = await whyNotHere();
 
-describe("bootstrap processes that run", () => {
-  for (const { what, words, needsNamespaces } of PROOFS) {
+describe("running bootstrap processes", () => {
+  for (const { what, command, needsNamespaces } of SAMPLES) {
     it(what, function () {
-      if (needsNamespaces && obstacle !== undefined) {
-        console.log(`      skipped: ${obstacle}`);
+      if (needsNamespaces && skipReason !== undefined) {
+        console.log(`      skipped: ${skipReason}`);
         return this.skip();
       }
-      const [program, ...args] = words;
+      const [program, ...args] = command;
       const argv = ["--conditions=@cluster-os/source", join(import.meta.dirname, program), ...args];
       const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: "utf8" });
       console.log(stdout.trimEnd().replace(/^/gm, "      "));

@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000;
 const never = new AbortController().signal;
 
 /** A server whose chrony steps the clock during a pause, if it has an outside source. */
-function server(aheadMs: number | undefined, given?: readonly string[]) {
+function server(aheadMs: number | undefined, configured?: readonly string[]) {
   const world = {
     aheadMs,
     steps: true,
@@ -23,7 +23,7 @@ function server(aheadMs: number | undefined, given?: readonly string[]) {
   const state = { config: "", sources: "", isRunning: true };
   const time = new TimeController({
     self: "ed25519:9" as NodeId,
-    given,
+    given: configured,
     chrony: {
       observe: () => Promise.resolve({ ...state }),
       offered: () => Promise.resolve([]),
@@ -68,7 +68,7 @@ describe("a server and the public pool", () => {
     ["follows it forward", -14 * HOUR_MS, true],
     ["does not follow it five minutes back", 300_000, false],
     ["does not follow it ten years back", 87_600 * HOUR_MS, false],
-    ["does not follow it before it has answered", undefined, false],
+    ["does not follow it before it has responded", undefined, false],
   ] as const) {
     it(name, async () => {
       const node = server(aheadMs);
@@ -77,18 +77,18 @@ describe("a server and the public pool", () => {
     });
   }
 
-  it("stays ahead after an offline founding, and says by how much and what to do", async () => {
+  it("stays ahead after an offline cluster bootstrap, and logs the offset and the remedy", async () => {
     const { world, time, hasPool } = server(undefined);
     await time.beforeFounding(never);
     expect(world.now).to.equal(0);
     world.aheadMs = 14 * HOUR_MS;
-    for (let round = 0; round < 3; round += 1) await time.round(never);
+    for (let pass = 0; pass < 3; pass += 1) await time.round(never);
     expect(hasPool()).to.equal(false);
     expect(world.warnings).to.have.length(1);
     expect(world.warnings[0]).to.include("14 h ahead").and.include("timeSources: [pool.example.org]");
   });
 
-  it("does not follow it while another server is ahead or does not answer", async () => {
+  it("does not follow it while another server is ahead or does not respond", async () => {
     const { world, time, hasPool } = server(0);
     world.others = ["10.86.0.2"];
     for (const offsetsMs of [[], [], [-HOUR_MS], [0]]) {
@@ -118,13 +118,13 @@ describe("a server and the public pool", () => {
   });
 });
 
-describe("founding", () => {
-  for (const given of [undefined, ["ntp.example.org"]]) {
-    it(`waits until ${given ? "timeSources" : "the pool"} has corrected the clock`, async () => {
-      const { world, time, hasPool } = server(14 * HOUR_MS, given);
+describe("bootstrapping a cluster", () => {
+  for (const configured of [undefined, ["ntp.example.org"]]) {
+    it(`waits until ${configured ? "timeSources" : "the pool"} has corrected the clock`, async () => {
+      const { world, time, hasPool } = server(14 * HOUR_MS, configured);
       await time.beforeFounding(never);
       expect(world.aheadMs).to.equal(0);
-      expect(hasPool()).to.equal(given === undefined);
+      expect(hasPool()).to.equal(configured === undefined);
     });
   }
 

@@ -12,14 +12,14 @@ const SERVERS: readonly OtherServer[] = [1, 2].map((index) => ({
 }));
 const never = new AbortController().signal;
 
-/** A watch over two servers with these offsets; "silent" does not answer. */
-function watchOver(offsets: (number | "silent")[]) {
+/** Creates a watch over two servers with these clock offsets. A server marked "unresponsive" fails the query. */
+function watchOver(offsets: (number | "unresponsive")[]) {
   const time = { now: 0 };
   const watch = new ClockWatch({
     servers: () => SERVERS,
     ask: ({ name }) => {
       const offset = offsets[Number(name.slice(2)) - 1];
-      return typeof offset === "number" ? Promise.resolve(offset) : Promise.reject(new Error("silent"));
+      return typeof offset === "number" ? Promise.resolve(offset) : Promise.reject(new Error("unresponsive"));
     },
     now: () => time.now,
   });
@@ -27,7 +27,7 @@ function watchOver(offsets: (number | "silent")[]) {
 }
 
 describe("ClockWatch", () => {
-  it("lets begin what makes certificates while the clocks agree", async () => {
+  it("allows operations that issue certificates while the clocks agree", async () => {
     const { watch } = watchOver([20, -900]);
     expect(await watch.mayBegin(never)).to.equal(true);
     expect(watch.isAwaited).to.equal(false);
@@ -37,15 +37,15 @@ describe("ClockWatch", () => {
     ]);
   });
 
-  it("stops waiting for a silent server even if the operation is called off", async () => {
-    const { watch, time } = watchOver([20, "silent"]);
+  it("stops waiting for an unresponsive server even if the operation is cancelled", async () => {
+    const { watch, time } = watchOver([20, "unresponsive"]);
     await watch.mayBegin(never);
     expect(watch.isIncomplete).to.equal(true);
     time.now = 16_000;
     expect(watch.isIncomplete).to.equal(false);
   });
 
-  it("waits while a clock is an hour off, however long, and goes on once it is set", async () => {
+  it("waits indefinitely while a clock is an hour off, and continues once it is set", async () => {
     const { watch, time, offsets } = watchOver([3_600_000, 3_599_000]);
     for (time.now = 0; time.now < 600_000; time.now += 60_000)
       expect(await watch.mayBegin(never)).to.equal(false);
@@ -55,15 +55,15 @@ describe("ClockWatch", () => {
     expect(watch.isAwaited).to.equal(false);
   });
 
-  it("lets the clock be set before founding, and not before joining", async () => {
+  it("lets the clock be set before bootstrapping a cluster, but not before joining one", async () => {
     const { watch, offsets } = watchOver([3_600_000, 3_600_000]);
     watch.onFounding(() => Promise.resolve(void offsets.fill(0)));
     expect(await watch.mayBegin(never)).to.equal(false);
     expect(await watch.mayBegin(never, true)).to.equal(true);
   });
 
-  it("waits for a server that does not answer yet, but not for ever", async () => {
-    const { watch, time } = watchOver([5, "silent"]);
+  it("waits a limited time for a server that does not respond yet", async () => {
+    const { watch, time } = watchOver([5, "unresponsive"]);
     expect(await watch.mayBegin(never)).to.equal(false);
     time.now = 14_000;
     expect(await watch.mayBegin(never)).to.equal(false);
@@ -76,12 +76,12 @@ describe("ClockWatch", () => {
 
 class FakeChrony implements Chrony {
   state: TimeObserved = { config: undefined, sources: undefined, isRunning: false };
-  readonly acts: string[] = [];
+  readonly actions: string[] = [];
 
   observe = () => Promise.resolve(this.state);
   offered = () => Promise.resolve(["10.0.0.1"]);
   act = (action: TimeAction) => {
-    this.acts.push(action.kind);
+    this.actions.push(action.kind);
     if (action.kind === "write-config") this.state = { ...this.state, config: action.text };
     if (action.kind === "write-sources") this.state = { ...this.state, sources: action.text };
     if (action.kind === "restart") this.state = { ...this.state, isRunning: true };
@@ -92,7 +92,7 @@ class FakeChrony implements Chrony {
 describe("TimeController", () => {
   const self = "ed25519:9" as NodeId;
   const plan = { mesh: "10.86.0.0/16", pods: "10.112.0.0/12", services: "10.87.0.0/16" };
-  function controller(given?: readonly string[]) {
+  function controller(configured?: readonly string[]) {
     const chrony = new FakeChrony();
     const view = {
       selfAddress: undefined as string | undefined,
@@ -100,11 +100,11 @@ describe("TimeController", () => {
       isServer: () => true,
       otherServers: () => ["10.86.0.2"],
     };
-    const time = new TimeController({ chrony, self, view, given, logger: silentLogger });
+    const time = new TimeController({ chrony, self, view, given: configured, logger: silentLogger });
     return { chrony, view, time };
   }
 
-  it("acts once per change, and not at all when nothing did", async () => {
+  it("acts once for each change, and not at all without one", async () => {
     const { chrony, view, time } = controller();
     await time.round(never);
     expect(chrony.state.sources).to.include("server 10.0.0.1 iburst prefer");
@@ -112,12 +112,12 @@ describe("TimeController", () => {
     view.addressPlan = plan;
     await time.round(never);
     expect(chrony.state.config).to.include("bindaddress 10.86.0.9");
-    const { length } = chrony.acts;
-    for (let round = 0; round < 3; round += 1) await time.round(never);
-    expect(chrony.acts).to.have.length(length);
+    const { length } = chrony.actions;
+    for (let pass = 0; pass < 3; pass += 1) await time.round(never);
+    expect(chrony.actions).to.have.length(length);
   });
 
-  it("follows what the given file says instead of what DHCP offers", async () => {
+  it("prefers the config file's sources to those that DHCP offers", async () => {
     const { chrony, time } = controller(["ntp.example.org"]);
     await time.round(never);
     expect(chrony.state.sources).to.equal(
@@ -125,7 +125,7 @@ describe("TimeController", () => {
     );
   });
 
-  function server(given?: readonly string[]) {
+  function server(configured?: readonly string[]) {
     const world = { offsetsMs: [] as number[], now: 0, offered: [] as string[], isServer: true, saved: 0 };
     const chrony = Object.assign(new FakeChrony(), {
       offered: () => Promise.resolve(world.offered),
@@ -141,7 +141,7 @@ describe("TimeController", () => {
       otherServers: () => ["10.86.0.2"],
     };
     const clocks = { offsetsMs: () => world.offsetsMs, now: () => world.now };
-    const time = new TimeController({ chrony, self, view, given, clocks, logger: silentLogger });
+    const time = new TimeController({ chrony, self, view, given: configured, clocks, logger: silentLogger });
     return { world, chrony, view, time };
   }
 
@@ -161,14 +161,14 @@ describe("TimeController", () => {
     expect(world.saved).to.equal(4);
   });
 
-  for (const [name, given, change, hasPool] of [
+  for (const [name, configured, change, hasPool] of [
     ["a server without any source uses the pool", undefined, {}, true],
     ["an empty timeSources turns the pool off", [], {}, false],
     ["a DHCP offer replaces the pool", undefined, { offered: ["10.0.0.1"] }, false],
     ["a worker leaves the pool to the servers", undefined, { isServer: false }, false],
   ] as const) {
     it(name, async () => {
-      const { world, chrony, time } = server(given);
+      const { world, chrony, time } = server(configured);
       Object.assign(world, change);
       await time.round(never);
       expect(chrony.state.sources?.includes("pool pool.example.org ")).to.equal(hasPool);
@@ -179,12 +179,12 @@ describe("TimeController", () => {
     const { chrony, view, time } = server();
     view.isLoaded = false;
     await time.round(never);
-    expect(chrony.acts).to.deep.equal([]);
+    expect(chrony.actions).to.deep.equal([]);
   });
 
   it("leaves chrony alone while there is nothing to follow", async () => {
     const { chrony, time } = controller([]);
     await time.round(never);
-    expect(chrony.acts).to.deep.equal([]);
+    expect(chrony.actions).to.deep.equal([]);
   });
 });

@@ -36,7 +36,7 @@ describe("a delayed trigger", () => {
 });
 
 describe("the firewall's events", () => {
-  it("tell the deletion of our table and of the NAT table from other changes", () => {
+  it("distinguish the deletion of our table and of the NAT table from other changes", () => {
     const filters: ((line: string) => boolean)[] = [];
     const tables: LineTriggers = (accepts) => {
       filters.push(accepts);
@@ -66,7 +66,7 @@ describe("the firewall's events", () => {
         nft flush ruleset
       done) &
       nft "$@" | sed '/^delete table/q'`;
-    // The end of the PID namespace stops the processes.
+    // The kernel kills the processes when the PID namespace's init exits.
     const namespaces = ["--net", "--pid", "--kill-child"];
     const output = await runProgram("unshare", [...namespaces, "sh", "-c", script, "sh", ...NFT_MONITOR], {
       timeoutMs: 50_000,

@@ -24,7 +24,7 @@ describe("version skew", () => {
     });
   }
 
-  it("holds autopilot only for a server that is running", () => {
+  it("blocks autopilot only for a server that is running", () => {
     const seen = { own: "0.1.0", servers: [nodeId], members: member("0.3.0"), diagnostics: [] };
     const failed = { ...seen, members: member("0.3.0", "failed") };
     expect(versionHold(seen)).to.contain("0.3.0");

@@ -1,6 +1,7 @@
 /**
- * Two machines that found a cluster each, since they do not hear each other, and then do: bootstrap as it ships, each in a network
- * namespace, with a pretended Kubernetes. Nobody uses either, so one dissolves into the other. Prints how long that takes.
+ * Measures how long a cluster merge takes. Two nodes that cannot reach each other each bootstrap a cluster, and are then
+ * connected. Both run the real bootstrap daemon in a network namespace, with a fake Kubernetes. Neither cluster is in use, so one
+ * merges into the other.
  *
  * As root: `npx nx run @cluster-os/bootstrap:two-clusters-meet`.
  */
@@ -17,9 +18,9 @@ import { Machine } from "../twenty/machines.ts";
 const INSIDE = "inside";
 const NAMES = ["m1", "m2"];
 
-async function main(word: string | undefined): Promise<void> {
-  if (word === INSIDE) return run();
-  // Whatever becomes of this process, the kernel ends the others and takes the namespaces away.
+async function main(argument: string | undefined): Promise<void> {
+  if (argument === INSIDE) return run();
+  // However this process exits, the kernel kills the other processes and removes the namespaces.
   process.exitCode = await runAlone([process.execPath, ...process.execArgv, process.argv[1] ?? "", INSIDE]);
 }
 
@@ -29,47 +30,45 @@ async function run(): Promise<void> {
   await layCable(NAMES);
   await mkdir("/run/wireguard");
   const config = { joinKey: toBase64(systemRng.bytes(32)), firewall: "off", expect: 1 };
-  const start = (name: string) => Machine.start(name, { root, wireGuardGo, config, onSight: () => {} });
-  const machines = new Map<string, Machine>();
+  const start = (name: string) => Machine.start(name, { root, wireGuardGo, config, onObservation: () => {} });
+  const nodes = new Map<string, Machine>();
   try {
     await execa("ip", ["link", "set", "m2", "nomaster"]);
-    for (const name of NAMES) machines.set(name, await start(name));
-    await until("each has a cluster", async () => (await clustersOf(machines)).size === 2);
+    for (const name of NAMES) nodes.set(name, await start(name));
+    await until("each node has a cluster", async () => (await clustersOf(nodes)).size === 2);
     await execa("ip", ["link", "set", "m2", "master", "br0"]);
-    await until("one has dissolved", () => {
-      const ended = [...machines].find(([, machine]) => !machine.isRunning);
-      return Promise.resolve(ended !== undefined);
+    await until("one cluster was abandoned", () => {
+      const exited = [...nodes].find(([, node]) => !node.isRunning);
+      return Promise.resolve(exited !== undefined);
     });
-    for (const [name, machine] of machines) if (!machine.isRunning) machines.set(name, await start(name));
-    await until("both are in one", async () => (await clustersOf(machines)).size === 1);
-    await until("both are whole", () =>
-      Promise.resolve(
-        [...machines.values()].every(({ sight }) => sight?.isReady && sight.members.length === 2),
-      ),
+    for (const [name, node] of nodes) if (!node.isRunning) nodes.set(name, await start(name));
+    await until("both nodes are in one cluster", async () => (await clustersOf(nodes)).size === 1);
+    await until("both nodes are ready", () =>
+      Promise.resolve([...nodes.values()].every(({ sight }) => sight?.isReady && sight.members.length === 2)),
     );
   } catch (error) {
     console.error(`logs are in ${root}`);
     throw error;
   } finally {
-    await Promise.all([...machines.values()].map((machine) => machine.end()));
+    await Promise.all([...nodes.values()].map((node) => node.end()));
   }
   await rm(root, { recursive: true });
 }
 
-/** What they say that they are in; one of a machine that is in none. */
-async function clustersOf(machines: ReadonlyMap<string, Machine>): Promise<ReadonlySet<string>> {
-  const told = await Promise.all(
-    [...machines].map(async ([name, { api, sight }]) => {
+/** Returns the cluster IDs that the nodes report, or an empty set while any node is in no cluster. */
+async function clustersOf(nodes: ReadonlyMap<string, Machine>): Promise<ReadonlySet<string>> {
+  const clusterIds = await Promise.all(
+    [...nodes].map(async ([name, { api, sight }]) => {
       const status = sight?.isReady === true ? await api.status().catch(() => undefined) : undefined;
       return status?.clusterId ?? `${name} is in none`;
     }),
   );
-  return told.some((one) => one.endsWith("none")) ? new Set() : new Set(told);
+  return clusterIds.some((one) => one.endsWith("none")) ? new Set() : new Set(clusterIds);
 }
 
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   const startedAt = performance.now();
-  await waitFor(isSo, { what, timeoutMs: 180_000, everyMs: 200 });
+  await waitFor(condition, { what, timeoutMs: 180_000, everyMs: 200 });
   console.log(`${what}: ${((performance.now() - startedAt) / 1000).toFixed(1)} s`);
 }
 

@@ -1,4 +1,4 @@
-/** The agent under fire: sockets, driver and protocol as bootstrap has them, from the state of a member. */
+/** The process under test: bootstrap's real sockets, driver and protocol, started from a member's persisted state. */
 import { readdirSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { NodeProtocol } from "@cluster-os/formation";
@@ -11,46 +11,49 @@ import { ProtocolDriver } from "../../src/protocol/driver.ts";
 import { StateFile } from "../../src/protocol/state-file.ts";
 
 export interface AgentOrder {
-  /** The state of a member, as it lies on its disk. */
+  /** The persisted state of a member. */
   readonly state: Uint8Array;
   readonly statePath: string;
   readonly identitySeed: Uint8Array;
   readonly sealingKey: Uint8Array;
 }
 
-export type AgentQuestion = "heard" | "report";
+export type AgentQuestion = "received" | "report";
 
 export interface AgentReport {
   readonly port: number;
-  /** Messages that came whole, by datagram or stream. */
-  readonly heard: number;
+  /** The number of complete messages received, as datagrams or streams. */
+  readonly received: number;
   readonly counters: Readonly<Record<string, number>>;
-  /** Which others are members, and which facts are held. What it says of itself it changes itself, as when a ring key has had its time. */
+  /**
+   * The other members and the keys of the signed cluster records. The node's own entry is excluded, because the node changes it
+   * without input, for example when a gossip encryption key expires.
+   */
   readonly known: string;
   readonly residentBytes: number;
   readonly openFiles: number;
 }
 
-process.once("message", (order: AgentOrder) => void run(order));
-// Nothing outlives whoever started it.
+process.once("message", (options: AgentOrder) => void run(options));
+// Exit with the parent.
 process.on("disconnect", () => process.exit(1));
 
-async function run(order: AgentOrder): Promise<void> {
-  const sealing = agreementKeyFromPrivate(order.sealingKey);
+async function run(options: AgentOrder): Promise<void> {
+  const sealing = agreementKeyFromPrivate(options.sealingKey);
   const protocol = new NodeProtocol({
-    identity: identityFromSeed(order.identitySeed),
+    identity: identityFromSeed(options.identitySeed),
     wireguardKey: sealing.publicKey,
     sealing,
     joinKey: new Uint8Array(32).fill(5),
     description: description(),
-    state: order.state,
+    state: options.state,
     lanSubnets: [],
     rng: systemRng,
     wallTime: () => systemClock.wallTime(),
     now: systemClock.now(),
   });
   const self = protocol.status.nodeId;
-  let heard = 0;
+  let received = 0;
   const port = await freePort();
   const network = await openNetwork({
     port,
@@ -58,15 +61,15 @@ async function run(order: AgentOrder): Promise<void> {
     callers: protocol,
     isWanted: (name) => name === "lo",
     onDatagram: (from, bytes) => {
-      heard += 1;
+      received += 1;
       void driver.feed({ kind: "datagram", from, bytes });
     },
   });
   const driver = new ProtocolDriver({
     protocol,
     outlets: {
-      stateFile: new StateFile({ path: order.statePath, logger: silentLogger }),
-      // The recorded cluster is not there: whatever is answered leads nowhere.
+      stateFile: new StateFile({ path: options.statePath, logger: silentLogger }),
+      // The recorded cluster is not running, so responses are dropped.
       send: () => {},
       multicast: () => {},
       notify: () => {},
@@ -75,7 +78,7 @@ async function run(order: AgentOrder): Promise<void> {
     logger: silentLogger,
   });
   await driver.feed({ kind: "wake" });
-  process.on("message", (question: AgentQuestion) => process.send?.(question === "heard" ? heard : report()));
+  process.on("message", (query: AgentQuestion) => process.send?.(query === "received" ? received : report()));
 
   function report(): AgentReport {
     globalThis.gc?.();
@@ -85,7 +88,7 @@ async function run(order: AgentOrder): Promise<void> {
       .map(({ nodeId, incarnation, address }) => [nodeId, incarnation, address]);
     return {
       port,
-      heard,
+      received,
       counters: protocol.counters(),
       known: JSON.stringify([members, [...protocol.facts().keys()]]),
       residentBytes: process.memoryUsage.rss(),

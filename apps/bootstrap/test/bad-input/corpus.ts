@@ -1,31 +1,33 @@
 import { Lan, type ProtocolNode } from "@cluster-os/formation/testing";
 import { randomInteger, type Rng } from "@cluster-os/std";
 
-const KEPT = 400;
+const MAX_MESSAGES = 400;
 
-/** Three machines become a cluster in virtual time: the first one's disk, and what the others said while it watched. */
+/** Forms a three-node cluster in virtual time. Returns the first node's persisted state and the messages that the others sent. */
 export function recordedCluster() {
   const lan = new Lan(3);
   const nodes = [lan.add(), lan.add(), lan.add()];
   const [node] = nodes as [ProtocolNode];
   const messages: Uint8Array[] = [];
   lan.onSend = (bytes, from) => {
-    if (from !== node && messages.length < KEPT) messages.push(bytes);
+    if (from !== node && messages.length < MAX_MESSAGES) messages.push(bytes);
   };
   lan.runUntil(() => nodes.every(({ protocol }) => protocol.members().length === 3), 20_000);
   lan.feed(node, { kind: "rotate-ring-key" });
   lan.run(5_000);
-  if (!node.disk) throw new Error("a member has a state on its disk");
+  if (!node.disk) throw new Error("the member has no persisted state");
   const seeds = { identitySeed: node.identity.seed, sealingKey: node.sealing.privateKey };
   return { state: node.disk, seeds, messages };
 }
 
-/** Bits flipped, a piece cut out, put in or replaced, the head of one message on the tail of another; or noise. */
+/**
+ * Returns a corrupted message: a flipped bit, a truncation, inserted or replaced bytes, two spliced messages, or random bytes.
+ */
 export function mutated(rng: Rng, messages: readonly Uint8Array[]): Uint8Array {
   for (;;) {
     const original = pick(rng, messages);
-    const bytes = change(rng, original, messages);
-    // What two spliced messages make may be one of them again, and then it is genuine.
+    const bytes = mutate(rng, original, messages);
+    // A mutation, such as a splice, can reproduce a genuine message.
     if (!isGenuine(messages, bytes)) return bytes;
   }
 }
@@ -34,7 +36,7 @@ function isGenuine(messages: readonly Uint8Array[], bytes: Uint8Array): boolean 
   return messages.some((message) => message.length === bytes.length && Buffer.compare(message, bytes) === 0);
 }
 
-function change(rng: Rng, original: Uint8Array, messages: readonly Uint8Array[]): Uint8Array {
+function mutate(rng: Rng, original: Uint8Array, messages: readonly Uint8Array[]): Uint8Array {
   const copy = Uint8Array.from(original);
   const at = randomInteger(rng, copy.length);
   switch (randomInteger(rng, 6)) {

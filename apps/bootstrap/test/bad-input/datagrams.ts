@@ -3,11 +3,11 @@ import type { Rng } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { mutated } from "./corpus.ts";
 
-/** So many at once fit the receive buffer of the gossip port: they are all to be looked at, none lost on the way. */
-const VOLLEY = 500;
+/** A batch of this size fits the gossip port's receive buffer, so the kernel drops no datagram. */
+const BATCH_SIZE = 500;
 const PATIENCE_MS = 20_000;
 
-/** Sends mutated datagrams, as fast as they are taken. */
+/** Sends mutated datagrams as fast as the agent receives them. */
 export class DatagramGun implements AsyncDisposable {
   readonly #socket: Socket;
   readonly #port: number;
@@ -27,16 +27,17 @@ export class DatagramGun implements AsyncDisposable {
     readonly messages: readonly Uint8Array[];
     readonly rng: Rng;
     readonly count: number;
-    readonly heard: () => Promise<number>;
+    readonly received: () => Promise<number>;
   }): Promise<void> {
-    const { messages, rng, count, heard } = options;
-    for (let sent = 0; sent < count; sent += VOLLEY) {
-      const before = await heard();
-      const size = Math.min(VOLLEY, count - sent);
+    const { messages, rng, count, received } = options;
+    for (let sent = 0; sent < count; sent += BATCH_SIZE) {
+      const before = await received();
+      const size = Math.min(BATCH_SIZE, count - sent);
       for (let at = 0; at < size; at += 1) this.#socket.send(mutated(rng, messages), this.#port, "127.0.0.1");
       const deadline = performance.now() + PATIENCE_MS;
-      while ((await heard()) < before + size) {
-        if (performance.now() > deadline) throw new Error("datagrams are lost on the way, or not taken");
+      while ((await received()) < before + size) {
+        if (performance.now() > deadline)
+          throw new Error("datagrams were dropped, or the agent did not read them");
         await delay(1);
       }
     }

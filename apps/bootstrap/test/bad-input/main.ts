@@ -1,6 +1,6 @@
 /**
- * Bad input to a running agent: mutated datagrams and mutated streams, over loopback, to the sockets, the driver and the protocol
- * that ship, in a process of their own. Nothing may end it, nothing mutated may be acted on, and its memory may not grow.
+ * Fuzzes a running agent with mutated datagrams and streams over loopback. The real sockets, driver and protocol run in a child
+ * process. The agent must not exit, act on a mutated message, or leak memory.
  *
  *     npx nx run bootstrap:bad-input -- --datagrams 1000000 --streams 100000 --seed 1
  */
@@ -17,15 +17,17 @@ import { DatagramGun } from "./datagrams.ts";
 import { fireStreams } from "./streams.ts";
 
 const MIB = 2 ** 20;
-/** Counters of messages that were believed: its own word had to be defended, or was said elsewhere, too. */
-const BELIEVED = ["membership.accepted", "membership.refutations", "membership.ownKeyElsewhere"];
-/** What a garbage collector may leave lying. */
-const MOST_GROWTH_MIB = 32;
+/**
+ * Counters that grow only if a message was accepted: as an update, as a claim to refute, or as another use of this node's key.
+ */
+const ACCEPTANCE_COUNTERS = ["membership.accepted", "membership.refutations", "membership.ownKeyElsewhere"];
+/** Allowance for garbage that has not been collected yet. */
+const MAX_GROWTH_MIB = 32;
 
 class Agent {
   readonly #process: ChildProcess;
 
-  constructor(order: AgentOrder) {
+  constructor(options: AgentOrder) {
     const execArgv = [
       "--expose-gc",
       "--max-semi-space-size=1",
@@ -33,36 +35,36 @@ class Agent {
       ...process.execArgv,
     ];
     this.#process = fork(join(import.meta.dirname, "agent.ts"), [], { execArgv, serialization: "advanced" });
-    this.#process.send(order);
+    this.#process.send(options);
   }
 
-  get hasEnded(): boolean {
+  get hasExited(): boolean {
     return this.#process.exitCode !== null || this.#process.signalCode !== null;
   }
 
   async report(): Promise<AgentReport> {
-    return this.#ask("report");
+    return this.#query("report");
   }
 
-  async heard(): Promise<number> {
-    return this.#ask("heard");
+  async received(): Promise<number> {
+    return this.#query("received");
   }
 
-  async #ask<Answer>(question: AgentQuestion): Promise<Answer> {
-    if (this.hasEnded) throw new Error("the agent ended");
+  async #query<Result>(query: AgentQuestion): Promise<Result> {
+    if (this.hasExited) throw new Error("the agent exited");
     const waiting = new AbortController();
     const { signal } = waiting;
-    const ended = once(this.#process, "exit", { signal }).then(() => [new Error("the agent ended")]);
-    const answered = once(this.#process, "message", { signal });
-    this.#process.send(question);
-    const [answer] = (await Promise.race([answered, ended])) as [Answer | Error];
+    const exited = once(this.#process, "exit", { signal }).then(() => [new Error("the agent exited")]);
+    const responded = once(this.#process, "message", { signal });
+    this.#process.send(query);
+    const [response] = (await Promise.race([responded, exited])) as [Result | Error];
     waiting.abort();
-    await ended.catch(() => {});
-    if (answer instanceof Error) throw answer;
-    return answer;
+    await exited.catch(() => {});
+    if (response instanceof Error) throw response;
+    return response;
   }
 
-  end(): void {
+  stop(): void {
     this.#process.kill("SIGKILL");
   }
 }
@@ -77,26 +79,32 @@ async function main(): Promise<void> {
   });
   const rng = seededRng(Number(values.seed));
   const { state, seeds, messages } = recordedCluster();
-  const folder = await mkdtemp(join(tmpdir(), "bad-input-"));
-  const agent = new Agent({ state, ...seeds, statePath: join(folder, "state") });
+  const directory = await mkdtemp(join(tmpdir(), "bad-input-"));
+  const agent = new Agent({ state, ...seeds, statePath: join(directory, "state") });
   try {
     const before = await agent.report();
-    // Once for the caches and the compiler: what grows after that grows for ever.
-    await volley(agent, before.port, messages, rng, warmUp(Number(values.datagrams), Number(values.streams)));
+    // A warm-up fills the caches and runs the JIT compiler, so that any later growth is a leak.
+    await sendBatch(
+      agent,
+      before.port,
+      messages,
+      rng,
+      warmUp(Number(values.datagrams), Number(values.streams)),
+    );
     const warm = await agent.report();
-    const begun = performance.now();
+    const startedAt = performance.now();
     const counts = { datagrams: Number(values.datagrams), streams: Number(values.streams) };
-    await volley(agent, warm.port, messages, rng, counts);
-    // Connections that were left open end by themselves after ten seconds.
+    await sendBatch(agent, warm.port, messages, rng, counts);
+    // Connections that were left open time out after ten seconds.
     await waitFor(async () => (await agent.report()).openFiles <= warm.openFiles + 4, {
-      what: "the end of all connections",
+      what: "all connections to close",
       timeoutMs: 60_000,
       everyMs: 500,
     });
-    tell(warm, await agent.report(), counts, (performance.now() - begun) / 1_000);
+    evaluate(warm, await agent.report(), counts, (performance.now() - startedAt) / 1_000);
   } finally {
-    agent.end();
-    await rm(folder, { recursive: true });
+    agent.stop();
+    await rm(directory, { recursive: true });
   }
 }
 
@@ -104,19 +112,19 @@ function warmUp(datagrams: number, streams: number) {
   return { datagrams: Math.min(20_000, datagrams), streams: Math.min(1_000, streams) };
 }
 
-async function volley(
+async function sendBatch(
   agent: Agent,
   port: number,
   messages: readonly Uint8Array[],
   rng: Rng,
   counts: { readonly datagrams: number; readonly streams: number },
 ): Promise<void> {
-  await using gun = await DatagramGun.open(port);
-  await gun.fire({ messages, rng, count: counts.datagrams, heard: () => agent.heard() });
+  await using sender = await DatagramGun.open(port);
+  await sender.fire({ messages, rng, count: counts.datagrams, received: () => agent.received() });
   await fireStreams({ port, messages, rng, count: counts.streams });
 }
 
-function tell(
+function evaluate(
   before: AgentReport,
   after: AgentReport,
   counts: { readonly datagrams: number; readonly streams: number },
@@ -124,7 +132,7 @@ function tell(
 ): void {
   console.log(
     `${counts.datagrams} mutated datagrams and ${counts.streams} mutated streams in ${seconds.toFixed(0)} s; ` +
-      `${after.heard - before.heard} messages arrived whole`,
+      `${after.received - before.received} complete messages received`,
   );
   for (const [name, count] of Object.entries(after.counters)) {
     const grown = count - (before.counters[name] ?? 0);
@@ -135,13 +143,15 @@ function tell(
     `  resident memory ${(before.residentBytes / MIB).toFixed(0)} -> ${(after.residentBytes / MIB).toFixed(0)} MiB; ` +
       `open files ${before.openFiles} -> ${after.openFiles}`,
   );
-  for (const name of BELIEVED) {
+  for (const name of ACCEPTANCE_COUNTERS) {
     const grown = (after.counters[name] ?? 0) - (before.counters[name] ?? 0);
-    if (grown > 0) throw new Error(`${grown} mutated messages were believed (${name})`);
+    if (grown > 0) throw new Error(`${grown} mutated messages were accepted (${name})`);
   }
   if (after.known !== before.known)
-    throw new Error(`a mutated message was acted on: it knew\n${before.known}\nand knows\n${after.known}`);
-  if (grownMib > MOST_GROWTH_MIB) throw new Error(`its memory grew by ${grownMib.toFixed(0)} MiB`);
+    throw new Error(
+      `a mutated message was acted on: the state was\n${before.known}\nand is now\n${after.known}`,
+    );
+  if (grownMib > MAX_GROWTH_MIB) throw new Error(`the agent's memory grew by ${grownMib.toFixed(0)} MiB`);
 }
 
 await main();

@@ -2,10 +2,10 @@ import { connect } from "node:net";
 import { randomInteger, type Rng } from "@cluster-os/std";
 import { mutated } from "./corpus.ts";
 
-/** As many as the gossip port takes from one stranger at once: each is to be looked at. */
-const AT_ONCE = 4;
+/** The gossip port's limit of concurrent connections from one unknown address, so that none is rejected unread. */
+const CONCURRENCY = 4;
 
-/** Opens a connection for each mutated frame, some of which are cut off, some too long, some dribbled and left open for a while. */
+/** Opens one connection for each mutated frame. Some frames are truncated or too long, and some connections stay open briefly. */
 export async function fireStreams(options: {
   readonly port: number;
   readonly messages: readonly Uint8Array[];
@@ -13,17 +13,17 @@ export async function fireStreams(options: {
   readonly count: number;
 }): Promise<void> {
   const { port, messages, rng, count } = options;
-  let begun = 0;
+  let started = 0;
   const work = async (): Promise<void> => {
-    while (begun < count) {
-      begun += 1;
-      await fire(port, frame(rng, mutated(rng, messages)), randomInteger(rng, 4));
+    while (started < count) {
+      started += 1;
+      await sendFrame(port, frame(rng, mutated(rng, messages)), randomInteger(rng, 4));
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
 }
 
-/** Length, gossip port and message; some lengths are not so. */
+/** Builds a frame of length, gossip port and message. Some lengths are deliberately wrong. */
 function frame(rng: Rng, message: Uint8Array): Uint8Array {
   const header = Buffer.alloc(6);
   const lengths = [
@@ -40,19 +40,21 @@ function frame(rng: Rng, message: Uint8Array): Uint8Array {
   return Buffer.concat([header, message]);
 }
 
-/** How it ends is one of four: as it should, without an end, cut off in the middle, or reset. */
-function fire(port: number, bytes: Uint8Array, manner: number): Promise<void> {
+/**
+ * Sends a frame. `closeMode` selects one of four endings: a normal close, a delayed close, a close after half of it, or a reset.
+ */
+function sendFrame(port: number, bytes: Uint8Array, closeMode: number): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ port, host: "127.0.0.1" });
     socket.on("error", () => {});
     socket.on("close", () => resolve());
     socket.resume();
     const half = bytes.subarray(0, bytes.length >> 1);
-    if (manner === 0) socket.end(bytes);
-    else if (manner === 1) {
+    if (closeMode === 0) socket.end(bytes);
+    else if (closeMode === 1) {
       socket.write(bytes);
       setTimeout(() => socket.end(), 5);
-    } else if (manner === 2) socket.end(half);
+    } else if (closeMode === 2) socket.end(half);
     else socket.write(half, () => socket.resetAndDestroy());
   });
 }

@@ -139,7 +139,7 @@ describe("bootstrap's daemon, on a server and a worker", function () {
     const { name } = await worker.api.status();
     await server.api.revoke(name);
     await worker.until(
-      "the end of its work",
+      "its workloads to stop",
       () => worker.log.includes("stopped all cluster workloads"),
       60_000,
     );

@@ -22,7 +22,7 @@ import { PretendedKubernetes } from "../twenty/pretended-kubernetes.ts";
 
 const [root = ""] = process.argv.slice(2);
 const settings = settingsUnder({ etc: root, state: root, run: root, lib: root });
-const nothing = (): Promise<void> => Promise.resolve();
+const noop = (): Promise<void> => Promise.resolve();
 
 /** Reports the calls of `methods` as "<name>.<method>". */
 function reported<T extends object>(name: string, driver: T, methods: readonly (keyof T & string)[]): T {
@@ -51,7 +51,7 @@ const ssh = { effective: undefined, configuration: undefined, sockets: undefined
 const chrony = {
   observe: async () => ({ config: undefined, sources: undefined, isRunning: true }),
   offered: async () => [],
-  act: nothing,
+  act: noop,
 };
 const daemon = await startDaemon({
   settings,
@@ -64,12 +64,10 @@ const daemon = await startDaemon({
   keys: await loadOrCreateKeys(settings.identityFolder, systemRng),
   capabilities: { cpu: 1, memoryBytes: 4 * 2 ** 30, gpus: 0 },
   version: "0.0.0",
-  mesh: reported("mesh", { implementation: "userspace", device, ensure: nothing, remove: nothing }, [
-    "remove",
-  ]),
-  names: reported("names", { keep: nothing }, ["keep"]),
+  mesh: reported("mesh", { implementation: "userspace", device, ensure: noop, remove: noop }, ["remove"]),
+  names: reported("names", { keep: noop }, ["keep"]),
   link: reported("link", new IpLink(), ["observe", "meshMtu"]),
-  nudge: nothing,
+  nudge: noop,
   ping: async () => true,
   chrony: reported("chrony", chrony, ["observe"]),
   firewall: {
@@ -81,7 +79,7 @@ const daemon = await startDaemon({
   onDeparture: () => {},
   onDissolution: () => {},
   distribution: reported("kubernetes", new PretendedKubernetes(join(root, "admin.kubeconfig")), ["repair"]),
-  agent: { start: nothing, stop: nothing },
+  agent: { start: noop, stop: noop },
   steps: new Steps(systemClock),
   clock: systemClock,
   rng: systemRng,

@@ -24,59 +24,59 @@ describe("planDeparture", () => {
   const held = { reason: "no worker is healthy", held: SELF };
 
   const cases: readonly [string, Partial<DepartureObserved>, string][] = [
-    ["a worker goes", { role: "worker", isToServe: false }, "go"],
-    ["so does a machine that is nothing of Kubernetes yet", { role: undefined, isToServe: false }, "go"],
-    ["a server hands its place over first", {}, "retire"],
-    ["and waits for that", { isRetiring: true }, "wait: n-b takes its place"],
+    ["a worker leaves at once", { role: "worker", isToServe: false }, "go"],
+    ["a node without a Kubernetes role leaves at once", { role: undefined, isToServe: false }, "go"],
+    ["a server first hands over its control-plane role", {}, "retire"],
+    ["a retiring server waits for the handover", { isRetiring: true }, "wait: n-b takes its place"],
     [
-      "also while its part in the roles is over, and its API with it",
+      "it still waits once it is no longer elected and its API is unreachable",
       { isRetiring: true, isToServe: false, plan: undefined },
       "wait: the control-plane role cannot be handed over while the Kubernetes API is unreachable",
     ],
     [
-      "and while it becomes a worker",
+      "it waits while it is demoted to a worker",
       { isRetiring: true, isToServe: false, role: undefined },
       "wait: this node is being demoted to a worker",
     ],
-    ["then it goes", { isRetiring: true, isToServe: false, role: "worker" }, "go"],
+    ["it leaves after the demotion", { isRetiring: true, isToServe: false, role: "worker" }, "go"],
     [
-      "one that was chosen again meanwhile waits for the end of that",
+      "a node that was elected again in the meantime waits until it is demoted",
       { isRetiring: true, role: "worker" },
       "wait: this node is being demoted to a worker",
     ],
     [
-      "one that is becoming a server is to be asked later",
+      "a node that is being promoted returns a retryable error",
       { role: undefined },
       "503: this node is being promoted to a server; try again in a minute",
     ],
     [
-      "the only machine stays",
+      "the only node cannot leave",
       { hasOthers: false },
       "409: this is the only node, so the cluster cannot run without it",
     ],
     [
-      "without anybody to take its place it asks",
+      "a server without a replacement needs --anyway",
       { plan: held },
       "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
-    ["a person said so: it retires (and autopilot lets it)", { mayReduce: true }, "retire"],
+    ["with --anyway, a server retires if autopilot allows it", { mayReduce: true }, "retire"],
     [
-      "the last server stays whatever a person says",
+      "the last server cannot leave, even with --anyway",
       { plan: held, mayReduce: true },
       "409: no worker is healthy, and this is the last server, so the control plane cannot run without it",
     ],
     [
-      "a candidate that dies meanwhile is told",
+      "the failure of the replacement during the handover is reported",
       { plan: held, isRetiring: true },
       "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
     [
-      "without an API nothing is handed over",
+      "no handover starts without the API",
       { plan: undefined },
       "503: the control-plane role cannot be handed over while the Kubernetes API is unreachable; see `cluster-os status`",
     ],
     [
-      "a pause is respected",
+      "no handover starts while autopilot is paused",
       { pause: "disks are moved" },
       "409: autopilot is paused (disks are moved) and cannot hand over the control-plane role; run `cluster-os resume` first",
     ],
@@ -90,39 +90,39 @@ describe("planDeparture", () => {
   }
 });
 
-/** The process was killed here. */
+/** Thrown at the point where the process is killed. */
 class Killed extends Error {}
 
-/** One machine with its disk; `killAt` cuts the daemon at the n-th thing it does to anything but its memory. */
-class Machine {
+/** A simulated node with its disk. `killAt` kills the daemon at its n-th side effect. */
+class SimulatedNode {
   readonly departurePath: string;
-  done: string[] = [];
+  calls: string[] = [];
   killAt = Infinity;
   role: "server" | "worker" | undefined = "server";
   isToServe = true;
   plan: DepartureObserved["plan"] = { reason: "n-b takes its place" };
   hasPods = true;
-  isTold = false;
+  hasNotifiedOthers = false;
   hasMesh = true;
   ended: boolean | undefined;
   #isRetiring = false;
 
-  constructor(folder: string) {
-    this.departurePath = join(folder, "left");
+  constructor(directory: string) {
+    this.departurePath = join(directory, "left");
   }
 
-  /** A daemon as after its start. */
+  /** Returns a newly started daemon. */
   daemon(): Departure {
     this.#isRetiring = false;
     return new Departure({
       self: SELF,
       clusterId: () => "c0ffee",
-      observe: () => this.#look(),
+      observe: () => this.#observe(),
       retire: (how) => void (this.#isRetiring = how !== undefined),
       stopLoops: () => this.#do("loops", () => {}),
       leaveKubernetes: () => this.#do("kubernetes", () => (this.hasPods = false)),
       departurePath: this.departurePath,
-      tellOthers: () => this.#do("others", () => (this.isTold = true)),
+      tellOthers: () => this.#do("others", () => (this.hasNotifiedOthers = true)),
       stopMesh: () => this.#do("mesh", () => (this.hasMesh = false)),
       onEnd: (hasLeft) => void (this.ended = hasLeft),
       clock: { now: () => 0, wallTime: () => 0 },
@@ -135,8 +135,8 @@ class Machine {
     return this.#isRetiring;
   }
 
-  /** Autopilot and this machine's own loops go on between two looks. */
-  #look() {
+  /** Returns the current state, then advances it as autopilot and the node's loops would between two observations. */
+  #observe() {
     const seen = { role: this.role, isToServe: this.isToServe, plan: this.plan };
     if (this.#isRetiring && this.role === "server" && this.plan?.held === undefined) {
       if (this.isToServe) Object.assign(this, { isToServe: false, plan: undefined });
@@ -146,13 +146,13 @@ class Machine {
   }
 
   #do(what: string, effect: () => void): Promise<void> {
-    if (this.done.length >= this.killAt) return Promise.reject(new Killed(what));
-    this.done.push(what);
+    if (this.calls.length >= this.killAt) return Promise.reject(new Killed(what));
+    this.calls.push(what);
     effect();
-    return this.done.length >= this.killAt ? Promise.reject(new Killed(what)) : Promise.resolve();
+    return this.calls.length >= this.killAt ? Promise.reject(new Killed(what)) : Promise.resolve();
   }
 
-  async isOut(): Promise<boolean> {
+  async hasLeftCluster(): Promise<boolean> {
     return exists(this.departurePath);
   }
 }
@@ -164,90 +164,90 @@ const exists = (path: string) =>
   );
 
 describe("a departure", () => {
-  let folder: string;
-  let machine: Machine;
+  let directory: string;
+  let node: SimulatedNode;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "departure-"));
-    machine = new Machine(folder);
+    directory = await mkdtemp(join(tmpdir(), "departure-"));
+    node = new SimulatedNode(directory);
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("of a server: its place, its work, a goodbye, and the mesh last", async () => {
-    expect((await machine.daemon().leave({}, signal)).clusterId).to.equal("c0ffee");
-    expect(machine).to.include({ role: "worker", ended: true });
-    expect(machine.done).to.deep.equal(["loops", "kubernetes", "others", "mesh"]);
-    expect(await machine.isOut()).to.equal(true);
+  it("of a server hands over its role, stops its workloads, notifies the other nodes, and stops the mesh last", async () => {
+    expect((await node.daemon().leave({}, signal)).clusterId).to.equal("c0ffee");
+    expect(node).to.include({ role: "worker", ended: true });
+    expect(node.calls).to.deep.equal(["loops", "kubernetes", "others", "mesh"]);
+    expect(await node.hasLeftCluster()).to.equal(true);
   });
 
-  it("that is refused begins nothing, and the machine may serve as before", async () => {
-    const departure = machine.daemon();
-    machine.plan = { reason: "no worker is healthy", held: SELF };
+  it("that is rejected changes nothing, and the node remains a server", async () => {
+    const departure = node.daemon();
+    node.plan = { reason: "no worker is healthy", held: SELF };
     const error = await departure.leave({}, signal).catch((refusal: unknown) => refusal);
     expect(error).to.have.property("status", 409);
-    expect(machine).to.include({ role: "server", isRetiring: false, ended: undefined });
-    expect(machine.done).to.deep.equal([]);
+    expect(node).to.include({ role: "server", isRetiring: false, ended: undefined });
+    expect(node.calls).to.deep.equal([]);
   });
 
-  it("is called off while it waits: the others hear that the machine may serve", async () => {
-    const calledOff = new AbortController();
-    const departure = machine.daemon();
-    machine.plan = { reason: "n-b is becoming a server" };
-    const leaving = departure.leave({}, calledOff.signal).catch((error: unknown) => error);
-    calledOff.abort(new Error("nobody waits"));
-    expect(String(await leaving)).to.include("nobody waits");
-    expect(machine).to.include({ isRetiring: false, ended: undefined });
+  it("that is cancelled while it waits withdraws the node's retirement", async () => {
+    const cancellation = new AbortController();
+    const departure = node.daemon();
+    node.plan = { reason: "n-b is becoming a server" };
+    const leaving = departure.leave({}, cancellation.signal).catch((error: unknown) => error);
+    cancellation.abort(new Error("cancelled by the client"));
+    expect(String(await leaving)).to.include("cancelled by the client");
+    expect(node).to.include({ isRetiring: false, ended: undefined });
     expect(departure.waitsFor).to.equal(undefined);
   });
 
-  it("is one at a time", async () => {
-    const departure = machine.daemon();
+  it("cannot run twice concurrently", async () => {
+    const departure = node.daemon();
     const first = departure.leave({}, signal);
     const second = await departure.leave({}, signal).catch((error: unknown) => error);
     expect(second).to.have.property("status", 409);
     await first;
   });
 
-  it("that cannot end work is gone on with after the next start", async () => {
-    machine.killAt = 2;
-    await machine
+  it("that cannot stop the workloads resumes after the next start", async () => {
+    node.killAt = 2;
+    await node
       .daemon()
       .leave({}, signal)
       .catch(() => undefined);
-    expect(machine.ended).to.equal(false);
-    machine.killAt = Infinity;
-    await machine.daemon().resume(signal);
-    expect(machine).to.include({ hasPods: false, isTold: true, hasMesh: false, ended: true });
-    expect(await machine.isOut()).to.equal(true);
+    expect(node.ended).to.equal(false);
+    node.killAt = Infinity;
+    await node.daemon().resume(signal);
+    expect(node).to.include({ hasPods: false, hasNotifiedOthers: true, hasMesh: false, ended: true });
+    expect(await node.hasLeftCluster()).to.equal(true);
   });
 
   for (let killAt = 0; killAt <= 4; killAt += 1) {
-    it(`killed at step ${killAt}: a member as before, or out for good after the next start`, async () => {
-      machine.killAt = killAt;
-      const error = await machine
+    it(`killed at step ${killAt}: the node is still a member, or finishes leaving after the next start`, async () => {
+      node.killAt = killAt;
+      const error = await node
         .daemon()
         .leave({}, signal)
         .catch((end: unknown) => end);
       expect(error).to.be.instanceOf(Killed);
-      machine.killAt = Infinity;
-      machine.done = [];
-      const isBegun = await exists(begunPath(machine.departurePath));
-      await machine.daemon().resume(signal);
-      if (isBegun) {
-        expect(machine).to.include({ hasPods: false, isTold: true, hasMesh: false });
-        expect(await machine.isOut()).to.equal(true);
-        expect(await exists(begunPath(machine.departurePath))).to.equal(false);
+      node.killAt = Infinity;
+      node.calls = [];
+      const hasStarted = await exists(begunPath(node.departurePath));
+      await node.daemon().resume(signal);
+      if (hasStarted) {
+        expect(node).to.include({ hasPods: false, hasNotifiedOthers: true, hasMesh: false });
+        expect(await node.hasLeftCluster()).to.equal(true);
+        expect(await exists(begunPath(node.departurePath))).to.equal(false);
       } else {
-        expect(machine).to.include({ hasPods: true, isTold: false, hasMesh: true });
-        expect(machine.done).to.deep.equal([]);
-        await machine.daemon().leave({}, signal);
-        expect(await machine.isOut()).to.equal(true);
+        expect(node).to.include({ hasPods: true, hasNotifiedOthers: false, hasMesh: true });
+        expect(node.calls).to.deep.equal([]);
+        await node.daemon().leave({}, signal);
+        expect(await node.hasLeftCluster()).to.equal(true);
       }
     });
   }
 
-  it("a machine that never left has nothing to go on with", async () => {
-    await machine.daemon().resume(signal);
-    expect(machine.done).to.deep.equal([]);
+  it("is not resumed on a node that never started one", async () => {
+    await node.daemon().resume(signal);
+    expect(node.calls).to.deep.equal([]);
   });
 });

@@ -5,12 +5,12 @@ import { expect } from "chai";
 import { setClusterAside } from "../../src/departure/dissolution.ts";
 import { settingsUnder } from "../../src/settings.ts";
 
-describe("what a machine kept for a cluster that is no more", () => {
+describe("the local state of an abandoned cluster", () => {
   let root: string;
   beforeEach(async () => (root = await mkdtemp(join(tmpdir(), "dissolution-"))));
   afterEach(() => rm(root, { recursive: true }));
 
-  it("is set aside, but for what it needs until the end, however often it is tried", async () => {
+  it("is archived on every attempt, except for the files that are needed until the node has left", async () => {
     const settings = settingsUnder({ etc: root, run: root, lib: root, state: root });
     const fill = async (): Promise<void> => {
       for (const path of [

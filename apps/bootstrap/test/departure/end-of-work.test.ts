@@ -2,35 +2,35 @@ import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { endWork } from "../../src/departure/end-of-work.ts";
 
-describe("the end of a revoked machine's work", () => {
+describe("stopping a revoked node's workloads", () => {
   function setUp() {
-    const done: string[] = [];
-    const note = (what: string) => () => Promise.resolve(void done.push(what));
+    const calls: string[] = [];
+    const record = (what: string) => () => Promise.resolve(void calls.push(what));
     return {
-      done,
+      done: calls,
       work: {
-        stopLoops: note("loops"),
-        stopMesh: note("mesh"),
-        haltKubernetes: note("kubernetes"),
+        stopLoops: record("loops"),
+        stopMesh: record("mesh"),
+        haltKubernetes: record("kubernetes"),
         logger: silentLogger,
       },
     };
   }
 
-  it("begins with what would begin it anew, then cuts it off, then ends it", async () => {
-    const { done, work } = setUp();
+  it("stops the loops that would restart them, then the mesh, then Kubernetes", async () => {
+    const { done: calls, work } = setUp();
     await endWork(work, new AbortController().signal);
-    expect(done).to.deep.equal(["loops", "mesh", "kubernetes"]);
+    expect(calls).to.deep.equal(["loops", "mesh", "kubernetes"]);
   });
 
   it("stops trying when bootstrap stops", async () => {
-    const { done, work } = setUp();
+    const { done: calls, work } = setUp();
     const stopping = new AbortController();
     const stopMesh = (): Promise<void> => {
       setImmediate(() => stopping.abort());
       return Promise.reject(new Error("busy"));
     };
     await endWork({ ...work, stopMesh }, stopping.signal);
-    expect(done).to.deep.equal(["loops"]);
+    expect(calls).to.deep.equal(["loops"]);
   });
 });

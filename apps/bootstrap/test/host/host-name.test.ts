@@ -16,7 +16,7 @@ const NODES = [
   { nodeName: "n-b", address: "10.86.0.2" },
 ];
 
-describe("this machine's own name in /etc/hosts", () => {
+describe("this node's own name in /etc/hosts", () => {
   const cases: readonly (readonly [string, string, string])[] = [
     ["is added at the end", "127.0.0.1 localhost\n\n", `127.0.0.1 localhost\n${OWN}\n`],
     [
@@ -24,12 +24,8 @@ describe("this machine's own name in /etc/hosts", () => {
       `${OWN}\n10.86.0.1 slurmctl\n`,
       `${OWN}\n10.86.0.1 slurmctl\n`,
     ],
-    [
-      "takes the place of another one",
-      `${OWN.replace("n-a", "n-b")}\n::1 localhost\n`,
-      `${OWN}\n::1 localhost\n`,
-    ],
-    ["is there once", `${OWN}\n${OWN}\n::1 localhost\n`, `${OWN}\n::1 localhost\n`],
+    ["replaces a previous name", `${OWN.replace("n-a", "n-b")}\n::1 localhost\n`, `${OWN}\n::1 localhost\n`],
+    ["appears only once", `${OWN}\n${OWN}\n::1 localhost\n`, `${OWN}\n::1 localhost\n`],
     ["returns to loopback without a cluster", `${A}\n${B}\n`, `${OWN}\n`],
   ];
   for (const [name, before, after] of cases)
@@ -61,16 +57,16 @@ describe("the nodes' names in /etc/hosts", () => {
 });
 
 describe("a host's names", () => {
-  let folder: string;
+  let directory: string;
   let hostsPath: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "names-"));
-    hostsPath = join(folder, "hosts");
+    directory = await mkdtemp(join(tmpdir(), "names-"));
+    hostsPath = join(directory, "hosts");
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("are repaired after another program changed them, and each repair is logged once", async () => {
-    const hostnamePath = join(folder, "hostname");
+  it("are repaired after another process changed them, and each repair is logged once", async () => {
+    const hostnamePath = join(directory, "hostname");
     let kernel = "other";
     const logged: string[] = [];
     const store = {
@@ -92,7 +88,7 @@ describe("a host's names", () => {
     expect(logged).to.have.length(3);
   });
 
-  it("keep a line that another program writes during the edit", async () => {
+  it("keep a line that another process writes during the edit", async () => {
     let isFirst = true;
     await editSharedFile(hostsPath, (text) => {
       if (isFirst) writeFileSync(hostsPath, "theirs\n");
@@ -100,6 +96,6 @@ describe("a host's names", () => {
       return `${text}ours\n`;
     });
     expect(await readFile(hostsPath, "utf8")).to.equal("theirs\nours\n");
-    expect(await readdir(folder)).to.deep.equal(["hosts"]);
+    expect(await readdir(directory)).to.deep.equal(["hosts"]);
   });
 });

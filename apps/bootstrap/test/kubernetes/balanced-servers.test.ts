@@ -6,16 +6,16 @@ import type { PlacedMember } from "../../src/view.ts";
 
 const nodeId = (index: number): NodeId => nodeIdOf(new Uint8Array(32).fill(index));
 
-/** What machines 1 to 4 say of themselves; those left out were not heard of. */
-type Said = Readonly<Record<number, { readonly roles: readonly string[]; readonly state: string }>>;
+/** What nodes 1 to 4 report about themselves. Nothing has been received from a node that is missing. */
+type Reports = Readonly<Record<number, { readonly roles: readonly string[]; readonly state: string }>>;
 
 const server = (state: string) => ({ roles: ["server"], state });
 const worker = { roles: ["worker"], state: "ready" };
-/** What a bootstrap says first. */
+/** What bootstrap reports right after it starts. */
 const restarted = { roles: [], state: "waiting" };
 
-function listOf(said: Said, { isEstablished = true, elected = [1, 2, 3] } = {}): readonly number[] {
-  const members = Object.entries(said).map(([index, { roles, state }]) => ({
+function listOf(reports: Reports, { isEstablished = true, elected = [1, 2, 3] } = {}): readonly number[] {
+  const members = Object.entries(reports).map(([index, { roles, state }]) => ({
     index: Number(index),
     member: { nodeId: nodeId(Number(index)), status: "alive", description: { roles, kubernetes: { state } } },
   }));
@@ -33,53 +33,53 @@ function listOf(said: Said, { isEstablished = true, elected = [1, 2, 3] } = {}):
   });
 }
 
-describe("the servers of a machine's balancer", () => {
+describe("the servers in a node's API load balancer", () => {
   const allReady = { 1: server("ready"), 2: server("ready"), 3: server("ready"), 4: worker };
   const cases: readonly {
     name: string;
-    said: Said;
+    reports: Reports;
     elected?: number[];
     isEstablished?: boolean;
     list: number[];
   }[] = [
-    { name: "are those that were elected", said: allReady, list: [1, 2, 3] },
+    { name: "are the elected servers", reports: allReady, list: [1, 2, 3] },
     {
-      name: "stay while the bootstrap of one begins anew",
-      said: { ...allReady, 2: restarted },
+      name: "include a server whose bootstrap is restarting",
+      reports: { ...allReady, 2: restarted },
       list: [1, 2, 3],
     },
     {
-      name: "stay while that one looks what it is",
-      said: { ...allReady, 2: server("waiting") },
+      name: "include a restarted server that is still checking its state",
+      reports: { ...allReady, 2: server("waiting") },
       list: [1, 2, 3],
     },
-    { name: "are known to a machine that boots alone", said: { 4: restarted }, list: [1, 2, 3] },
+    { name: "are known to a node that boots alone", reports: { 4: restarted }, list: [1, 2, 3] },
     {
-      name: "are without a worker that is to be one",
-      said: allReady,
+      name: "exclude an elected node that is still a worker",
+      reports: allReady,
       elected: [1, 2, 3, 4],
       list: [1, 2, 3],
     },
     {
-      name: "are without it while it joins",
-      said: { ...allReady, 4: server("joining") },
+      name: "exclude an elected node while it joins",
+      reports: { ...allReady, 4: server("joining") },
       elected: [1, 2, 3, 4],
       list: [1, 2, 3],
     },
     {
-      name: "have it as soon as it has joined",
-      said: { ...allReady, 4: server("starting") },
+      name: "include an elected node as soon as it has joined",
+      reports: { ...allReady, 4: server("starting") },
       elected: [1, 2, 3, 4],
       list: [1, 2, 3, 4],
     },
-    { name: "are without one that is to serve no more", said: allReady, elected: [1, 3], list: [1, 3] },
+    { name: "exclude a server that is no longer elected", reports: allReady, elected: [1, 3], list: [1, 3] },
     {
-      name: "are those that have begun, until the cluster is established",
-      said: { 1: server("ready"), 2: server("joining") },
+      name: "are only the started servers until the cluster is established",
+      reports: { 1: server("ready"), 2: server("joining") },
       isEstablished: false,
       list: [1],
     },
   ];
-  for (const { name, said, list, ...cluster } of cases)
-    it(name, () => expect(listOf(said, cluster)).to.deep.equal(list));
+  for (const { name, reports, list, ...cluster } of cases)
+    it(name, () => expect(listOf(reports, cluster)).to.deep.equal(list));
 });

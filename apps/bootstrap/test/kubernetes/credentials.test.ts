@@ -17,19 +17,19 @@ const { signal } = new AbortController();
 const COMMON = { token: "abcdef.0123456789abcdef", caCertificate: "-----BEGIN CERTIFICATE-----\n" };
 const SEED = new Uint8Array(32).fill(7);
 
-/** A ready server, and another machine that asks it. */
-class Scene {
+/** A ready server, and another node that sends it requests. */
+class Fixture {
   servers = [a, b, d];
   rolesEpoch = 1;
-  silent = [nodeName(c)];
+  unresponsive = [nodeName(c)];
   isSlotFree = true;
-  readonly done: string[] = [];
+  readonly calls: string[] = [];
   readonly recorded: AuditEvent[] = [];
 
   readonly #options = {
     distribution: {
-      removeMember: (name: string) => this.#note(`remove ${this.#letter(name)}`),
-      removeVoter: (name: string) => this.#note(`no vote for ${this.#letter(name)}`),
+      removeMember: (name: string) => this.#recordCall(`remove ${this.#letter(name)}`),
+      removeVoter: (name: string) => this.#recordCall(`no vote for ${this.#letter(name)}`),
       credentials: (role: "server" | "worker") =>
         Promise.resolve(
           role === "worker"
@@ -59,111 +59,118 @@ class Scene {
     return askForCredentials({ peers, from: a, address: "10.86.0.1", request, signal });
   }
 
-  stepDown(from: NodeId, wish: "demote" | "set-aside" = "demote") {
+  stepDown(from: NodeId, mode: "demote" | "set-aside" = "demote") {
     const handle = stepDownHandler(this.#options);
     const peers = { ask: ({ body }) => handle(from, body, signal) } as Pick<PeerApiClient, "ask">;
-    return askToStepDown({ peers, from: a, address: "10.86.0.1", rolesEpoch: this.rolesEpoch, wish, signal });
+    return askToStepDown({
+      peers,
+      from: a,
+      address: "10.86.0.1",
+      rolesEpoch: this.rolesEpoch,
+      wish: mode,
+      signal,
+    });
   }
 
   #member(name: string): EtcdMemberStatus {
-    return { id: name, name, address: "", isLearner: false, healthy: !this.silent.includes(name) };
+    return { id: name, name, address: "", isLearner: false, healthy: !this.unresponsive.includes(name) };
   }
 
   #letter(name: string): string {
     return "abcd"[[a, b, c, d].findIndex((nodeId) => nodeName(nodeId) === name)] ?? "?";
   }
 
-  #note(what: string): Promise<void> {
-    this.done.push(what);
+  #recordCall(what: string): Promise<void> {
+    this.calls.push(what);
     return Promise.resolve();
   }
 }
 
-describe("credentials of a server", () => {
-  it("come with the authority's key, after etcd has forgotten the lost one; the asker's Node stays", async () => {
-    const scene = new Scene();
-    const granted = await scene.ask("server", "promote");
+describe("server credentials", () => {
+  it("include the cluster signing key and follow the removal of the failed member; the requester's Node stays", async () => {
+    const fixture = new Fixture();
+    const granted = await fixture.ask("server", "promote");
     expect(granted?.credentials.role).to.equal("server");
     expect(granted?.authoritySeed).to.deep.equal(SEED);
-    expect(scene.done).to.deep.equal(["remove c", "no vote for d"]);
-    expect(scene.recorded).to.deep.equal([
+    expect(fixture.calls).to.deep.equal(["remove c", "no vote for d"]);
+    expect(fixture.recorded).to.deep.equal([
       { kind: "removal", name: nodeName(c), epoch: 1 },
       { kind: "authority", nodeId: d, epoch: 1 },
     ]);
   });
 
-  it("for a machine that joins anew: its earlier life is forgotten with them", async () => {
-    const scene = new Scene();
-    await scene.ask("server", "join");
-    expect(scene.done).to.deep.equal(["remove c", "remove d"]);
+  it("are granted to a rejoining node after its previous membership is removed", async () => {
+    const fixture = new Fixture();
+    await fixture.ask("server", "join");
+    expect(fixture.calls).to.deep.equal(["remove c", "remove d"]);
   });
 
-  it("a worker gets neither the key nor a server's part, and nobody is removed for it but its earlier life", async () => {
-    const scene = new Scene();
-    const granted = await scene.ask("worker", "join");
+  it("are not given to a worker, which gets no signing key and has only its previous membership removed", async () => {
+    const fixture = new Fixture();
+    const granted = await fixture.ask("worker", "join");
     expect(granted).to.have.all.keys("credentials");
     expect(granted?.credentials.role).to.equal("worker");
-    expect(scene.done).to.deep.equal(["remove d"]);
-    expect(scene.recorded).to.deep.equal([]);
+    expect(fixture.calls).to.deep.equal(["remove d"]);
+    expect(fixture.recorded).to.deep.equal([]);
   });
 
   const reasons: readonly (readonly [
     string,
-    { isSlotFree?: boolean; rolesEpoch?: number; silent?: string[] },
+    { isSlotFree?: boolean; rolesEpoch?: number; unresponsive?: string[] },
   ])[] = [
-    ["while another machine changes its part", { isSlotFree: false }],
-    ["of roles that the server does not know", { rolesEpoch: 2 }],
-    ["while a server that stays does not answer", { silent: [nodeName(b)] }],
+    ["while another node changes its role", { isSlotFree: false }],
+    ["for a roles epoch that the server does not know", { rolesEpoch: 2 }],
+    ["while a remaining server is unresponsive", { unresponsive: [nodeName(b)] }],
   ];
   for (const [what, change] of reasons) {
-    it(`wait ${what}, and nobody is removed`, async () => {
-      const scene = Object.assign(new Scene(), change);
-      expect(await scene.ask("server", "promote")).to.equal(undefined);
-      expect(scene.done).to.deep.equal([]);
-      expect(scene.recorded).to.deep.equal([]);
+    it(`are deferred ${what}, and no member is removed`, async () => {
+      const fixture = Object.assign(new Fixture(), change);
+      expect(await fixture.ask("server", "promote")).to.equal(undefined);
+      expect(fixture.calls).to.deep.equal([]);
+      expect(fixture.recorded).to.deep.equal([]);
     });
   }
 
-  it("are refused to who is not to serve", async () => {
-    const scene = Object.assign(new Scene(), { servers: [a, b] });
-    const error = await scene.ask("server", "promote").catch((caught: unknown) => caught);
+  it("are denied to a node that is not elected", async () => {
+    const fixture = Object.assign(new Fixture(), { servers: [a, b] });
+    const error = await fixture.ask("server", "promote").catch((caught: unknown) => caught);
     expect(error).to.include({ name: "PeerApiError", status: 403 });
   });
 });
 
-describe("leave to step down", () => {
-  it("means a good order for a member that is well", async () => {
-    const scene = Object.assign(new Scene(), { servers: [a, b], silent: [] });
-    expect(await scene.stepDown(c)).to.deep.equal({ isMember: true });
-    expect(scene.done).to.deep.equal([]);
+describe("permission to step down", () => {
+  it("lets a healthy member hand over normally", async () => {
+    const fixture = Object.assign(new Fixture(), { servers: [a, b], unresponsive: [] });
+    expect(await fixture.stepDown(c)).to.deep.equal({ isMember: true });
+    expect(fixture.calls).to.deep.equal([]);
   });
 
-  it("means setting aside for one that etcd does not hear", async () => {
-    const scene = Object.assign(new Scene(), { servers: [a, b] });
-    expect(await scene.stepDown(c)).to.deep.equal({ isMember: false });
-    expect(scene.done).to.deep.equal(["no vote for c"]);
+  it("makes a member that etcd cannot reach archive its state", async () => {
+    const fixture = Object.assign(new Fixture(), { servers: [a, b] });
+    expect(await fixture.stepDown(c)).to.deep.equal({ isMember: false });
+    expect(fixture.calls).to.deep.equal(["no vote for c"]);
   });
 
-  it("waits for no other machine where etcd knows nothing of this one", async () => {
-    const scene = Object.assign(new Scene(), { servers: [a, b], isSlotFree: false });
-    expect(await scene.stepDown(c)).to.equal(undefined);
-    expect(await scene.stepDown(d, "set-aside")).to.deep.equal({ isMember: false });
-    expect(scene.done).to.deep.equal([]);
+  it("needs the slot only if the node is an etcd member", async () => {
+    const fixture = Object.assign(new Fixture(), { servers: [a, b], isSlotFree: false });
+    expect(await fixture.stepDown(c)).to.equal(undefined);
+    expect(await fixture.stepDown(d, "set-aside")).to.deep.equal({ isMember: false });
+    expect(fixture.calls).to.deep.equal([]);
   });
 
-  it("is in the audit log, and what is refused is not", async () => {
-    const scene = Object.assign(new Scene(), { servers: [a, b] });
-    await scene.stepDown(c);
-    await scene.stepDown(c, "set-aside");
-    await scene.stepDown(a).catch(() => {});
-    expect(scene.recorded).to.deep.equal([
+  it("is recorded in the audit log, unlike a denied request", async () => {
+    const fixture = Object.assign(new Fixture(), { servers: [a, b] });
+    await fixture.stepDown(c);
+    await fixture.stepDown(c, "set-aside");
+    await fixture.stepDown(a).catch(() => {});
+    expect(fixture.recorded).to.deep.equal([
       { kind: "step-down", nodeId: c, epoch: 1, wish: "demote" },
       { kind: "step-down", nodeId: c, epoch: 1, wish: "set-aside" },
     ]);
   });
 
-  it("is not given to a server that is to serve", async () => {
-    const error = await new Scene().stepDown(a).catch((caught: unknown) => caught);
+  it("is denied to a server that is still elected", async () => {
+    const error = await new Fixture().stepDown(a).catch((caught: unknown) => caught);
     expect(error).to.include({ name: "PeerApiError", status: 409 });
   });
 });

@@ -28,7 +28,7 @@ const base: KubernetesObserved = {
 };
 
 const settled = { isEstablished: true } as const;
-const done = (act: ActRecord["act"]): ActRecord => ({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
+const completed = (act: ActRecord["act"]): ActRecord => ({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
 
 const table: { name: string; observed: Partial<KubernetesObserved>; expected: Partial<KubernetesAction> }[] =
   [
@@ -41,27 +41,27 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
       expected: { kind: "join-server", from: a },
     },
     {
-      name: "who is no server joins as a worker",
+      name: "a node that is not elected joins as a worker",
       observed: { self: d, isEstablished: true, readyServers: [a, b] },
       expected: { kind: "join-worker", from: a },
     },
     {
-      name: "an interrupted act is wiped, to be begun again",
+      name: "an interrupted operation is reset, so that it can start again",
       observed: { record: { act: "init-server", epoch: 0, rolesEpoch: 0, isComplete: false } },
       expected: { kind: "reset", mayVote: false },
     },
     {
-      name: "an interrupted join of a server, too, but etcd may count on it already",
+      name: "an interrupted server join is reset too, but the node may already be a voter",
       observed: { record: { act: "join-server", epoch: 0, rolesEpoch: 0, isComplete: false } },
       expected: { kind: "reset", mayVote: true },
     },
     {
-      name: "a complete one is served, after a restart too",
+      name: "a completed operation leads to normal service, also after a restart",
       observed: { record: { act: "join-worker", epoch: 2, rolesEpoch: 0, isComplete: true }, epoch: 2 },
       expected: { kind: "serve" },
     },
     {
-      name: "what was begun under an older epoch is wiped even when it got through",
+      name: "an operation from an older bootstrap epoch is reset even if it completed",
       observed: {
         record: { act: "init-server", epoch: 0, rolesEpoch: 0, isComplete: true },
         epoch: 1,
@@ -70,48 +70,48 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
       expected: { kind: "reset", mayVote: false },
     },
     {
-      name: "an initialiser that comes back with an empty disk joins what is established",
+      name: "an initialiser that returns with an empty disk joins the established cluster",
       observed: { isEstablished: true, readyServers: [b] },
       expected: { kind: "join-server", from: b },
     },
     {
-      name: "and never initialises a second cluster, though nobody answers",
+      name: "it never initialises a second cluster, even if no server responds",
       observed: { isEstablished: true },
       expected: { kind: "wait" },
     },
     {
-      name: "a worker that is to serve is promoted",
-      observed: { ...settled, record: done("join-worker"), readyServers: [b] },
+      name: "an elected worker is promoted",
+      observed: { ...settled, record: completed("join-worker"), readyServers: [b] },
       expected: { kind: "promote", from: b },
     },
     {
-      name: "and works on while no server can help it",
-      observed: { ...settled, record: done("join-worker") },
+      name: "an elected worker keeps running while no server is ready",
+      observed: { ...settled, record: completed("join-worker") },
       expected: { kind: "serve" },
     },
     {
-      name: "a server that is to serve no more steps down",
-      observed: { ...settled, servers: [b, c, d], record: done("init-server"), readyServers: [c] },
+      name: "a server that is no longer elected steps down",
+      observed: { ...settled, servers: [b, c, d], record: completed("init-server"), readyServers: [c] },
       expected: { kind: "step-down", from: c },
     },
     {
-      name: "and goes on while no other server answers",
-      observed: { ...settled, servers: [b, c, d], record: done("promote"), readyServers: [a] },
+      name: "it keeps running while no other server responds",
+      observed: { ...settled, servers: [b, c, d], record: completed("promote"), readyServers: [a] },
       expected: { kind: "serve" },
     },
     {
-      name: "a demoted one is a worker",
-      observed: { ...settled, servers: [b, c, d], record: done("demote"), readyServers: [b] },
+      name: "a demoted server runs as a worker",
+      observed: { ...settled, servers: [b, c, d], record: completed("demote"), readyServers: [b] },
       expected: { kind: "serve" },
     },
     {
-      name: "one that set its state aside is a worker, and may be promoted again",
-      observed: { ...settled, record: done("set-aside"), readyServers: [b] },
+      name: "a server that archived its state is a worker, and can be promoted again",
+      observed: { ...settled, record: completed("set-aside"), readyServers: [b] },
       expected: { kind: "promote", from: b },
     },
     ...(["promote", "demote", "set-aside"] as const).map((act) => ({
-      name: `a ${act} that was cut off is recovered, not wiped: its pods go on`,
-      observed: { ...settled, record: { ...done(act), isComplete: false }, readyServers: [b] },
+      name: `an interrupted ${act} is recovered without a reset, so that its pods keep running`,
+      observed: { ...settled, record: { ...completed(act), isComplete: false }, readyServers: [b] },
       expected: { kind: "recover", act, from: b } as const,
     })),
   ];

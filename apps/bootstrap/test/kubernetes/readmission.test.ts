@@ -8,52 +8,52 @@ const { signal } = new AbortController();
 const MINUTE_MS = 60_000;
 const CREDENTIALS = { role: "worker" } as JoinCredentials;
 
-describe("a kubelet whose certificate has ended", () => {
+describe("a kubelet whose certificate has expired", () => {
   let now: number;
   let access: KubeletAccess;
   let isClockRight: boolean;
   let helper: NodeId | undefined;
   let granted: JoinCredentials | undefined;
-  let done: string[];
+  let calls: string[];
   let readmission: Readmission;
 
   beforeEach(() => {
-    [now, access, isClockRight, done] = [0, "ended", true, []];
+    [now, access, isClockRight, calls] = [0, "ended", true, []];
     [helper, granted] = ["ed25519:a" as NodeId, CREDENTIALS];
     readmission = new Readmission({
       distribution: {
         kubeletAccess: () => Promise.resolve(access),
         readmit: async ({ credentials }) => {
-          done.push(credentials ? "readmitted by another" : "readmitted by itself");
+          calls.push(credentials ? "readmitted by another" : "readmitted by itself");
           access = "asking";
         },
         endReadmission: async () => {
-          done.push("tidied up");
+          calls.push("tidied up");
           access = "good";
         },
       },
       placement: () => ({}) as NodePlacement,
       helper: () => helper,
       requestCredentials: async (from) => {
-        done.push(`asked ${from}`);
+        calls.push(`asked ${from}`);
         return granted;
       },
       isClockRight: () => Promise.resolve(isClockRight),
       clock: { now: () => now, wallTime: () => now },
       patience: 1,
-      step: (name) => done.push(name),
+      step: (name) => calls.push(name),
       logger: silentLogger,
     });
   });
 
   const after = async (ms: number, kind: "server" | "worker" | "none" = "worker") => {
     now += ms;
-    done.length = 0;
+    calls.length = 0;
     await readmission.round(kind, signal);
-    return [...done];
+    return [...calls];
   };
 
-  it("gets what it asks with from another server, and loses it once it has another certificate", async () => {
+  it("gets join credentials from a server, and they are removed once it has a new certificate", async () => {
     expect(await after(0)).to.deep.equal(["asked ed25519:a", "readmitted by another"]);
     expect(await after(5_000)).to.deep.equal([]);
     access = "granted";
@@ -61,12 +61,12 @@ describe("a kubelet whose certificate has ended", () => {
     expect(await after(MINUTE_MS)).to.deep.equal([]);
   });
 
-  it("of a server needs nobody: perhaps no API answers for that very reason", async () => {
+  it("is readmitted locally on a server, because the expiry may be why no API responds", async () => {
     helper = undefined;
     expect(await after(0, "server")).to.deep.equal(["readmitted by itself"]);
   });
 
-  it("waits for a server that answers, and for its turn", async () => {
+  it("waits for a responding server that grants the credentials", async () => {
     helper = undefined;
     expect(await after(0)).to.deep.equal([]);
     [helper, granted] = ["ed25519:b" as NodeId, undefined];
@@ -75,24 +75,24 @@ describe("a kubelet whose certificate has ended", () => {
     expect(await after(5_000)).to.include("readmitted by another");
   });
 
-  it("is given something new to ask with where it got nothing for ten minutes", async () => {
+  it("gets new credentials after ten minutes without a certificate", async () => {
     await after(0);
     expect(await after(9 * MINUTE_MS)).to.deep.equal([]);
     expect(await after(2 * MINUTE_MS)).to.include("readmitted by another");
   });
 
-  it("that was asking when bootstrap started anew has as long", async () => {
+  it("gets the full ten minutes if its request was pending when bootstrap restarted", async () => {
     access = "asking";
     expect(await after(0)).to.deep.equal([]);
     expect(await after(11 * MINUTE_MS)).to.include("readmitted by another");
   });
 
-  it("is not judged by a wrong clock", async () => {
+  it("is not readmitted while the clock is wrong", async () => {
     isClockRight = false;
     expect(await after(0)).to.deep.equal([]);
   });
 
-  it("is looked at once a minute while it is good, and never where there is none", async () => {
+  it("is detected by one check a minute, which is skipped on a node without a kubelet", async () => {
     access = "good";
     await after(0);
     access = "ended";

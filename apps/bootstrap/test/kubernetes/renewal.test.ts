@@ -12,49 +12,52 @@ const member = (name: string, change: Partial<EtcdMemberStatus> = {}): EtcdMembe
   healthy: true,
   ...change,
 });
-const WELL: Surroundings = {
+const HEALTHY: Surroundings = {
   kind: "server",
   etcdMembers: [member("n-a"), member("n-b"), member("n-c")],
   unready: [],
 };
 const WORKER: Surroundings = { kind: "worker", etcdMembers: [], unready: [] };
-const ALONE: Surroundings = { ...WELL, etcdMembers: [member("n-a")] };
-const SILENT: Surroundings = { ...WELL, etcdMembers: [] };
+const ALONE: Surroundings = { ...HEALTHY, etcdMembers: [member("n-a")] };
+const NO_ETCD: Surroundings = { ...HEALTHY, etcdMembers: [] };
 
 describe("whether certificates are renewed now", () => {
-  const lost = { ...WELL, etcdMembers: [member("n-a"), member("n-b", { healthy: false }), member("n-c")] };
-  const joining = { ...WELL, etcdMembers: [member("n-a"), member("", { isLearner: true })] };
-  const unready = { ...WELL, unready: ["n-c"] };
+  const oneFailed = {
+    ...HEALTHY,
+    etcdMembers: [member("n-a"), member("n-b", { healthy: false }), member("n-c")],
+  };
+  const joining = { ...HEALTHY, etcdMembers: [member("n-a"), member("", { isLearner: true })] };
+  const unready = { ...HEALTHY, unready: ["n-c"] };
   const table: readonly (readonly [CertificateState, string, Surroundings, string])[] = [
-    ["current", "all well", WELL, "nothing"],
-    ["current", "one lost", lost, "nothing"],
-    ["due", "all well", WELL, "renew in turn"],
-    ["due", "alone", ALONE, "renew in turn"],
-    ["due", "one lost", lost, "wait"],
+    ["current", "all healthy", HEALTHY, "nothing"],
+    ["current", "one failed", oneFailed, "nothing"],
+    ["due", "all healthy", HEALTHY, "renew with the slot"],
+    ["due", "alone", ALONE, "renew with the slot"],
+    ["due", "one failed", oneFailed, "wait"],
     ["due", "one joining", joining, "wait"],
-    ["due", "one whose API server does not answer", unready, "wait"],
-    ["due", "no etcd", SILENT, "wait"],
+    ["due", "one whose API server does not respond", unready, "wait"],
+    ["due", "no etcd", NO_ETCD, "wait"],
     ["due", "a worker", WORKER, "renew"],
-    ["urgent", "all well", WELL, "renew in turn"],
-    ["urgent", "one lost", lost, "renew in turn"],
+    ["urgent", "all healthy", HEALTHY, "renew with the slot"],
+    ["urgent", "one failed", oneFailed, "renew with the slot"],
     ["urgent", "a worker", WORKER, "renew"],
-    ["expired", "no etcd", SILENT, "renew in turn, API or not"],
+    ["expired", "no etcd", NO_ETCD, "renew with the slot, API or not"],
     ["expired", "a worker", WORKER, "renew, API or not"],
-    ["begun", "one lost", lost, "renew in turn, API or not"],
+    ["begun", "one failed", oneFailed, "renew with the slot, API or not"],
   ];
-  for (const [state, name, surroundings, expected] of table) {
+  for (const [state, name, context, expected] of table) {
     it(`${state}, ${name}: ${expected}`, () => {
-      const verdict = judgeRenewal(state, surroundings);
+      const decision = judgeRenewal(state, context);
       const how =
-        verdict.kind === "renew"
-          ? [verdict.takesTurn && " in turn", verdict.isPressing && ", API or not"]
+        decision.kind === "renew"
+          ? [decision.takesTurn && " with the slot", decision.isPressing && ", API or not"]
           : [];
-      expect(`${verdict.kind}${how.filter(Boolean).join("")}`).to.equal(expected);
+      expect(`${decision.kind}${how.filter(Boolean).join("")}`).to.equal(expected);
     });
   }
 
-  it("who is waited for is named", () => {
-    expect(judgeRenewal("due", lost)).to.deep.include({ reason: "n-b is not a healthy voter" });
+  it("names the member that it waits for", () => {
+    expect(judgeRenewal("due", oneFailed)).to.deep.include({ reason: "n-b is not a healthy voter" });
     expect(judgeRenewal("due", joining)).to.deep.include({ reason: "10.86.0.1 is not a healthy voter" });
     expect(judgeRenewal("due", unready)).to.deep.include({
       reason: "the API server of n-c is not responding",
@@ -65,102 +68,102 @@ describe("whether certificates are renewed now", () => {
 describe("a renewal", () => {
   let now = 0;
   let state: CertificateState;
-  let turn: Awaited<ReturnType<RenewalSlot["take"]>>;
+  let slotResult: Awaited<ReturnType<RenewalSlot["take"]>>;
   let isClockRight: boolean;
   let isRestartPending: boolean;
-  let isHeard: boolean;
-  let isRecorded: boolean;
+  let canRelease: boolean;
+  let canRecord: boolean;
   let failure: Error | undefined;
-  let done: string[];
+  let calls: string[];
   let renewal: Renewal;
 
   beforeEach(() => {
-    [now, state, turn, failure, done] = [0, "due", "taken", undefined, []];
-    [isClockRight, isHeard, isRecorded, isRestartPending] = [true, true, true, false];
+    [now, state, slotResult, failure, calls] = [0, "due", "taken", undefined, []];
+    [isClockRight, canRelease, canRecord, isRestartPending] = [true, true, true, false];
     renewal = new Renewal({
       distribution: {
         certificates: () => Promise.resolve(state),
         isRestartPending: () => Promise.resolve(isRestartPending),
         restart: async () => {
-          done.push("restarted");
+          calls.push("restarted");
           isRestartPending = false;
         },
         renewCertificates: async () => {
-          done.push("renewed");
+          calls.push("renewed");
           if (failure) throw failure;
           state = "current";
         },
       },
       slot: {
         take: async () => {
-          if (turn === "taken") done.push("taken");
-          return turn;
+          if (slotResult === "taken") calls.push("taken");
+          return slotResult;
         },
         giveBack: async () => {
-          if (!isHeard) throw new Error("no API");
-          done.push("given back");
+          if (!canRelease) throw new Error("no API");
+          calls.push("released");
         },
       },
       isClockRight: () => Promise.resolve(isClockRight),
       record: async (at) => {
-        if (!isRecorded) throw new Error("no API");
-        done.push(`recorded for ${at}`);
+        if (!canRecord) throw new Error("no API");
+        calls.push(`recorded for ${at}`);
       },
       clock: { now: () => now, wallTime: () => 1_000 + now },
       patience: 1,
-      step: (name) => done.push(name),
+      step: (name) => calls.push(name),
       logger: silentLogger,
     });
   });
 
-  const after = async (ms: number, surroundings = WELL): Promise<readonly string[]> => {
+  const after = async (ms: number, context = HEALTHY): Promise<readonly string[]> => {
     now += ms;
-    done.length = 0;
-    await renewal.round(surroundings, signal);
-    return [...done];
+    calls.length = 0;
+    await renewal.round(context, signal);
+    return [...calls];
   };
 
-  it("takes the slot, renews, and gives it back, once", async () => {
+  it("takes the slot, renews and releases the slot, once", async () => {
     expect(await after(0)).to.deep.equal([
       "taken",
       "renewed",
       "certificates renewed",
       "recorded for 1000",
-      "given back",
+      "released",
     ]);
     expect(await after(86_400_000)).to.deep.equal([]);
   });
 
-  it("restarts a server for a changed configuration only in its turn, while the others are healthy", async () => {
+  it("restarts a server for a changed configuration only with the slot, while the others are healthy", async () => {
     [state, isRestartPending] = ["current", true];
-    expect(await after(0, { ...WELL, unready: ["n-c"] })).to.deep.equal([]);
-    turn = "another node is changing the control plane";
+    expect(await after(0, { ...HEALTHY, unready: ["n-c"] })).to.deep.equal([]);
+    slotResult = "another node is changing the control plane";
     expect(await after(60_000)).to.deep.equal([]);
-    turn = "taken";
-    expect(await after(60_000)).to.deep.equal(["taken", "restarted", "given back"]);
+    slotResult = "taken";
+    expect(await after(60_000)).to.deep.equal(["taken", "restarted", "released"]);
     expect(await after(60_000)).to.deep.equal([]);
   });
 
-  it("restarts a worker for a changed configuration without a turn", async () => {
+  it("restarts a worker for a changed configuration without the slot", async () => {
     [state, isRestartPending] = ["current", true];
     expect(await after(0, { kind: "worker", etcdMembers: [], unready: [] })).to.deep.equal(["restarted"]);
   });
 
-  it("waits for its turn, and asks again in the next round", async () => {
-    turn = "another node is changing the control plane";
+  it("waits for the slot, and requests it again in the next pass", async () => {
+    slotResult = "another node is changing the control plane";
     expect(await after(0)).to.deep.equal([]);
-    turn = "taken";
+    slotResult = "taken";
     expect(await after(10_000)).to.include("renewed");
   });
 
-  it("waits for the clock, whatever presses", async () => {
+  it("waits for a correct clock, even if the certificates have expired", async () => {
     [state, isClockRight] = ["expired", false];
     expect(await after(0)).to.deep.equal([]);
     isClockRight = true;
     expect(await after(10_000)).to.include("renewed");
   });
 
-  it("looks once a minute while nothing is due", async () => {
+  it("checks once a minute while nothing is due", async () => {
     state = "current";
     await after(0);
     state = "due";
@@ -168,7 +171,7 @@ describe("a renewal", () => {
     expect(await after(1000)).to.include("renewed");
   });
 
-  it("that failed is tried again after an hour, or after a minute where there is no time to lose", async () => {
+  it("that failed is retried after an hour, or after a minute if it was partly done", async () => {
     failure = new Error("no");
     expect(await after(0).catch((error: unknown) => error)).to.equal(failure);
     expect(await after(3_599_000)).to.deep.equal([]);
@@ -179,36 +182,36 @@ describe("a renewal", () => {
     expect(await after(1000)).to.include("certificates renewed");
   });
 
-  it("goes on without its turn where the API cannot answer, and not while another machine has it", async () => {
-    [state, turn] = ["expired", "another node is changing the control plane"];
-    expect(await after(0, SILENT)).to.deep.equal([]);
-    turn = "unreachable";
-    expect(await after(10_000, SILENT)).to.include("renewed");
-    [state, turn] = ["urgent", "unreachable"];
-    expect(await after(86_400_000, SILENT)).to.deep.equal([]);
+  it("of expired certificates skips the slot if the API is unreachable, but not if another node has it", async () => {
+    [state, slotResult] = ["expired", "another node is changing the control plane"];
+    expect(await after(0, NO_ETCD)).to.deep.equal([]);
+    slotResult = "unreachable";
+    expect(await after(10_000, NO_ETCD)).to.include("renewed");
+    [state, slotResult] = ["urgent", "unreachable"];
+    expect(await after(86_400_000, NO_ETCD)).to.deep.equal([]);
   });
 
-  it("asks for no turn on a worker", async () => {
+  it("does not request the slot on a worker", async () => {
     expect(await after(0, WORKER)).to.deep.equal(["renewed", "certificates renewed"]);
   });
 
-  it("is recorded once, with its time, as soon as that can be", async () => {
-    isRecorded = false;
-    expect(await after(5)).to.deep.equal(["taken", "renewed", "certificates renewed", "given back"]);
+  it("is recorded once, with its original time, as soon as the API allows", async () => {
+    canRecord = false;
+    expect(await after(5)).to.deep.equal(["taken", "renewed", "certificates renewed", "released"]);
     expect(await after(10_000)).to.deep.equal([]);
-    isRecorded = true;
+    canRecord = true;
     expect(await after(10_000)).to.deep.equal(["recorded for 1005"]);
     expect(await after(10_000)).to.deep.equal([]);
   });
 
-  it("gives its turn back until that is heard, and no longer than it lasts", async () => {
-    isHeard = false;
+  it("retries the release of the slot until it succeeds or the slot expires", async () => {
+    canRelease = false;
     expect(await after(0)).to.include("certificates renewed");
-    isHeard = true;
-    expect(await after(10_000)).to.deep.equal(["given back"]);
-    [state, isHeard] = ["due", false];
+    canRelease = true;
+    expect(await after(10_000)).to.deep.equal(["released"]);
+    [state, canRelease] = ["due", false];
     await after(86_400_000);
-    isHeard = true;
+    canRelease = true;
     expect(await after(181_000)).to.deep.equal([]);
   });
 });

@@ -17,27 +17,27 @@ const selfName = nodeName(self);
 const otherName = nodeName(other);
 const { signal } = new AbortController();
 
-/** The process was killed here. */
+/** Thrown at the point where the process is killed. */
 class Killed extends Error {}
 
 /**
- * One machine beside one server that always answers, with its disk. `killAt` cuts the daemon at the n-th thing it does to
- * anything but its own memory; everything done before stays done.
+ * A simulated node with its disk, next to one server that always responds. `killAt` kills the daemon at its n-th side effect.
+ * Earlier side effects persist.
  */
-class Scene {
+class Fixture {
   kind: KubernetesStatus["kind"] = "worker";
   isVoter = false;
-  /** Whether there is data of etcd here. */
+  /** Whether the node has etcd data. */
   hasData = false;
-  isToServe = true;
-  /** Nobody has made a cluster yet, and it is this machine that does. */
-  isFounding = false;
+  isElected = true;
+  /** No cluster exists yet, and this node bootstraps it. */
+  isInitialiser = false;
   hasSeed = false;
-  /** Epochs of the roles that were told after a restoration. */
+  /** The IDs of the restores after which a roles epoch was published. */
   restored = new Set<string>();
   hasQuorum = true;
   rolesEpoch = 1;
-  done: string[] = [];
+  calls: string[] = [];
   killAt = Infinity;
   readonly #record: ActRecordFile;
 
@@ -45,7 +45,7 @@ class Scene {
     this.#record = new ActRecordFile(path);
   }
 
-  async begin(act: ActRecord["act"]): Promise<void> {
+  async startFrom(act: ActRecord["act"]): Promise<void> {
     await this.#record.write({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
     const isServer = roleAfter(act) === "server";
     Object.assign(this, {
@@ -56,11 +56,11 @@ class Scene {
     });
   }
 
-  /** A daemon as after its start; it runs until it is killed, or nothing changes any more. */
+  /** Starts a daemon and runs it until it is killed, or for enough passes to settle. */
   async run(): Promise<void> {
     const controller = this.#controller();
     try {
-      for (let round = 0; round < 8; round += 1) await controller.round(signal);
+      for (let pass = 0; pass < 8; pass += 1) await controller.round(signal);
     } catch (error) {
       if (!(error instanceof Killed)) throw error;
     }
@@ -71,10 +71,10 @@ class Scene {
   }
 
   #do(what: string, effect: () => void): Promise<void> {
-    if (this.done.length >= this.killAt) return Promise.reject(new Killed(what));
-    this.done.push(what);
+    if (this.calls.length >= this.killAt) return Promise.reject(new Killed(what));
+    this.calls.push(what);
     effect();
-    return this.done.length >= this.killAt ? Promise.reject(new Killed(what)) : Promise.resolve();
+    return this.calls.length >= this.killAt ? Promise.reject(new Killed(what)) : Promise.resolve();
   }
 
   #status(): KubernetesStatus {
@@ -100,25 +100,24 @@ class Scene {
       resume: () =>
         this.kind === "none" ? Promise.reject(new Error("nothing to resume")) : this.#do("resume", () => {}),
       flush: () => this.#do("flush", () => {}),
-      registerAnew: () => this.#do("registered anew", () => {}),
+      registerAnew: () => this.#do("registered again", () => {}),
       initServer: async () => {
-        this.#requireNothing();
+        this.#requireCleanHost();
         await this.#do("init: etcd", () => Object.assign(this, { hasData: true, isVoter: true }));
         await this.#do("init: files", () => Object.assign(this, { kind: "server", hasSeed: true }));
       },
       joinServer: async () => {
-        this.#requireNothing();
+        this.#requireCleanHost();
         await this.#do("join: vote", () => (this.isVoter = true));
         await this.#do("join: files", () => Object.assign(this, { kind: "server", hasData: true }));
       },
       joinWorker: async () => {
-        this.#requireNothing();
+        this.#requireCleanHost();
         await this.#do("join: kubelet", () => (this.kind = "worker"));
       },
       withdraw: () => this.#do("withdraw", () => (this.isVoter = false)),
       reset: async () => {
-        if (this.isVoter && !this.isFounding)
-          throw new Error("the others count on its vote, and it is wiped");
+        if (this.isVoter && !this.isInitialiser) throw new Error("reset of a node that is still a voter");
         await this.#do("reset: data", () => Object.assign(this, { hasData: false, isVoter: false }));
         await this.#do("reset: files", () => (this.kind = "none"));
       },
@@ -135,22 +134,22 @@ class Scene {
       },
       restore: async () => {
         await this.#do("restore: stopped", () => (this.hasQuorum = false));
-        await this.#do("restore: made anew", () => (this.hasQuorum = true));
+        await this.#do("restore: recreated", () => (this.hasQuorum = true));
       },
       setAside: async () => {
-        if (this.isVoter) throw new Error("its vote is counted still");
+        if (this.isVoter) throw new Error("the node is still a voter");
         await this.#do("set aside: data", () => (this.hasData = false));
         await this.#do("set aside: files", () => (this.kind = "worker"));
       },
     } as Partial<Distribution> as Distribution;
   }
 
-  /** kubeadm refuses a machine on which there is something already. */
-  #requireNothing(): void {
-    if (this.kind !== "none" || this.hasData) throw new Error("there is half a node here already");
+  /** Fails as kubeadm does on a host with a previous or partial installation. */
+  #requireCleanHost(): void {
+    if (this.kind !== "none" || this.hasData) throw new Error("the host has a partial installation");
   }
 
-  /** A person asks for a recovery. */
+  /** Requests a recovery, as an administrator would. */
   async recover(): Promise<void> {
     const controller = this.#controller();
     void controller.restore({ id: "1000000", source: { kind: "own" } }).catch(() => undefined);
@@ -174,12 +173,12 @@ class Scene {
       observe: () => ({
         self,
         isReachable: true,
-        servers: this.isToServe ? [other, self] : [other],
+        servers: this.isElected ? [other, self] : [other],
         rolesEpoch: this.rolesEpoch,
         epoch: 0,
-        initialiser: this.isFounding ? self : other,
-        isEstablished: !this.isFounding,
-        readyServers: this.isFounding ? [] : [other],
+        initialiser: this.isInitialiser ? self : other,
+        isEstablished: !this.isInitialiser,
+        readyServers: this.isInitialiser ? [] : [other],
       }),
       placement: () => ({ nodeName: selfName }) as NodePlacement,
       requestCredentials: async (_, role) => {
@@ -188,18 +187,18 @@ class Scene {
         );
         return { distribution: "kubeadm", role } as never;
       },
-      askToStepDown: async (_, wish) => {
-        const isMember = this.isVoter && wish === "demote";
-        await this.#do("leave to step down", () => (this.isVoter = isMember));
+      askToStepDown: async (_, mode) => {
+        const isMember = this.isVoter && mode === "demote";
+        await this.#do("permission to step down", () => (this.isVoter = isMember));
         return { isMember };
       },
       onChanged: () => {},
-      onServerNoMore: () => this.#do("authority forgotten", () => (this.hasSeed = false)),
+      onServerNoMore: () => this.#do("signing key deleted", () => (this.hasSeed = false)),
       onState: () => {},
       onJoined: () => Promise.resolve(),
-      onRestored: ({ id }) => this.#do("roles told", () => this.restored.add(id)),
+      onRestored: ({ id }) => this.#do("roles published", () => this.restored.add(id)),
       mayBegin: () => Promise.resolve(true),
-      afterInit: () => this.#do("what every cluster has", () => {}),
+      afterInit: () => this.#do("base objects", () => {}),
       maintain: () => Promise.resolve(),
       agent: { start: () => Promise.resolve(), stop: () => Promise.resolve() },
       step: () => {},
@@ -209,136 +208,140 @@ class Scene {
 }
 
 describe("a change of role", () => {
-  let folder = "";
-  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "act-"))));
-  afterEach(() => rm(folder, { recursive: true }));
+  let directory = "";
+  beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "act-"))));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("a worker registers anew after a recovery, once", async () => {
-    const scene = new Scene(join(folder, "act.json"));
-    await scene.begin("join-worker");
-    Object.assign(scene, { isToServe: false, rolesEpoch: nextGeneration(1) });
-    await scene.run();
-    await scene.run();
-    expect(scene.done.filter((what) => what === "registered anew")).to.have.length(1);
+  it("a worker registers again after a recovery, once", async () => {
+    const fixture = new Fixture(join(directory, "act.json"));
+    await fixture.startFrom("join-worker");
+    Object.assign(fixture, { isElected: false, rolesEpoch: nextGeneration(1) });
+    await fixture.run();
+    await fixture.run();
+    expect(fixture.calls.filter((what) => what === "registered again")).to.have.length(1);
   });
 
   it("is recovered when the interruption left neither a server nor a worker, as it can with k3s", async () => {
-    const path = join(folder, "act.json");
+    const path = join(directory, "act.json");
     await new ActRecordFile(path).write({ act: "demote", epoch: 0, rolesEpoch: 1, isComplete: false });
-    const scene = Object.assign(new Scene(path), { kind: "none", isVoter: false, isToServe: false } as const);
-    await scene.run();
-    expectDone(scene, false);
+    const fixture = Object.assign(new Fixture(path), {
+      kind: "none",
+      isVoter: false,
+      isElected: false,
+    } as const);
+    await fixture.run();
+    expectDone(fixture, false);
   });
 
   const changes = [
-    { name: "a worker is promoted", from: "join-worker", isToServe: true, acts: ["promote"] },
-    { name: "a server is demoted", from: "promote", isToServe: false, acts: ["demote", "set-aside"] },
+    { name: "a worker is promoted", from: "join-worker", isElected: true, acts: ["promote"] },
+    { name: "a server is demoted", from: "promote", isElected: false, acts: ["demote", "set-aside"] },
   ] as const;
 
-  for (const { name, from, isToServe, acts } of changes) {
-    it(`${name}, and a second look does nothing`, async () => {
-      const scene = new Scene(join(folder, "act.json"));
-      await scene.begin(from);
-      scene.isToServe = isToServe;
-      await scene.run();
-      expectDone(scene, isToServe);
-      expect((await scene.record)?.act).to.be.oneOf(acts);
-      expect(scene.done[scene.done.indexOf(`record ${acts[0]} done`) - 1]).to.equal("flush");
-      scene.done = [];
-      await scene.run();
-      expect(scene.done).to.deep.equal(["resume"]);
+  for (const { name, from, isElected, acts } of changes) {
+    it(`${name}, and a restarted daemon changes nothing`, async () => {
+      const fixture = new Fixture(join(directory, "act.json"));
+      await fixture.startFrom(from);
+      fixture.isElected = isElected;
+      await fixture.run();
+      expectDone(fixture, isElected);
+      expect((await fixture.record)?.act).to.be.oneOf(acts);
+      expect(fixture.calls[fixture.calls.indexOf(`record ${acts[0]} done`) - 1]).to.equal("flush");
+      fixture.calls = [];
+      await fixture.run();
+      expect(fixture.calls).to.deep.equal(["resume"]);
     });
 
-    it(`${name} however often its daemon is killed, at every point`, async () => {
-      const points = await countPoints(from, isToServe, join(folder, "act.json"));
+    it(`${name}, at whatever points its daemon is killed`, async () => {
+      const points = await countPoints(from, isElected, join(directory, "act.json"));
       expect(points).to.be.greaterThan(6);
       for (let first = 1; first <= points; first += 1) {
         for (const second of [Infinity, 1, 2, 3, 4, 5]) {
-          const scene = new Scene(join(folder, `act-${first}-${second}.json`));
-          await scene.begin(from);
-          scene.isToServe = isToServe;
+          const fixture = new Fixture(join(directory, `act-${first}-${second}.json`));
+          await fixture.startFrom(from);
+          fixture.isElected = isElected;
           for (const killAt of [first, second, Infinity]) {
-            scene.done = [];
-            scene.killAt = killAt;
-            await scene.run();
+            fixture.calls = [];
+            fixture.killAt = killAt;
+            await fixture.run();
           }
-          expectDone(scene, isToServe);
-          expect(await scene.record).to.include({ isComplete: true });
+          expectDone(fixture, isElected);
+          expect(await fixture.record).to.include({ isComplete: true });
         }
       }
     });
   }
 
-  const beginnings = [
-    { name: "founds a cluster", isFounding: true, isToServe: true },
-    { name: "joins as a server", isFounding: false, isToServe: true },
-    { name: "joins as a worker", isFounding: false, isToServe: false },
+  const firstStarts = [
+    { name: "bootstraps a cluster", isInitialiser: true, isElected: true },
+    { name: "joins as a server", isInitialiser: false, isElected: true },
+    { name: "joins as a worker", isInitialiser: false, isElected: false },
   ];
-  for (const { name, ...situation } of beginnings) {
-    const sceneAt = (path: string) => {
-      const machine = { kind: "none", isVoter: false, hasData: false } as const;
-      return Object.assign(new Scene(join(folder, path)), situation, machine);
+  for (const { name, ...situation } of firstStarts) {
+    const fixtureAt = (path: string) => {
+      const cleanHost = { kind: "none", isVoter: false, hasData: false } as const;
+      return Object.assign(new Fixture(join(directory, path)), situation, cleanHost);
     };
 
-    it(`a machine ${name}, however often its daemon is killed, at every point`, async () => {
-      const whole = sceneAt("whole.json");
-      await whole.run();
-      expectDone(whole, situation.isToServe);
-      const points = whole.done.length;
+    it(`a node ${name}, at whatever points its daemon is killed`, async () => {
+      const uninterrupted = fixtureAt("whole.json");
+      await uninterrupted.run();
+      expectDone(uninterrupted, situation.isElected);
+      const points = uninterrupted.calls.length;
       expect(points).to.be.at.least(4);
       for (let first = 1; first <= points; first += 1)
         for (const second of [Infinity, 1, 2, 3, 4, 5]) {
-          const scene = sceneAt(`${first}-${second}.json`);
+          const fixture = fixtureAt(`${first}-${second}.json`);
           for (const killAt of [first, second, Infinity]) {
-            scene.done = [];
-            scene.killAt = killAt;
-            await scene.run();
+            fixture.calls = [];
+            fixture.killAt = killAt;
+            await fixture.run();
           }
-          expectDone(scene, situation.isToServe);
-          expect(await scene.record).to.include({ isComplete: true });
+          expectDone(fixture, situation.isElected);
+          expect(await fixture.record).to.include({ isComplete: true });
         }
     });
   }
 
-  it("a recovery is carried through, at whatever point its daemon is killed", async () => {
+  it("a recovery completes, at whatever point its daemon is killed", async () => {
     for (let killAt = 1; killAt <= 6; killAt += 1) {
-      const scene = new Scene(join(folder, `restore-${killAt}.json`));
-      await scene.begin("promote");
-      scene.done = [];
-      scene.killAt = killAt;
-      await scene.recover();
-      const isBegun = (await scene.record)?.act === "restore";
-      expect(isBegun, `killed at ${killAt}`).to.equal(true);
-      scene.killAt = Infinity;
-      await scene.run();
-      expect(await scene.record).to.include({ act: "restore", isComplete: true });
-      expect([...scene.restored]).to.deep.equal(["1000000"]);
-      expect(scene.hasQuorum).to.equal(true);
-      scene.done = [];
-      await scene.run();
-      expect(scene.done).to.deep.equal(["resume"]);
+      const fixture = new Fixture(join(directory, `restore-${killAt}.json`));
+      await fixture.startFrom("promote");
+      fixture.calls = [];
+      fixture.killAt = killAt;
+      await fixture.recover();
+      const hasStarted = (await fixture.record)?.act === "restore";
+      expect(hasStarted, `killed at ${killAt}`).to.equal(true);
+      fixture.killAt = Infinity;
+      await fixture.run();
+      expect(await fixture.record).to.include({ act: "restore", isComplete: true });
+      expect([...fixture.restored]).to.deep.equal(["1000000"]);
+      expect(fixture.hasQuorum).to.equal(true);
+      fixture.calls = [];
+      await fixture.run();
+      expect(fixture.calls).to.deep.equal(["resume"]);
     }
   });
 
-  it("of a server that etcd has forgotten: what it was is set aside", async () => {
-    const scene = new Scene(join(folder, "act.json"));
-    await scene.begin("init-server");
-    Object.assign(scene, { isToServe: false, isVoter: false });
-    await scene.run();
-    expect(scene.done).to.include("set aside: data").and.not.include("demote: no vote");
-    expectDone(scene, false);
+  it("a server that etcd has removed archives its state", async () => {
+    const fixture = new Fixture(join(directory, "act.json"));
+    await fixture.startFrom("init-server");
+    Object.assign(fixture, { isElected: false, isVoter: false });
+    await fixture.run();
+    expect(fixture.calls).to.include("set aside: data").and.not.include("demote: no vote");
+    expectDone(fixture, false);
   });
 
-  async function countPoints(from: ActRecord["act"], isToServe: boolean, path: string): Promise<number> {
-    const scene = new Scene(path);
-    await scene.begin(from);
-    scene.isToServe = isToServe;
-    await scene.run();
-    return scene.done.length;
+  async function countPoints(from: ActRecord["act"], isElected: boolean, path: string): Promise<number> {
+    const fixture = new Fixture(path);
+    await fixture.startFrom(from);
+    fixture.isElected = isElected;
+    await fixture.run();
+    return fixture.calls.length;
   }
 
-  function expectDone(scene: Scene, isServer: boolean): void {
-    const { kind, isVoter, hasData, hasSeed } = scene;
+  function expectDone(fixture: Fixture, isServer: boolean): void {
+    const { kind, isVoter, hasData, hasSeed } = fixture;
     expect({ kind, isVoter, hasData, hasSeed }).to.deep.equal({
       kind: isServer ? "server" : "worker",
       isVoter: isServer,
@@ -348,71 +351,76 @@ describe("a change of role", () => {
   }
 });
 
-const member = (name: string, state: "well" | "silent" | "learner" = "well"): EtcdMemberStatus => ({
+const member = (
+  name: string,
+  state: "healthy" | "unresponsive" | "learner" = "healthy",
+): EtcdMemberStatus => ({
   id: name,
   name,
   address: "",
   isLearner: state === "learner",
-  healthy: state !== "silent",
+  healthy: state !== "unresponsive",
 });
 
-describe("how a server may step down", () => {
-  const judge = (
+describe("the decision on a server's request to step down", () => {
+  const decide = (
     members: readonly EtcdMemberStatus[],
     servers: readonly string[],
-    wish: "demote" | "set-aside" = "demote",
-  ) => judgeStepDown({ name: "c", members, servers, wish }).kind;
+    mode: "demote" | "set-aside" = "demote",
+  ) => judgeStepDown({ name: "c", members, servers, wish: mode }).kind;
 
-  it("hands over while all others are well", () => {
-    expect(judge([member("a"), member("b"), member("c")], ["a", "b"])).to.equal("hand-over");
+  it("hands over while all other members are healthy", () => {
+    expect(decide([member("a"), member("b"), member("c")], ["a", "b"])).to.equal("hand-over");
   });
-  it("has nothing to hand over when etcd has forgotten it, or it does not answer", () => {
-    expect(judge([member("a"), member("b")], ["a", "b"])).to.equal("forgotten");
-    expect(judge([member("a"), member("b"), member("c", "silent")], ["a", "b"])).to.equal("remove");
+  it("needs no handover if the member was already removed or is unresponsive", () => {
+    expect(decide([member("a"), member("b")], ["a", "b"])).to.equal("forgotten");
+    expect(decide([member("a"), member("b"), member("c", "unresponsive")], ["a", "b"])).to.equal("remove");
   });
-  it("waits while another one does not answer: its vote is needed", () => {
-    expect(judge([member("a"), member("b", "silent"), member("c")], ["a", "b"])).to.equal("wait");
+  it("waits while another member is unresponsive, because the vote is needed", () => {
+    expect(decide([member("a"), member("b", "unresponsive"), member("c")], ["a", "b"])).to.equal("wait");
   });
-  it("waits for whoever takes its place", () => {
-    expect(judge([member("a"), member("b"), member("c")], ["a", "b", "d"])).to.equal("wait");
-    expect(judge([member("a"), member("b"), member("c"), member("d", "learner")], ["a", "b", "d"])).to.equal(
+  it("waits for the replacement to become a voter", () => {
+    expect(decide([member("a"), member("b"), member("c")], ["a", "b", "d"])).to.equal("wait");
+    expect(decide([member("a"), member("b"), member("c"), member("d", "learner")], ["a", "b", "d"])).to.equal(
       "wait",
     );
   });
-  it("waits while etcd does not answer", () => {
-    expect(judge([], ["a"])).to.equal("wait");
+  it("waits while etcd does not respond", () => {
+    expect(decide([], ["a"])).to.equal("wait");
   });
-  it("is the last one only over another's dead majority: never", () => {
-    expect(judge([member("c")], ["a"])).to.equal("wait");
+  it("never lets the last member step down", () => {
+    expect(decide([member("c")], ["a"])).to.equal("wait");
   });
-  it("takes back a promotion that got as far as a vote, when the others are well", () => {
-    expect(judge([member("a"), member("b"), member("c")], ["a", "b", "c"], "set-aside")).to.equal("remove");
-    expect(judge([member("a"), member("b", "silent"), member("c")], ["a", "b", "c"], "set-aside")).to.equal(
-      "wait",
-    );
+  it("reverts a promotion that already has a vote, if the other members are healthy", () => {
+    expect(decide([member("a"), member("b"), member("c")], ["a", "b", "c"], "set-aside")).to.equal("remove");
+    expect(
+      decide([member("a"), member("b", "unresponsive"), member("c")], ["a", "b", "c"], "set-aside"),
+    ).to.equal("wait");
   });
 });
 
-describe("how a machine may join etcd", () => {
-  const judge = (members: readonly EtcdMemberStatus[], servers: readonly string[]) =>
+describe("the decision on a node's request to join etcd", () => {
+  const decide = (members: readonly EtcdMemberStatus[], servers: readonly string[]) =>
     judgeJoin({ name: "d", members, servers });
 
-  it("after those are forgotten that serve no more and do not answer", () => {
-    expect(judge([member("a"), member("b"), member("c", "silent")], ["a", "b", "d"])).to.deep.equal({
+  it("first removes unresponsive members that are no longer elected", () => {
+    expect(decide([member("a"), member("b"), member("c", "unresponsive")], ["a", "b", "d"])).to.deep.equal({
       kind: "join",
       buried: ["c"],
     });
   });
-  it("buries nobody that answers", () => {
-    expect(judge([member("a"), member("b"), member("c")], ["a", "b", "d"])).to.deep.equal({
+  it("removes no member that responds", () => {
+    expect(decide([member("a"), member("b"), member("c")], ["a", "b", "d"])).to.deep.equal({
       kind: "join",
       buried: [],
     });
   });
-  it("not while a server that is to stay does not answer", () => {
-    expect(judge([member("a"), member("b", "silent"), member("c")], ["a", "b", "d"]).kind).to.equal("wait");
+  it("waits while an elected server is unresponsive", () => {
+    expect(decide([member("a"), member("b", "unresponsive"), member("c")], ["a", "b", "d"]).kind).to.equal(
+      "wait",
+    );
   });
-  it("not without a majority", () => {
-    expect(judge([member("a"), member("b", "silent")], ["a", "d"]).kind).to.equal("wait");
+  it("waits without a quorum", () => {
+    expect(decide([member("a"), member("b", "unresponsive")], ["a", "d"]).kind).to.equal("wait");
   });
 });

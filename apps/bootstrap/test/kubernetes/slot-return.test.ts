@@ -6,20 +6,20 @@ import { SlotReturn } from "../../src/kubernetes/slot-return.ts";
 const [a, b, c] = ["a", "b", "c"] as unknown as [NodeId, NodeId, NodeId];
 const { signal } = new AbortController();
 
-describe("the slot for changes of etcd", () => {
+describe("the slot for etcd membership changes", () => {
   let now = 0;
-  let deaf = new Set<NodeId>();
-  let told: NodeId[] = [];
+  let unreachable = new Set<NodeId>();
+  let notified: NodeId[] = [];
   let slot: SlotReturn;
 
   beforeEach(() => {
     now = 0;
-    deaf = new Set();
-    told = [];
+    unreachable = new Set();
+    notified = [];
     slot = new SlotReturn({
       tell: (server) => {
-        told.push(server);
-        return deaf.has(server) ? Promise.reject(new Error("not ready")) : Promise.resolve();
+        notified.push(server);
+        return unreachable.has(server) ? Promise.reject(new Error("not ready")) : Promise.resolve();
       },
       servers: () => [a, b, c],
       clock: { now: () => now, wallTime: () => now },
@@ -27,51 +27,51 @@ describe("the slot for changes of etcd", () => {
     });
   });
 
-  it("is nobody's business where nothing was changed", async () => {
+  it("is not released if it was never taken", async () => {
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([]);
+    expect(notified).to.deep.equal([]);
   });
 
-  it("goes back to who granted it, once", async () => {
+  it("is released once, at the server that granted it", async () => {
     slot.owe(b);
     await slot.giveBack(signal);
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([b]);
+    expect(notified).to.deep.equal([b]);
     expect(slot.isOwed).to.equal(false);
   });
 
-  it("goes to another server, if that one does not hear", async () => {
-    deaf.add(b);
+  it("is released at another server if that one does not respond", async () => {
+    unreachable.add(b);
     slot.owe(b);
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([b, a]);
+    expect(notified).to.deep.equal([b, a]);
     expect(slot.isOwed).to.equal(false);
   });
 
-  it("is owed until somebody hears", async () => {
-    deaf = new Set([a, b, c]);
+  it("is released again until a server responds", async () => {
+    unreachable = new Set([a, b, c]);
     slot.owe(b);
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([b, a, c]);
+    expect(notified).to.deep.equal([b, a, c]);
     expect(slot.isOwed).to.equal(true);
-    deaf.delete(c);
+    unreachable.delete(c);
     await slot.giveBack(signal);
     expect(slot.isOwed).to.equal(false);
   });
 
-  it("is kept by who has it anew", async () => {
+  it("is not released by a node that has taken it again", async () => {
     slot.owe(b);
     slot.keep();
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([]);
+    expect(notified).to.deep.equal([]);
   });
 
-  it("is free by itself at last", async () => {
-    deaf = new Set([a, b, c]);
+  it("is not released after it has expired", async () => {
+    unreachable = new Set([a, b, c]);
     slot.owe(b);
     now = 180_001;
     await slot.giveBack(signal);
-    expect(told).to.deep.equal([]);
+    expect(notified).to.deep.equal([]);
     expect(slot.isOwed).to.equal(false);
   });
 });

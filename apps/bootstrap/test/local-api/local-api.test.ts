@@ -14,7 +14,7 @@ const RING_KEYS = { number: 1, stage: "active" as const, members: [] };
 const CERTIFICATE = { certificatePem: "c", caPem: "a", server: "s", nodeName: "n", expiresAt: 1 };
 
 describe("the local API", () => {
-  let folder: string;
+  let directory: string;
   let sockets: { readonly group: string; readonly root: string };
   let serving: AsyncDisposable;
   const answers: LocalApiAnswers = {
@@ -42,24 +42,24 @@ describe("the local API", () => {
   };
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "bootstrap-api-"));
-    sockets = { group: join(folder, "bootstrap.sock"), root: join(folder, "root.sock") };
+    directory = await mkdtemp(join(tmpdir(), "bootstrap-api-"));
+    sockets = { group: join(directory, "bootstrap.sock"), root: join(directory, "root.sock") };
     serving = await serveLocalApi({ sockets, answers, logger: silentLogger });
   });
   afterEach(async () => {
     await serving[Symbol.asyncDispose]();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
-  function ask(socketPath: string, method: string, path: string, body?: string) {
+  function send(socketPath: string, method: string, path: string, body?: string) {
     return new Promise<{ readonly status: number; readonly body: Record<string, unknown> }>(
       (resolve, reject) => {
         const call = request({ socketPath, method, path, agent: false }, (response) => {
           text(response).then(
-            (answer) =>
+            (result) =>
               resolve({
                 status: response.statusCode ?? 0,
-                body: JSON.parse(answer) as Record<string, unknown>,
+                body: JSON.parse(result) as Record<string, unknown>,
               }),
             reject,
           );
@@ -70,40 +70,49 @@ describe("the local API", () => {
     );
   }
 
-  it("opens one socket to the folder's group and one to root alone", async () => {
+  it("opens one socket to the directory's group and one to root only", async () => {
     expect((await stat(sockets.group)).mode & 0o777).to.equal(0o660);
     expect((await stat(sockets.root)).mode & 0o777).to.equal(0o600);
     expect((await stat(sockets.group)).isSocket()).to.equal(true);
   });
 
-  it("answers the project's own client, each question on the socket that is meant for it", async () => {
+  it("serves LocalApiClient, each request on its own socket", async () => {
     const client = new LocalApiClient({ socketPath: sockets.group });
     expect(await client.cluster()).to.deep.equal(CLUSTER);
     expect(await client.agentCertificate({ csrPem: "x" })).to.deep.equal(CERTIFICATE);
-    const misled = new LocalApiClient({ socketPath: sockets.group, rootSocketPath: sockets.group });
-    const error: unknown = await misled.agentCertificate({ csrPem: "x" }).catch((reason: unknown) => reason);
+    const misconfigured = new LocalApiClient({ socketPath: sockets.group, rootSocketPath: sockets.group });
+    const error: unknown = await misconfigured
+      .agentCertificate({ csrPem: "x" })
+      .catch((reason: unknown) => reason);
     expect(error).to.be.instanceOf(LocalApiError).with.property("reason", "refused");
   });
 
-  const refused: readonly [string, string, string, string | undefined, number, RegExp][] = [
+  const failures: readonly [string, string, string, string | undefined, number, RegExp][] = [
     ["another version", "GET", "/v9/status", undefined, 404, /supports v1/],
-    ["an endpoint there is not", "GET", "/v1/weather", undefined, 404, /has no/],
-    ["no JSON", "POST", "/v1/agent-certificate", "hello", 400, /not JSON/],
-    ["another shape", "POST", "/v1/agent-certificate", `{"csr":1}`, 400, /malformed/],
-    ["too much", "POST", "/v1/agent-certificate", `"${"x".repeat(70_000)}"`, 413, /larger than the limit/],
-    ["not yet", "GET", "/v1/members", undefined, 503, /no server is responding yet/],
-    ["trouble", "GET", "/v1/status", undefined, 503, /kubeadm does not answer/],
+    ["an unknown endpoint", "GET", "/v1/weather", undefined, 404, /has no/],
+    ["a body that is not JSON", "POST", "/v1/agent-certificate", "hello", 400, /not JSON/],
+    ["a body with the wrong schema", "POST", "/v1/agent-certificate", `{"csr":1}`, 400, /malformed/],
+    [
+      "an oversized body",
+      "POST",
+      "/v1/agent-certificate",
+      `"${"x".repeat(70_000)}"`,
+      413,
+      /larger than the limit/,
+    ],
+    ["a request that is too early", "GET", "/v1/members", undefined, 503, /no server is responding yet/],
+    ["a failing handler", "GET", "/v1/status", undefined, 503, /kubeadm does not answer/],
   ];
-  for (const [name, method, path, body, status, error] of refused) {
-    it(`says ${name} with ${status}`, async () => {
-      const answer = await ask(sockets.root, method, path, body);
-      expect(answer.status).to.equal(status);
-      expect(answer.body["error"]).to.match(error);
-      expect(answer.body["endpoints"] !== undefined).to.equal(status === 404);
+  for (const [name, method, path, body, status, error] of failures) {
+    it(`responds to ${name} with ${status}`, async () => {
+      const result = await send(sockets.root, method, path, body);
+      expect(result.status).to.equal(status);
+      expect(result.body["error"]).to.match(error);
+      expect(result.body["endpoints"] !== undefined).to.equal(status === 404);
     });
   }
 
-  it("takes the place of a socket that a killed predecessor left", async () => {
+  it("replaces a socket that a killed process left behind", async () => {
     await serving[Symbol.asyncDispose]();
     await writeFile(sockets.group, "");
     serving = await serveLocalApi({ sockets, answers, logger: silentLogger });

@@ -36,7 +36,7 @@ const status: NodeStatus = {
 };
 
 describe("metrics", () => {
-  it("tell who lives, who votes and what autopilot does, each with its help and type", () => {
+  it("report members, voters and autopilot's state, each with its help and type", () => {
     const text = renderMetrics(status);
     for (const line of [
       '# TYPE cluster_os_members gauge\ncluster_os_members{status="alive"} 2\n',
@@ -52,11 +52,11 @@ describe("metrics", () => {
       expect(text).to.include(line);
   });
 
-  it("name no node and no key", () => {
+  it("contain no node name and no key", () => {
     expect(renderMetrics(status)).to.not.match(/n-[ab]|ed25519/);
   });
 
-  it("of a machine that is no ready server have nothing of autopilot", () => {
+  it("omit autopilot on a node that is not a ready server", () => {
     const { autopilot: _, ...controlPlane } = status.controlPlane;
     expect(renderMetrics({ ...status, controlPlane })).to.not.include("autopilot");
   });

@@ -5,7 +5,7 @@ import type { PlacedMember, View } from "../../src/view.ts";
 
 const [a, b, c] = ["a", "b", "c"] as unknown as [NodeId, NodeId, NodeId];
 
-/** All of them well, those of `servers` in the roles. */
+/** Returns a view of three healthy nodes, of which `servers` are elected. */
 function viewOf(servers: readonly NodeId[]): Pick<View, "members" | "isServer"> {
   const members = [a, b, c].map((nodeId, at) => ({
     member: { nodeId, name: `n-${nodeId}`, status: "alive", description: { kubernetes: { state: "ready" } } },
@@ -18,19 +18,19 @@ function viewOf(servers: readonly NodeId[]): Pick<View, "members" | "isServer"> 
 const voter = (name: string) => ({ id: name, name, address: "", isLearner: false, healthy: true });
 const namesOf = ({ voters }: ReturnType<typeof controlPlaneStatus>) => voters.map(({ name }) => name);
 
-describe("who serves", () => {
-  it("is who etcd lists, though the roles have gone on", () => {
+describe("the reported voters", () => {
+  it("are etcd's members, even if the elected servers have changed", () => {
     const etcdMembers = ["n-a", "n-b", "n-c"].map(voter);
     expect(
       namesOf(controlPlaneStatus(viewOf([a, b]), { etcdMembers, leader: undefined }, undefined)),
     ).to.deep.equal(["n-a", "n-b", "n-c"]);
   });
 
-  it("is who the roles name, where etcd cannot be asked", () => {
+  it("are the elected servers if etcd cannot be queried", () => {
     expect(namesOf(controlPlaneStatus(viewOf([a, b]), undefined, undefined))).to.deep.equal(["n-a", "n-b"]);
   });
 
-  it("is nobody that is no member", () => {
+  it("exclude a node that is not a cluster member", () => {
     const etcdMembers = ["n-a", "n-gone"].map(voter);
     expect(
       namesOf(controlPlaneStatus(viewOf([a]), { etcdMembers, leader: undefined }, undefined)),

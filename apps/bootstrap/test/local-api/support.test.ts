@@ -7,19 +7,19 @@ import { supportHandler } from "../../src/local-api/support.ts";
 describe("a request for this node's support report", function () {
   this.timeout(60_000);
   const { nodeId } = generateIdentity(seededRng(1));
-  const ask = (isServer: boolean, program: string) =>
-    supportHandler({ isServer: () => isServer }, program)(
+  const request = (isServer: boolean, command: string) =>
+    supportHandler({ isServer: () => isServer }, command)(
       nodeId,
       new Uint8Array(),
       new AbortController().signal,
     ).then((bytes) => gunzipSync(bytes).toString(), String);
 
-  it("gives a server the program's output, or its failure", async () => {
-    expect(await ask(true, "echo")).to.equal("support-bundle --report\n");
-    expect(await ask(true, "false")).to.contain("exit code 1");
+  it("gives a server the command's output, or its failure", async () => {
+    expect(await request(true, "echo")).to.equal("support-bundle --report\n");
+    expect(await request(true, "false")).to.contain("exit code 1");
   });
 
-  it("refuses a worker", async () => {
-    expect(await ask(false, "echo")).to.contain("only a server");
+  it("rejects a worker", async () => {
+    expect(await request(false, "echo")).to.contain("only a server");
   });
 });

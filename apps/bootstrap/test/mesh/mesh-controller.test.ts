@@ -13,8 +13,8 @@ const peer = (index: number, host = `192.0.2.${index}`) => ({
   endpoint: `${host}:51820`,
 });
 
-/** A machine's mesh interface, in memory: what a person may change behind bootstrap's back. */
-class Machine {
+/** A node's mesh interface in memory, which tests can change without bootstrap's knowledge. */
+class SimulatedNode {
   readonly device = new InMemoryWireGuard(["cos0"], publicKeyOf);
   link: LinkState = { isUp: false, mtu: 1500, addresses: [], routes: [] };
   view: MeshView = {
@@ -24,7 +24,7 @@ class Machine {
     unheard: [],
     unproven: [],
   };
-  readonly acts: LinkAction["kind"][] = [];
+  readonly actions: LinkAction["kind"][] = [];
   readonly controller = new MeshController({
     mesh: {
       implementation: "userspace",
@@ -34,7 +34,7 @@ class Machine {
     },
     link: {
       observe: () => Promise.resolve(this.link),
-      act: (_, action) => Promise.resolve(this.#act(action)),
+      act: (_, action) => Promise.resolve(this.#apply(action)),
       meshMtu: () => Promise.resolve(1420),
     },
     key: () => keyOf(1),
@@ -47,7 +47,7 @@ class Machine {
     logger: silentLogger,
   });
 
-  /** A round; how often the device was written to. */
+  /** Runs one reconcile pass, and returns the number of writes to the device. */
   async round(): Promise<number> {
     const before = this.device.writeCount;
     await this.controller.round(AbortSignal.timeout(1_000));
@@ -56,8 +56,8 @@ class Machine {
 
   peers = async () => (await this.device.get("cos0")).peers;
 
-  #act(action: LinkAction): void {
-    this.acts.push(action.kind);
+  #apply(action: LinkAction): void {
+    this.actions.push(action.kind);
     const { link } = this;
     switch (action.kind) {
       case "set-mtu":
@@ -84,34 +84,34 @@ class Machine {
   }
 }
 
-describe("the mesh of a machine", () => {
-  it("is written to once, and then only looked at", async () => {
-    const machine = new Machine();
-    expect(await machine.round()).to.equal(1);
-    const acts = machine.acts.length;
-    for (let round = 0; round < 3; round += 1) expect(await machine.round()).to.equal(0);
-    expect(machine.acts).to.have.length(acts);
+describe("a node's mesh interface", () => {
+  it("is configured once, and then only checked", async () => {
+    const node = new SimulatedNode();
+    expect(await node.round()).to.equal(1);
+    const actions = node.actions.length;
+    for (let pass = 0; pass < 3; pass += 1) expect(await node.round()).to.equal(0);
+    expect(node.actions).to.have.length(actions);
   });
 
   const drifts: readonly {
     readonly name: string;
-    readonly change: (machine: Machine) => unknown;
-    readonly acts?: readonly string[];
+    readonly change: (node: SimulatedNode) => unknown;
+    readonly actions?: readonly string[];
   }[] = [
     {
-      name: "a peer that somebody removed",
+      name: "a removed peer",
       change: ({ device }) =>
         device.configure("cos0", { peers: [{ kind: "remove-peer", publicKey: keyOf(2).publicKey }] }),
     },
     {
-      name: "a peer that somebody added",
+      name: "an added peer",
       change: ({ device }) =>
         device.configure("cos0", {
           peers: [{ kind: "set-peer", publicKey: keyOf(9).publicKey, allowedIps: ["10.86.0.9/32"] }],
         }),
     },
     {
-      name: "another's addresses, given to a peer",
+      name: "one peer's addresses assigned to another",
       change: ({ device }) =>
         device.configure("cos0", {
           peers: [{ kind: "set-peer", publicKey: keyOf(3).publicKey, allowedIps: ["10.86.0.2/32"] }],
@@ -123,53 +123,53 @@ describe("the mesh of a machine", () => {
     },
     { name: "another port", change: ({ device }) => device.configure("cos0", { listenPort: 4, peers: [] }) },
     {
-      name: "its address",
-      change: (machine) => (machine.link = { ...machine.link, addresses: [] }),
-      acts: ["add-address"],
+      name: "a removed address",
+      change: (node) => (node.link = { ...node.link, addresses: [] }),
+      actions: ["add-address"],
     },
     {
-      name: "a route",
-      change: (machine) => (machine.link = { ...machine.link, routes: machine.link.routes.slice(1) }),
-      acts: ["set-route"],
+      name: "a removed route",
+      change: (node) => (node.link = { ...node.link, routes: node.link.routes.slice(1) }),
+      actions: ["set-route"],
     },
     {
-      name: "the interface switched off",
-      change: (machine) => (machine.link = { ...machine.link, isUp: false }),
-      acts: ["set-up"],
+      name: "an interface that is down",
+      change: (node) => (node.link = { ...node.link, isUp: false }),
+      actions: ["set-up"],
     },
     {
-      name: "its MTU",
-      change: (machine) => (machine.link = { ...machine.link, mtu: 1300 }),
-      acts: ["set-mtu"],
+      name: "another MTU",
+      change: (node) => (node.link = { ...node.link, mtu: 1300 }),
+      actions: ["set-mtu"],
     },
   ];
-  for (const { name, change, acts } of drifts) {
-    it(`is mended by the next round: ${name}`, async () => {
-      const machine = new Machine();
-      await machine.round();
-      const [peers, link] = [await machine.peers(), machine.link];
-      machine.acts.length = 0;
-      await change(machine);
-      expect(await machine.round()).to.equal(acts ? 0 : 1);
-      expect(machine.acts).to.deep.equal(acts ?? []);
-      expect(await machine.peers()).to.have.deep.members([...peers]);
+  for (const { name, change, actions } of drifts) {
+    it(`is repaired by the next reconcile pass: ${name}`, async () => {
+      const node = new SimulatedNode();
+      await node.round();
+      const [peers, link] = [await node.peers(), node.link];
+      node.actions.length = 0;
+      await change(node);
+      expect(await node.round()).to.equal(actions ? 0 : 1);
+      expect(node.actions).to.deep.equal(actions ?? []);
+      expect(await node.peers()).to.have.deep.members([...peers]);
       expect({
-        ...machine.link,
-        routes: new Set(machine.link.routes.map(({ destination }) => destination)),
+        ...node.link,
+        routes: new Set(node.link.routes.map(({ destination }) => destination)),
       }).to.deep.equal({
         ...link,
         routes: new Set(link.routes.map(({ destination }) => destination)),
       });
-      expect(await machine.round(), "and is at rest").to.equal(0);
+      expect(await node.round(), "writes after the repair").to.equal(0);
     });
   }
 
-  it("follows a member to the newest address that gossip heard it at, and touches no other", async () => {
-    const machine = new Machine();
-    await machine.round();
-    machine.view = { ...machine.view, peers: [peer(2, "198.51.100.2"), peer(3)] };
-    expect(await machine.round()).to.equal(1);
-    expect((await machine.peers()).map(({ endpoint }) => endpoint)).to.have.members([
+  it("updates a peer's endpoint to its newest gossip address, and changes no other peer", async () => {
+    const node = new SimulatedNode();
+    await node.round();
+    node.view = { ...node.view, peers: [peer(2, "198.51.100.2"), peer(3)] };
+    expect(await node.round()).to.equal(1);
+    expect((await node.peers()).map(({ endpoint }) => endpoint)).to.have.members([
       "198.51.100.2:51820",
       "192.0.2.3:51820",
     ]);

@@ -10,7 +10,7 @@ import {
   type MeshSituation,
 } from "../../src/mesh/interface.ts";
 
-describe("what carries the mesh", () => {
+describe("the choice of WireGuard implementation", () => {
   const nothing: MeshSituation = { isInKernel: false, isInUserspace: false, kernelHasWireGuard: false };
   const cases: readonly {
     readonly name: string;
@@ -20,17 +20,17 @@ describe("what carries the mesh", () => {
     { name: "a kernel without WireGuard", seen: {}, expected: "userspace" },
     { name: "a kernel with WireGuard", seen: { kernelHasWireGuard: true }, expected: "kernel" },
     {
-      name: "bootstrap restarted, the kernel carries it",
+      name: "bootstrap restarted while the kernel device is in use",
       seen: { kernelHasWireGuard: true, isInKernel: true },
       expected: "kernel",
     },
     {
-      name: "bootstrap restarted, the daemon carries it and the kernel has learned WireGuard",
+      name: "bootstrap restarted while the userspace daemon is in use, and the kernel now has WireGuard",
       seen: { kernelHasWireGuard: true, isInUserspace: true },
       expected: "userspace",
     },
     {
-      name: "the kernel carries it and the daemon was started by hand",
+      name: "the kernel device is in use, and the userspace daemon was started manually",
       seen: { kernelHasWireGuard: true, isInKernel: true, isInUserspace: true },
       expected: "kernel",
     },
@@ -45,17 +45,17 @@ describe("the mesh interface", () => {
   const signal = AbortSignal.timeout(5_000);
   const same = (key: Uint8Array): Uint8Array => key;
 
-  /** A machine: what its kernel has, and what was done on it. */
-  function machine({ hasWireGuard, isBroken = false }: { hasWireGuard: boolean; isBroken?: boolean }) {
+  /** Simulates a host with or without WireGuard in its kernel, and records the actions on it. */
+  function fakeHost({ hasWireGuard, isBroken = false }: { hasWireGuard: boolean; isBroken?: boolean }) {
     const kernel = new InMemoryWireGuard([], same);
-    const acts: string[] = [];
+    const actions: string[] = [];
     let isRunning = false;
     const options = {
       kernel,
       userspace: new InMemoryWireGuard([MESH_INTERFACE], same),
       link: {
         addWireGuard: async (name: string) => {
-          acts.push(`add ${name}`);
+          actions.push(`add ${name}`);
           Object.assign(kernel, { list: () => Promise.resolve([name]) });
         },
       },
@@ -64,59 +64,59 @@ describe("the mesh interface", () => {
       daemon: {
         isRunning: () => Promise.resolve(isRunning),
         start: async () => {
-          acts.push("start");
+          actions.push("start");
           isRunning = true;
         },
-        stop: async () => void acts.push("stop"),
+        stop: async () => void actions.push("stop"),
       },
       logger: silentLogger,
     };
-    return { options, acts };
+    return { options, acts: actions };
   }
 
-  it("is made in the kernel, once", async () => {
-    const { options, acts } = machine({ hasWireGuard: true });
+  it("is created in the kernel, once", async () => {
+    const { options, acts: actions } = fakeHost({ hasWireGuard: true });
     const mesh = await openMeshInterface(options);
     expect(mesh).to.include({ implementation: "kernel", device: options.kernel });
     await mesh.ensure(signal);
     await mesh.ensure(signal);
-    expect(acts).to.deep.equal([`add ${MESH_INTERFACE}`]);
+    expect(actions).to.deep.equal([`add ${MESH_INTERFACE}`]);
     const again = await openMeshInterface(options);
     expect(again.implementation).to.equal("kernel");
     await again.remove(signal);
-    expect(acts).to.have.length(1);
+    expect(actions).to.have.length(1);
   });
 
-  it("is the daemon's, and stays so when the kernel learns WireGuard", async () => {
-    const { options, acts } = machine({ hasWireGuard: false });
+  it("runs in userspace, and stays there when the kernel gains WireGuard", async () => {
+    const { options, acts: actions } = fakeHost({ hasWireGuard: false });
     const mesh = await openMeshInterface(options);
     expect(mesh).to.include({ implementation: "userspace", device: options.userspace });
     await mesh.ensure(signal);
-    const learned = { ...options, kernelHasWireGuard: () => Promise.resolve(true) };
-    expect((await openMeshInterface(learned)).implementation).to.equal("userspace");
+    const upgraded = { ...options, kernelHasWireGuard: () => Promise.resolve(true) };
+    expect((await openMeshInterface(upgraded)).implementation).to.equal("userspace");
     await mesh.remove(signal);
-    expect(acts).to.deep.equal(["start", "stop"]);
+    expect(actions).to.deep.equal(["start", "stop"]);
   });
 
-  it("is the daemon's where the kernel cannot be asked", async () => {
-    const { options } = machine({ hasWireGuard: true, isBroken: true });
+  it("runs in userspace if the kernel cannot be queried", async () => {
+    const { options } = fakeHost({ hasWireGuard: true, isBroken: true });
     expect((await openMeshInterface(options)).implementation).to.equal("userspace");
   });
 });
 
-describe("a look at the mesh", () => {
+describe("observing the mesh", () => {
   const same = (key: Uint8Array): Uint8Array => key;
-  const see = (names: readonly string[]) =>
+  const observe = (names: readonly string[]) =>
     lookAtMesh({ implementation: "userspace", device: new InMemoryWireGuard(names, same) });
 
-  it("sees its device", async () => {
-    const { mesh, error } = await see([MESH_INTERFACE]);
+  it("returns its device", async () => {
+    const { mesh, error } = await observe([MESH_INTERFACE]);
     expect(error).to.equal(undefined);
     expect(mesh?.device.name).to.equal(MESH_INTERFACE);
   });
 
-  it("says why there is nothing to see, when its daemon is gone", async () => {
-    const { mesh, error } = await see([]);
+  it("returns an error when the userspace daemon is gone", async () => {
+    const { mesh, error } = await observe([]);
     expect(mesh).to.equal(undefined);
     expect(error).to.include(MESH_INTERFACE);
   });

@@ -9,7 +9,7 @@ const keyOf = (index: number) => agreementKeyFromPrivate(new Uint8Array(32).fill
 const proofOf = (index: number, of = index) => proveAgreementKey(keyOf(of), "wireguard-key", nodeId(index));
 const SELF = nodeId(1);
 
-function member(index: number, status: "alive" | "failed" | "left", isHeard = true): PlacedMember {
+function member(index: number, status: "alive" | "failed" | "left", hasDescription = true): PlacedMember {
   const description = {
     wireguardKey: keyOf(index).publicKey,
     wireguardProof: proofOf(index),
@@ -21,8 +21,8 @@ function member(index: number, status: "alive" | "failed" | "left", isHeard = tr
     member: {
       nodeId: nodeId(index),
       status,
-      address: isHeard ? `[fe80::${index}%eth0]:8686` : "",
-      description: isHeard ? description : undefined,
+      address: hasDescription ? `[fe80::${index}%eth0]:8686` : "",
+      description: hasDescription ? description : undefined,
     },
   } as PlacedMember;
 }
@@ -34,8 +34,8 @@ const viewOf = (...members: readonly PlacedMember[]) => ({
   roster: () => [1, 2, 3].map((index) => ({ nodeId: nodeId(index), index, hasLeft: false })),
 });
 
-describe("the mesh as this machine is to have it", () => {
-  it("has who is alive and who failed as peers, but not who left", () => {
+describe("a node's desired mesh", () => {
+  it("has live and failed members as peers, but not members that left", () => {
     const view = meshView(viewOf(member(1, "alive"), member(2, "failed"), member(3, "left")), SELF);
     expect(view?.peers.map(({ index, endpoint }) => [index, endpoint])).to.deep.equal([
       [2, "[fe80::2%eth0]:51820"],
@@ -43,24 +43,24 @@ describe("the mesh as this machine is to have it", () => {
     expect(view?.unheard).to.deep.equal([]);
   });
 
-  it("tells who was not heard of yet: not in the list at all, or without a word", () => {
+  it("lists the nodes that gossip has not reported yet, or has reported without a description", () => {
     const view = meshView(viewOf(member(1, "alive"), member(2, "alive", false)), SELF);
     expect(view?.peers).to.deep.equal([]);
     expect(view?.unheard).to.deep.equal([2, 3]);
   });
 
-  it("does not let a member announce another's key: it is no peer, and its owner stays one", () => {
-    const thief = member(2, "alive");
+  it("drops a member that announces another member's key, and keeps the key's owner as a peer", () => {
+    const impostor = member(2, "alive");
     const proofs = [undefined, proofOf(3), proofOf(2), proofOf(2, 3).fill(0, 60)];
     for (const wireguardProof of proofs) {
-      Object.assign(thief.member.description!, { wireguardKey: keyOf(3).publicKey, wireguardProof });
-      const view = meshView(viewOf(member(1, "alive"), thief, member(3, "alive")), SELF);
+      Object.assign(impostor.member.description!, { wireguardKey: keyOf(3).publicKey, wireguardProof });
+      const view = meshView(viewOf(member(1, "alive"), impostor, member(3, "alive")), SELF);
       expect(view?.peers.map(({ index }) => index)).to.deep.equal([3]);
       expect(view?.unproven).to.deep.equal([nodeId(2)]);
     }
   });
 
-  it("passes over a next key that is not proven", () => {
+  it("ignores a next key without a valid proof", () => {
     const next = { nextWireguardKey: keyOf(3).publicKey, nextWireguardProof: proofOf(3) };
     const announcer = member(2, "alive");
     Object.assign(announcer.member.description!, next);
@@ -68,7 +68,7 @@ describe("the mesh as this machine is to have it", () => {
     expect(view?.peers.map(({ nextKey }) => nextKey)).to.deep.equal([undefined]);
   });
 
-  it("is none before admission", () => {
+  it("is undefined before the node is admitted", () => {
     expect(meshView({ ...viewOf(), addressPlan: undefined }, SELF)).to.equal(undefined);
   });
 });

@@ -107,8 +107,8 @@ class Node {
   }
 }
 
-const obstacle = await whyNotHere();
-if (obstacle !== undefined) it(`paths over real interfaces are not tested here: ${obstacle}`);
+const skipReason = await whyNotHere();
+if (skipReason !== undefined) it(`paths over real interfaces are not tested here: ${skipReason}`);
 else {
   describe("mesh traffic between two nodes with a cable and WiFi", function () {
     this.timeout(180_000);

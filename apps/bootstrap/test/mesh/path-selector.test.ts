@@ -35,7 +35,7 @@ describe("the paths to a peer", () => {
 });
 
 /** A node with a cable and WiFi, and one peer that announces nothing. */
-class Scene {
+class Fixture {
   now = 0;
   links = [wifi, cable];
   working = ["wlan0", "eth0"];
@@ -71,10 +71,10 @@ class Scene {
     logger: silentLogger,
   });
 
-  /** Runs rounds with traffic in both directions, and returns the link in use. */
-  async run(rounds: number, before = (_round: number): unknown => undefined) {
-    for (let round = 0; round < rounds; round += 1) {
-      before(round);
+  /** Runs reconcile passes with traffic in both directions, and returns the link in use. */
+  async run(passes: number, before = (_pass: number): unknown => undefined) {
+    for (let pass = 0; pass < passes; pass += 1) {
+      before(pass);
       this.now += 2_000;
       this.counters.txBytes += 1;
       if (this.#works(this.endpoint)) this.counters.rxBytes += 1;
@@ -89,43 +89,43 @@ class Scene {
 }
 
 describe("the choice of a path", () => {
-  it("moves to a cable that answers three times, and then stops probing", async () => {
-    const scene = new Scene();
-    expect(await scene.run(2)).to.equal("wlan0");
-    expect(await scene.run(1)).to.equal("eth0");
-    const { pings } = scene;
-    await scene.run(100);
-    expect([scene.moves, scene.pings]).to.deep.equal([1, pings]);
+  it("moves to a cable that responds three times, and then stops probing", async () => {
+    const fixture = new Fixture();
+    expect(await fixture.run(2)).to.equal("wlan0");
+    expect(await fixture.run(1)).to.equal("eth0");
+    const { pings } = fixture;
+    await fixture.run(100);
+    expect([fixture.moves, fixture.pings]).to.deep.equal([1, pings]);
   });
 
   it("does not use a loose cable", async () => {
-    const scene = new Scene();
-    await scene.run(100, (round) => (scene.links = round % 3 === 0 ? [wifi] : [wifi, cable]));
-    expect(scene.moves).to.equal(0);
+    const fixture = new Fixture();
+    await fixture.run(100, (pass) => (fixture.links = pass % 3 === 0 ? [wifi] : [wifi, cable]));
+    expect(fixture.moves).to.equal(0);
   });
 
   it("leaves a cable whose switch fails, probes it seldom, and returns", async () => {
-    const scene = new Scene();
-    await scene.run(3);
-    scene.working = ["wlan0"];
-    expect(await scene.run(1)).to.equal("wlan0");
-    await scene.run(150);
-    expect(scene.pings).to.be.below(20);
-    scene.working = ["wlan0", "eth0"];
-    expect(await scene.run(35)).to.equal("eth0");
+    const fixture = new Fixture();
+    await fixture.run(3);
+    fixture.working = ["wlan0"];
+    expect(await fixture.run(1)).to.equal("wlan0");
+    await fixture.run(150);
+    expect(fixture.pings).to.be.below(20);
+    fixture.working = ["wlan0", "eth0"];
+    expect(await fixture.run(35)).to.equal("eth0");
   });
 
   it("slows down if the peer keeps undoing the move", async () => {
-    const scene = new Scene();
-    await scene.run(150, () => (scene.endpoint = "[fe80::b%wlan0]:1"));
-    expect(scene.moves).to.be.within(10, 15);
+    const fixture = new Fixture();
+    await fixture.run(150, () => (fixture.endpoint = "[fe80::b%wlan0]:1"));
+    expect(fixture.moves).to.be.within(10, 15);
   });
 
   it("does nothing without WiFi", async () => {
-    const scene = new Scene();
-    scene.links = [cable];
-    scene.working = [];
-    await scene.run(10);
-    expect([scene.moves, scene.pings]).to.deep.equal([0, 0]);
+    const fixture = new Fixture();
+    fixture.links = [cable];
+    fixture.working = [];
+    await fixture.run(10);
+    expect([fixture.moves, fixture.pings]).to.deep.equal([0, 0]);
   });
 });

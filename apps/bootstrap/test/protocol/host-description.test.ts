@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { describeHost } from "../../src/protocol/description.ts";
 import { FlushWatch } from "../../src/protocol/flush-watch.ts";
 
-const machine = (file = "") => ({
+const host = (file = "") => ({
   capabilities: { cpu: 2, memoryBytes: 8 * 2 ** 30, gpus: 0 },
   version: "0",
   config: parseConfigFile(file, "cluster-os.yaml"),
@@ -12,10 +12,10 @@ const machine = (file = "") => ({
 const wifi = { name: "wlan0", isWireless: true, cidrs: ["192.0.2.2/24", "fe80::2/64"] };
 const cable = { name: "eth0", isWireless: false, cidrs: ["fe80::1/64"] };
 
-describe("what a node reports of its hardware", () => {
+describe("a node's description of its hardware", () => {
   it("has the opt-out, and WiFi only without a cable", () => {
     const limits = (file: string, ...links: (typeof wifi)[]) =>
-      describeHost(machine(file), { flushes: undefined, links }).serverLimits;
+      describeHost(host(file), { flushes: undefined, links }).serverLimits;
     expect(limits("controlPlane: never", wifi)).to.deep.equal(["opted-out", "wifi"]);
     expect(limits("", wifi, cable)).to.deep.equal([]);
     expect(limits("")).to.deep.equal([]);
@@ -29,9 +29,9 @@ describe("what a node reports of its hardware", () => {
       patience: 1,
       clock: { now: () => now },
     });
-    const after = async (rounds: number) => {
-      for (let round = 0; round < rounds; round += 1) now += await watch.round();
-      return describeHost(machine(), { flushes: watch.history, links: [cable] }).serverLimits;
+    const after = async (passes: number) => {
+      for (let pass = 0; pass < passes; pass += 1) now += await watch.round();
+      return describeHost(host(), { flushes: watch.history, links: [cable] }).serverLimits;
     };
     expect(await after(3)).to.deep.equal(["slow-disk"]);
     expect(await after(10)).to.deep.equal(["very-slow-disk"]);

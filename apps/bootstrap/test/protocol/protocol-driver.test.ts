@@ -9,43 +9,43 @@ import { ProtocolDriver } from "../../src/protocol/driver.ts";
 import { StateFile } from "../../src/protocol/state-file.ts";
 
 const PROMISE = new Uint8Array([1, 2, 3]);
-const ANSWER = new Uint8Array([4]);
+const RESPONSE = new Uint8Array([4]);
 
-/** A protocol that answers every datagram, and has its first answer written down before. */
-function protocol(): NodeProtocol & { readonly heard: NodeProtocolInput[] } {
-  const heard: NodeProtocolInput[] = [];
+/** Returns a fake protocol that responds to every input, and persists its state before the first response. */
+function protocol(): NodeProtocol & { readonly received: NodeProtocolInput[] } {
+  const received: NodeProtocolInput[] = [];
   const step = (input: NodeProtocolInput): readonly NodeProtocolEffect[] => {
-    heard.push(input);
-    const answer: NodeProtocolEffect = { kind: "send", to: "[::1]:1", bytes: ANSWER };
-    return heard.length === 1 ? [{ kind: "persist", state: PROMISE }, answer] : [answer];
+    received.push(input);
+    const response: NodeProtocolEffect = { kind: "send", to: "[::1]:1", bytes: RESPONSE };
+    return received.length === 1 ? [{ kind: "persist", state: PROMISE }, response] : [response];
   };
-  return { heard, step, wakeAt: Infinity } as unknown as NodeProtocol & {
-    readonly heard: NodeProtocolInput[];
+  return { received, step, wakeAt: Infinity } as unknown as NodeProtocol & {
+    readonly received: NodeProtocolInput[];
   };
 }
 
 function recorder(): Logger & { readonly lines: string[] } {
   const lines: string[] = [];
-  const note = (message: string): void => void lines.push(message);
-  return { lines, debug: note, info: note, warn: note, error: note, child: () => recorder() };
+  const record = (message: string): void => void lines.push(message);
+  return { lines, debug: record, info: record, warn: record, error: record, child: () => recorder() };
 }
 
-describe("the protocol on a machine whose disk is full", () => {
-  let folder: string;
+describe("the protocol on a node whose disk is full", () => {
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "bootstrap-state-"));
+    directory = await mkdtemp(join(tmpdir(), "bootstrap-state-"));
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  function begin() {
-    const disk = { isFull: true, tries: 0 };
+  function setUp() {
+    const disk = { isFull: true, attempts: 0 };
     const logger = recorder();
     const stateFile = new StateFile({
-      path: join(folder, "state"),
+      path: join(directory, "state"),
       logger,
       again: { initialMs: 1, maxMs: 2, factor: 2 },
       write: (path, content, options) => {
-        disk.tries += 1;
+        disk.attempts += 1;
         const full = Object.assign(new Error("ENOSPC: no space left on device"), { code: "ENOSPC" });
         return disk.isFull ? Promise.reject(full) : writeFileAtomic(path, content, options);
       },
@@ -60,40 +60,40 @@ describe("the protocol on a machine whose disk is full", () => {
     });
     return { disk, logger, stateFile, sent, core, driver };
   }
-  const datagram: NodeProtocolInput = { kind: "datagram", from: "[::1]:1", bytes: ANSWER };
+  const datagram: NodeProtocolInput = { kind: "datagram", from: "[::1]:1", bytes: RESPONSE };
 
-  it("stays, says so once, tries again, and says nothing to others that is not on disk", async () => {
-    const { disk, logger, stateFile, sent, driver } = begin();
+  it("keeps running, logs once, retries, and sends nothing before its state is persisted", async () => {
+    const { disk, logger, stateFile, sent, driver } = setUp();
     await using _ = driver;
-    const answered = driver.feed(datagram);
+    const responded = driver.feed(datagram);
     void driver.feed(datagram);
-    await waitFor(() => disk.tries > 3, { what: "further tries", timeoutMs: 5_000, everyMs: 1 });
+    await waitFor(() => disk.attempts > 3, { what: "further attempts", timeoutMs: 5_000, everyMs: 1 });
     expect(sent).to.deep.equal([]);
     expect(stateFile.problem).to.match(/no space left/);
     expect(logger.lines).to.deep.equal([
       "cannot write the state file; this node sends no cluster messages until it can",
     ]);
     disk.isFull = false;
-    await answered;
+    await responded;
     await driver.feed(datagram);
     expect(sent).to.have.length(3);
-    expect(new Uint8Array(await readFile(join(folder, "state")))).to.deep.equal(PROMISE);
+    expect(new Uint8Array(await readFile(join(directory, "state")))).to.deep.equal(PROMISE);
     expect(stateFile.problem).to.equal(undefined);
     expect(logger.lines.at(-1)).to.equal("the state file is writable again");
   });
 
-  it("keeps no more messages than it can bear while it waits", async () => {
-    const { disk, core, driver } = begin();
+  it("bounds the number of queued messages while it waits", async () => {
+    const { disk, core, driver } = setUp();
     await using _ = driver;
     for (let count = 0; count < 50_000; count += 1) void driver.feed(datagram);
     disk.isFull = false;
     await driver.feed({ kind: "wake" });
-    expect(core.heard.length).to.be.at.most(1_100);
-    expect(core.heard.at(-1)).to.deep.equal({ kind: "wake" });
+    expect(core.received.length).to.be.at.most(1_100);
+    expect(core.received.at(-1)).to.deep.equal({ kind: "wake" });
   });
 
-  it("keeps no more of large ones than it can bear, and takes small ones all the same", async () => {
-    const { disk, core, driver } = begin();
+  it("bounds the bytes of queued messages, and still accepts small ones", async () => {
+    const { disk, core, driver } = setUp();
     await using _ = driver;
     const large: NodeProtocolInput = {
       kind: "datagram",
@@ -105,13 +105,13 @@ describe("the protocol on a machine whose disk is full", () => {
     for (let count = 0; count < 10; count += 1) void driver.feed(datagram);
     disk.isFull = false;
     await driver.feed({ kind: "wake" });
-    const sizes = core.heard.map((input) => (input.kind === "datagram" ? input.bytes.length : 0));
+    const sizes = core.received.map((input) => (input.kind === "datagram" ? input.bytes.length : 0));
     expect(sizes.reduce((sum, size) => sum + size, 0)).to.be.at.most(16 * 1024 * 1024);
-    expect(sizes.filter((size) => size === ANSWER.length)).to.have.length(11);
+    expect(sizes.filter((size) => size === RESPONSE.length)).to.have.length(11);
   });
 
-  it("can be stopped all the same", async () => {
-    const { driver, sent } = begin();
+  it("can still be stopped", async () => {
+    const { driver, sent } = setUp();
     void driver.feed(datagram);
     await driver[Symbol.asyncDispose]();
     expect(sent).to.deep.equal([]);

@@ -63,7 +63,7 @@ describe("the release installer, with real apt and dpkg", function () {
     waitFor(condition, { what, timeoutMs: 120_000, everyMs: 100 });
   const versions = (...names: string[]) =>
     Promise.all(names.map((name) => system.read(`usr/share/${name}/a file`)));
-  const refusal = (bundle: string, debian = false) =>
+  const checkResult = (bundle: string, debian = false) =>
     installer.check(bundle, { debian }).then(() => "accepted", String);
   const start = (bundle: string, options = {}) =>
     installer.start(bundle, { id: String(++attempts), debian: false, timeoutSeconds: 120, ...options });
@@ -181,7 +181,7 @@ describe("the release installer, with real apt and dpkg", function () {
     expect(await system.read(PIN)).to.contain("vmlinuz-6.9");
   });
 
-  it("refuses a bundle that does not fit the node", async () => {
+  it("rejects a bundle that does not fit the node", async () => {
     const cases: readonly [string, TestPackage[], boolean?][] = [
       ["downgrade from 1 to 0.9", [core("0.9")]],
       ["other Kubernetes distribution", [...NEXT, kubernetes("2", "cluster-os-k3s")]],
@@ -197,11 +197,11 @@ describe("the release installer, with real apt and dpkg", function () {
       ["does not boot with GRUB", [...NEXT, ...kernel("6.12")], true],
     ];
     for (const [message, packages, debian] of cases)
-      expect(await refusal(await system.bundle(packages), debian)).to.contain(message);
+      expect(await checkResult(await system.bundle(packages), debian)).to.contain(message);
     expect(await installer.attempt()).to.equal(undefined);
   });
 
-  it("refuses a damaged bundle, and any other signer after the first signed upgrade", async () => {
+  it("rejects a damaged bundle, and any other signer after the first signed upgrade", async () => {
     const [key, other] = [join(system.root, "key"), join(system.root, "other")];
     for (const file of [key, other]) await execa("ssh-keygen", ["-t", "ed25519", "-N", "", "-f", file]);
     const bundle = await system.bundle(NEXT, key);
@@ -214,12 +214,12 @@ describe("the release installer, with real apt and dpkg", function () {
       ["a file", "b file", "wrong checksum"],
     ] as const) {
       await writeFile(bundle, bytes.replace(from, to), "latin1");
-      expect(await refusal(bundle)).to.contain(message);
+      expect(await checkResult(bundle)).to.contain(message);
     }
     await truncate(bundle, 10_000);
-    expect(await refusal(bundle)).to.contain("truncated");
-    expect(await refusal(key)).to.contain("not a Cluster-OS bundle");
-    expect(await refusal(await system.bundle(NEXT, other))).to.contain("its key is not in");
-    expect(await refusal(await system.bundle(NEXT))).to.contain("not signed");
+    expect(await checkResult(bundle)).to.contain("truncated");
+    expect(await checkResult(key)).to.contain("not a Cluster-OS bundle");
+    expect(await checkResult(await system.bundle(NEXT, other))).to.contain("its key is not in");
+    expect(await checkResult(await system.bundle(NEXT))).to.contain("not signed");
   });
 });

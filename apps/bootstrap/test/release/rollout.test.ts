@@ -2,9 +2,9 @@ import { expect } from "chai";
 import { mayHaveJobs } from "../../src/release/plan.ts";
 import { SimulatedCluster } from "./simulated-cluster.ts";
 
-const turns = (...names: readonly string[]) =>
+const upgradesOf = (...names: readonly string[]) =>
   names.flatMap((name) => [`install ${name}`, `confirm ${name}`]);
-const ALL = turns("w4", "w5", "s2", "s3", "s1");
+const ALL = upgradesOf("w4", "w5", "s2", "s3", "s1");
 
 let cluster: SimulatedCluster;
 const reset = (): void => void (cluster = new SimulatedCluster());
@@ -25,9 +25,9 @@ describe("the rollout of a release", () => {
   });
 
   it("continues when the leader restarts before it has stored a step, at every step", async () => {
-    for (let rounds = 0; rounds < 50; rounds += 1) {
+    for (let passes = 0; passes < 50; passes += 1) {
       reset();
-      await cluster.run(rounds);
+      await cluster.run(passes);
       const stored = cluster.rollout;
       await cluster.run(1);
       cluster.rollout = stored;
@@ -36,7 +36,7 @@ describe("the rollout of a release", () => {
     }
   });
 
-  it("changes no node if the last one refuses the bundle", async () => {
+  it("changes no node if the last one rejects the bundle", async () => {
     cluster.node("s1").refusal = "too little disk space";
     await expectOutcome("stopped", "s1: too little disk space", []);
   });
@@ -64,26 +64,26 @@ describe("the rollout of a release", () => {
     });
   }
 
-  for (const [what, hold, events] of [
+  for (const [what, block, events] of [
     ["paused", () => (cluster.pause = "maintenance"), []],
     ["etcd is down", () => (cluster.etcdProblem = "etcd is down"), []],
     ["s3 is unreachable", () => (cluster.node("s3").isAlive = false), []],
-    ["changing the control plane", () => (cluster.lockHolder = "other"), turns("w4", "w5")],
+    ["changing the control plane", () => (cluster.lockHolder = "other"), upgradesOf("w4", "w5")],
   ] as const) {
     it(`waits: ${what}`, async () => {
-      hold();
+      block();
       await expectOutcome("waiting", what, events);
     });
   }
 
-  it("upgrades older nodes that return or join, and skips newer and refusing ones", async () => {
+  it("upgrades older nodes that return or join, and skips nodes that are newer or reject the bundle", async () => {
     cluster.node("w4").isAlive = false;
     await expectOutcome("done", "w4 is upgraded when it returns", ALL.slice(2));
     cluster.node("w4").isAlive = true;
     cluster.node("w6").version = "0.4.0";
     cluster.node("w7").refusal = "disk full";
     cluster.node("w8");
-    await expectOutcome("done", "w7: disk full", [...ALL.slice(2), ...turns("w4", "w8")]);
+    await expectOutcome("done", "w7: disk full", [...ALL.slice(2), ...upgradesOf("w4", "w8")]);
   });
 });
 
@@ -97,12 +97,12 @@ describe("a release that needs a reboot", () => {
     cluster.node("w5").hasJobs = true;
     cluster.pods = "a notebook";
     cluster.storage = "wait";
-    await expectOutcome("waiting", "SLURM jobs", turns("w4"));
+    await expectOutcome("waiting", "SLURM jobs", upgradesOf("w4"));
     expect([...cluster.cordoned]).to.deep.equal(["w5"]);
     cluster.node("w5").hasJobs = false;
-    await expectOutcome("waiting", "a notebook", turns("w4"));
+    await expectOutcome("waiting", "a notebook", upgradesOf("w4"));
     cluster.pods = undefined;
-    await expectOutcome("waiting", "storage needs it", turns("w4"));
+    await expectOutcome("waiting", "storage needs it", upgradesOf("w4"));
     cluster.storage = "yes";
     await expectOutcome("done", "all nodes", ALL);
     expect(cluster.cordoned.size).to.equal(0);
@@ -118,7 +118,7 @@ describe("a release that needs a reboot", () => {
   it("never reboots a node that was not drained", async () => {
     await cluster.run(5);
     cluster.node("s2").needsReboot = true;
-    await expectOutcome("stopped", "was not drained", turns("w4", "w5"));
+    await expectOutcome("stopped", "was not drained", upgradesOf("w4", "w5"));
   });
 
   it("keeps a node cordoned after a cancellation until it has rolled back", async () => {
@@ -130,7 +130,7 @@ describe("a release that needs a reboot", () => {
     expect([cluster.cordoned.size, cluster.node("w5").attempt?.phase]).to.deep.equal([0, "failed"]);
   });
 
-  it("takes a node for free of jobs only when SLURM has drained it", () => {
+  it("considers a node free of jobs only when SLURM has drained it", () => {
     const views = [[], ["IDLE"], ["MIXED", "DRAIN"], ["IDLE", "COMPLETING", "DRAIN"], ["IDLE", "DRAIN"]];
     const free = views.filter((states) => !mayHaveJobs({ slurmd: { state: "Running" }, view: { states } }));
     expect([free, mayHaveJobs(undefined)]).to.deep.equal([[["IDLE", "DRAIN"]], false]);

@@ -27,7 +27,7 @@ export async function findTree(): Promise<string | undefined> {
   return process.getuid?.() === 0 && existsSync(tree) ? tree : undefined;
 }
 
-async function plant(root: string, files: Files): Promise<void> {
+async function writeFiles(root: string, files: Files): Promise<void> {
   for (const [path, text] of Object.entries(files)) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), text, { mode: text.startsWith("#!") ? 0o755 : 0o644 });
@@ -37,7 +37,7 @@ async function plant(root: string, files: Files): Promise<void> {
 async function build(root: string, { name, version, fields = "", files }: TestPackage): Promise<string> {
   const stage = await mkdtemp(join(root, "tmp/package-"));
   const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: m\n${fields}Description: d\n`;
-  await plant(stage, { "DEBIAN/control": control, [`usr/share/${name}/a file`]: version, ...files });
+  await writeFiles(stage, { "DEBIAN/control": control, [`usr/share/${name}/a file`]: version, ...files });
   await execa`dpkg-deb -Znone --build ${stage} ${stage}.deb`;
   return `${stage}.deb`;
 }
@@ -47,11 +47,11 @@ export async function scratchSystem(tree: string, installed: readonly TestPackag
   const holder = execa`unshare --mount --propagation private sh -ec ${MOUNT} sh ${tree} ${directory}`;
   await Promise.race([once(holder.stdout, "data"), holder]);
   const root = `/proc/${holder.pid}/root${directory}/root`;
-  /** All of the command's processes end with it, as in a power cut. */
+  /** Runs a command whose processes are all killed with it, as in a power cut. */
   const run = (...command: string[]) =>
     execa({ killSignal: "SIGKILL" })`unshare --pid --net --kill-child chroot ${root} ${command}`;
   const buildAll = (packages: readonly TestPackage[]) => Promise.all(packages.map((one) => build(root, one)));
-  await plant(root, {
+  await writeFiles(root, {
     "usr/lib/cluster-os/libexec/upgrade-node": await readFile(
       join(REPOSITORY, "infra/systemd/libexec/upgrade-node"),
       "utf8",
@@ -68,7 +68,7 @@ export async function scratchSystem(tree: string, installed: readonly TestPackag
   return {
     root,
     run,
-    write: (files: Files) => plant(root, files),
+    write: (files: Files) => writeFiles(root, files),
     read: (path: string) => readFile(join(root, path), "utf8").catch(() => undefined),
     bundle: async (packages: readonly TestPackage[], key = "") => {
       const out = join(root, "tmp/test.bundle");

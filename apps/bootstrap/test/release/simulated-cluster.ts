@@ -124,7 +124,7 @@ export class SimulatedCluster {
     return this.#now;
   }
 
-  /** A new name joins the cluster. */
+  /** Returns the named node. An unknown name joins the cluster. */
   node(name: string): SimulatedNode {
     const node = this.#nodes.get(name) ?? new SimulatedNode(name, this);
     this.#nodes.set(name, node);
@@ -136,9 +136,9 @@ export class SimulatedCluster {
     this.#leading = this.#lead();
   }
 
-  /** Each round takes ten seconds. */
-  async run(rounds = 80): Promise<void> {
-    for (let round = 0; round < rounds; round += 1) {
+  /** Runs reconcile passes of ten simulated seconds each. */
+  async run(passes = 80): Promise<void> {
+    for (let pass = 0; pass < passes; pass += 1) {
       this.rollout = RolloutState.parse(JSON.parse(JSON.stringify(await this.#leading.step(this.rollout))));
       await setImmediate();
       this.#now += 10_000;

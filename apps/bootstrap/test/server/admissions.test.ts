@@ -7,7 +7,7 @@ import { NoIndexLeftError, takeIndex } from "../../src/server/admission/admissio
 
 const nodes = Array.from({ length: 4 }, (_, at) => generateIdentity(seededRng(80 + at)).nodeId);
 
-describe("indexes taken in the API", () => {
+describe("node indexes allocated in the API", () => {
   let fake: FakeApiServer;
   let kube: KubeClient;
 
@@ -20,7 +20,7 @@ describe("indexes taken in the API", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  it("are one each, however many servers admit at one time, and the same when a node asks again", async () => {
+  it("are unique under concurrent admissions, and stable when a node repeats its request", async () => {
     const takeAll = () => Promise.all([...nodes, ...nodes].map((nodeId) => takeIndex(kube, nodeId, 9, [])));
     const taken = await takeAll();
     expect(taken.slice(0, 4).toSorted()).to.deep.equal([1, 2, 3, 4]);
@@ -28,10 +28,10 @@ describe("indexes taken in the API", () => {
     expect(await takeAll()).to.deep.equal(taken);
   });
 
-  it("are refused where the address plan has no more", async () => {
+  it("are denied when the address plan is exhausted", async () => {
     const outcomes = await Promise.allSettled(nodes.map((nodeId) => takeIndex(kube, nodeId, 3, [])));
-    const refused = outcomes.filter(({ status }) => status === "rejected") as PromiseRejectedResult[];
-    expect(refused.map(({ reason }) => reason as unknown)).to.have.length(1);
-    expect(refused[0]?.reason).to.be.instanceOf(NoIndexLeftError);
+    const rejected = outcomes.filter(({ status }) => status === "rejected") as PromiseRejectedResult[];
+    expect(rejected.map(({ reason }) => reason as unknown)).to.have.length(1);
+    expect(rejected[0]?.reason).to.be.instanceOf(NoIndexLeftError);
   });
 });

@@ -11,15 +11,15 @@ import { checkAgentRequest } from "../../src/server/certificates/agent-certifica
 const { nodeId } = generateIdentity(seededRng(1));
 const other = generateIdentity(seededRng(2)).nodeId;
 
-/** A certificate request made by OpenSSL: nothing of ours on the asking side. */
+/** Creates a certificate request with OpenSSL, so that the requester shares no code with the checker. */
 function request(subject: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "cluster-os-csr-"));
+  const directory = mkdtempSync(join(tmpdir(), "cluster-os-csr-"));
   try {
-    const key = join(folder, "key.pem");
+    const key = join(directory, "key.pem");
     execFileSync("openssl", ["ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key]);
     return execFileSync("openssl", ["req", "-new", "-key", key, "-subj", subject]).toString("utf8");
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
@@ -28,21 +28,21 @@ describe("checkAgentRequest", () => {
     checkAgentRequest(request(`/O=${AGENTS_GROUP}/CN=${agentUser(nodeName(nodeId))}`), nodeId);
   });
 
-  const refused = {
+  const rejected = {
     "another node's name": `/O=${AGENTS_GROUP}/CN=${agentUser(nodeName(other))}`,
     "the administrators' group": `/O=system:masters/CN=${agentUser(nodeName(nodeId))}`,
     "a second group": `/O=${AGENTS_GROUP}/O=system:masters/CN=${agentUser(nodeName(nodeId))}`,
     "no group": `/CN=${agentUser(nodeName(nodeId))}`,
   };
-  for (const [name, subject] of Object.entries(refused)) {
-    it(`refuses ${name}`, () => {
+  for (const [name, subject] of Object.entries(rejected)) {
+    it(`rejects ${name}`, () => {
       expect(() => checkAgentRequest(request(subject), nodeId)).to.throw(
         "may only request a certificate for",
       );
     });
   }
 
-  it("refuses what is no request", () => {
+  it("rejects input that is not a certificate request", () => {
     expect(() => checkAgentRequest("hello", nodeId)).to.throw("not a PKCS#10");
     const pem = "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----";
     expect(() => checkAgentRequest(pem, nodeId)).to.throw("cannot be parsed");

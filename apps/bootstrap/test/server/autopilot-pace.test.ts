@@ -11,11 +11,11 @@ describe("autopilot's pace", () => {
     pace.skips(false, undefined, "same", 0);
   });
 
-  it("lets a follower skip rounds, for under ten seconds", () => {
+  it("lets a follower skip reconcile passes, for under ten seconds", () => {
     expect([62_000, 70_000].map((now) => pace.skips(false, last, "same", now))).to.deep.equal([true, false]);
   });
 
-  it("lets the leader skip rounds too", () => {
+  it("lets the leader skip passes too", () => {
     expect(pace.skips(true, { ...last, isLeader: true }, "same", 62_000)).to.equal(true);
   });
 

@@ -20,31 +20,31 @@ const [a, b, c, d] = [1, 2, 3, 4].map((seed) => generateIdentity(seededRng(seed)
 const all = [a, b, c, d];
 const { signal } = new AbortController();
 
-/** Four machines, of which three serve, as one server's autopilot sees them. */
-class Scene {
+/** One server's autopilot in a cluster of four nodes, three of which are servers. */
+class Fixture {
   now = 0;
   roles: Roles = { epoch: 0, servers: [a, b, c], decidedAt: 0, pause: undefined };
-  /** What the protocol of this machine knows. */
+  /** The newest roles epoch that this node's protocol knows. */
   known = 0;
-  silent = new Set<NodeId>();
-  /** How often each machine joined etcd. */
-  lives = 1;
-  /** What happens while the audit log is written, that is between a plan and its act. */
-  meanwhile: () => void = () => undefined;
-  /** Whether somebody else writes first. */
-  isBeaten = false;
+  unresponsive = new Set<NodeId>();
+  /** How often each node has joined etcd. */
+  joinCount = 1;
+  /** Runs while a removal is written to the audit log, which is between planning and executing it. */
+  onRemovalRecorded: () => void = () => undefined;
+  /** Whether another server wins the write of the roles. */
+  losesWrite = false;
   readonly kubelets = new Map(all.map((nodeId) => [nodeName(nodeId), "v1.34.4"]));
   readonly zones = new Map<string, string>();
   readonly workersOnly = new Set<string>();
   heedsZones = true;
   hold: string | undefined;
   signed: number[] = [];
-  buried: string[] = [];
-  told: AutopilotAct[] = [];
-  /** What the audit log was given, each thing once, as the log itself has it. */
+  removed: string[] = [];
+  reported: AutopilotAct[] = [];
+  /** The audit events, deduplicated by subject as in the real log. */
   readonly recorded = new Map<string, AuditEvent>();
-  /** What happened, in its order. */
-  readonly done: string[] = [];
+  /** The calls, in order. */
+  readonly calls: string[] = [];
   readonly warnings: string[] = [];
   readonly autopilot = new Autopilot({
     policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
@@ -55,8 +55,8 @@ class Scene {
       all.map((nodeId, at) => ({
         nodeId,
         rank: at + 1,
-        isAlive: !this.silent.has(nodeId),
-        isFailed: this.silent.has(nodeId),
+        isAlive: !this.unresponsive.has(nodeId),
+        isFailed: this.unresponsive.has(nodeId),
         isReady: true,
         isRetiring: false,
       })),
@@ -68,19 +68,19 @@ class Scene {
       return Promise.resolve();
     },
     bury: ({ nodeName: name, memberId }) => {
-      this.done.push("bury");
+      this.calls.push("remove member");
       const isListed = this.#members().some(({ id, healthy }) => id === memberId && !healthy);
-      if (isListed) this.buried.push(name);
+      if (isListed) this.removed.push(name);
       return Promise.resolve(isListed);
     },
     tell: (act) => {
-      this.told.push(act);
+      this.reported.push(act);
       return Promise.resolve();
     },
     record: (event) => {
       this.recorded.set(auditSubject(event), event);
-      this.done.push(`record ${event.kind}`);
-      if (event.kind === "removal") this.meanwhile();
+      this.calls.push(`record ${event.kind}`);
+      if (event.kind === "removal") this.onRemovalRecorded();
       return Promise.resolve();
     },
     clock: { now: () => this.now, wallTime: () => 1_700_000_000_000 + this.now },
@@ -102,7 +102,7 @@ class Scene {
       workersOnly: () => Promise.resolve(new Set(this.workersOnly)),
       read: () => Promise.resolve(this.roles),
       decide: (next: Omit<Roles, "pause">) => {
-        if (this.isBeaten) return Promise.resolve(false);
+        if (this.losesWrite) return Promise.resolve(false);
         this.roles = { ...next, pause: this.roles.pause };
         return Promise.resolve(true);
       },
@@ -113,9 +113,9 @@ class Scene {
     return [a, b, c].map((nodeId) => ({
       name: nodeName(nodeId),
       address: "",
-      id: `${nodeName(nodeId)}-${this.lives}`,
+      id: `${nodeName(nodeId)}-${this.joinCount}`,
       isLearner: false,
-      healthy: !this.silent.has(nodeId),
+      healthy: !this.unresponsive.has(nodeId),
     }));
   }
 }
@@ -136,205 +136,207 @@ describe("nodes whose Kubernetes is older than the servers'", () => {
     expect([...outdatedNodes(kubelets, ["n-d"])]).to.deep.equal(["n-a", "n-b", "n-c", "n-e"]);
   });
 
-  it("are none where no server says its version", () => {
+  it("are none if no server reports its version", () => {
     expect([...outdatedNodes(kubelets, ["n-f", "n-unknown"])]).to.deep.equal([]);
     expect([...outdatedNodes(new Map(), [])]).to.deep.equal([]);
   });
 });
 
 describe("autopilot on a server", () => {
-  it("does nothing while all is well", async () => {
-    const scene = new Scene();
-    await scene.run(60);
-    expect(scene.roles.epoch).to.equal(0);
-    expect(scene.autopilot.view?.plan.reason).to.equal("the control plane needs no changes");
+  it("does nothing while all nodes are healthy", async () => {
+    const fixture = new Fixture();
+    await fixture.run(60);
+    expect(fixture.roles.epoch).to.equal(0);
+    expect(fixture.autopilot.view?.plan.reason).to.equal("the control plane needs no changes");
   });
 
   it("moves a server out of a zone that has the majority, unless zones are to be ignored", async () => {
     for (const heedsZones of [false, true]) {
-      const scene = new Scene();
-      scene.heedsZones = heedsZones;
+      const fixture = new Fixture();
+      fixture.heedsZones = heedsZones;
       for (const [at, nodeId] of all.entries())
-        scene.zones.set(nodeName(nodeId), ["x", "x", "y", "z"][at] ?? "");
-      await scene.run(60);
-      expect(scene.roles.epoch > 0).to.equal(heedsZones);
-      if (heedsZones) expect(scene.roles.cause).to.contain("a majority of the voters is in zone x");
+        fixture.zones.set(nodeName(nodeId), ["x", "x", "y", "z"][at] ?? "");
+      await fixture.run(60);
+      expect(fixture.roles.epoch > 0).to.equal(heedsZones);
+      if (heedsZones) expect(fixture.roles.cause).to.contain("a majority of the voters is in zone x");
     }
   });
 
   it("replaces a server whose spec.roles names worker only", async () => {
-    const scene = new Scene();
-    await scene.run(60);
-    scene.workersOnly.add(nodeName(b));
-    await scene.run(40);
-    expect(scene.roles.servers).to.include(d);
-    expect(scene.roles.cause).to.contain(`it replaces ${nodeName(b)}`);
+    const fixture = new Fixture();
+    await fixture.run(60);
+    fixture.workersOnly.add(nodeName(b));
+    await fixture.run(40);
+    expect(fixture.roles.servers).to.include(d);
+    expect(fixture.roles.cause).to.contain(`it replaces ${nodeName(b)}`);
   });
 
   it("does not promote a node whose spec.roles names worker only", async () => {
-    const scene = new Scene();
-    scene.workersOnly.add(nodeName(d));
-    await scene.run(60);
-    scene.silent.add(c);
-    await scene.run(60);
-    expect(scene.roles.servers).to.not.include(d);
+    const fixture = new Fixture();
+    fixture.workersOnly.add(nodeName(d));
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(60);
+    expect(fixture.roles.servers).to.not.include(d);
   });
 
   it("promotes no worker whose Kubernetes is older than the servers', until it is upgraded", async () => {
-    const scene = new Scene();
-    for (const nodeId of [a, b, c]) scene.kubelets.set(nodeName(nodeId), "v1.35.0");
-    scene.kubelets.set(nodeName(d), "v1.34.4");
-    await scene.run(60);
-    scene.silent.add(c);
-    await scene.run(60);
-    expect(scene.roles.epoch).to.equal(0);
-    expect(scene.autopilot.view?.plan.reason).to.contain("runs the servers' Kubernetes version yet");
-    scene.kubelets.set(nodeName(d), "v1.35.0");
-    await scene.run(2);
-    expect(scene.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
+    const fixture = new Fixture();
+    for (const nodeId of [a, b, c]) fixture.kubelets.set(nodeName(nodeId), "v1.35.0");
+    fixture.kubelets.set(nodeName(d), "v1.34.4");
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(60);
+    expect(fixture.roles.epoch).to.equal(0);
+    expect(fixture.autopilot.view?.plan.reason).to.contain("runs the servers' Kubernetes version yet");
+    fixture.kubelets.set(nodeName(d), "v1.35.0");
+    await fixture.run(2);
+    expect(fixture.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
   });
 
-  it("promotes no worker whose Node a person removed", async () => {
-    const scene = new Scene();
-    scene.kubelets.delete(nodeName(d));
-    await scene.run(60);
-    scene.silent.add(c);
-    await scene.run(60);
-    expect(scene.roles.epoch).to.equal(0);
+  it("promotes no worker whose Node an administrator deleted", async () => {
+    const fixture = new Fixture();
+    fixture.kubelets.delete(nodeName(d));
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(60);
+    expect(fixture.roles.epoch).to.equal(0);
   });
 
-  it("replaces a lost server after its grace, in one epoch that is decided before it is signed", async () => {
-    const scene = new Scene();
-    await scene.run(60);
-    scene.silent.add(c);
-    await scene.run(20);
-    expect(scene.roles.epoch).to.equal(0);
-    await scene.run(4);
-    expect(scene.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
-    expect(scene.signed).to.deep.equal([1]);
-    expect(scene.told.map(({ action }) => action.kind)).to.deep.equal(["replace"]);
-    await scene.run(60);
-    expect(scene.roles.epoch).to.equal(1);
+  it("replaces a failed server after the grace period, in one roles epoch that is stored before it is signed", async () => {
+    const fixture = new Fixture();
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(20);
+    expect(fixture.roles.epoch).to.equal(0);
+    await fixture.run(4);
+    expect(fixture.roles).to.deep.include({ epoch: 1, servers: [a, b, d] });
+    expect(fixture.signed).to.deep.equal([1]);
+    expect(fixture.reported.map(({ action }) => action.kind)).to.deep.equal(["replace"]);
+    await fixture.run(60);
+    expect(fixture.roles.epoch).to.equal(1);
   });
 
-  it("signs nothing that etcd did not take, and says that it was refused", async () => {
-    const scene = new Scene();
-    scene.silent.add(c);
-    scene.isBeaten = true;
-    await scene.run(60);
-    expect(scene.signed).to.deep.equal([]);
-    expect(scene.told).to.deep.equal([]);
-    expect(scene.warnings).to.include("autopilot's change was rejected because another server decided first");
+  it("signs no decision that etcd rejected, and logs the rejection", async () => {
+    const fixture = new Fixture();
+    fixture.unresponsive.add(c);
+    fixture.losesWrite = true;
+    await fixture.run(60);
+    expect(fixture.signed).to.deep.equal([]);
+    expect(fixture.reported).to.deep.equal([]);
+    expect(fixture.warnings).to.include(
+      "autopilot's change was rejected because another server decided first",
+    );
   });
 
-  it("does not act while another server holds the Lease, and needs no new grace when it comes to hold it", async () => {
-    const scene = new Scene();
-    await scene.run(60, false);
-    scene.silent.add(c);
-    await scene.run(30, false);
-    expect(scene.roles.epoch).to.equal(0);
-    await scene.run(2, true);
-    expect(scene.roles.epoch).to.equal(1);
+  it("does not act while another server holds the Lease, and does not restart the grace period as the new leader", async () => {
+    const fixture = new Fixture();
+    await fixture.run(60, false);
+    fixture.unresponsive.add(c);
+    await fixture.run(30, false);
+    expect(fixture.roles.epoch).to.equal(0);
+    await fixture.run(2, true);
+    expect(fixture.roles.epoch).to.equal(1);
   });
 
-  it("teaches an etcd that was made anew from an older state what the members know", async () => {
-    const scene = new Scene();
-    scene.known = 1_000_000;
-    await scene.run(2, false);
-    expect(scene.roles.epoch).to.equal(0);
-    await scene.run(2);
-    expect(scene.roles).to.deep.include({ epoch: 1_000_000, servers: [a] });
-    expect(scene.told).to.deep.equal([]);
+  it("writes the members' roles epoch to an etcd that was restored from an older state", async () => {
+    const fixture = new Fixture();
+    fixture.known = 1_000_000;
+    await fixture.run(2, false);
+    expect(fixture.roles.epoch).to.equal(0);
+    await fixture.run(2);
+    expect(fixture.roles).to.deep.include({ epoch: 1_000_000, servers: [a] });
+    expect(fixture.reported).to.deep.equal([]);
   });
 
-  it("signs what a leader decided that died before it could, whoever leads", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 5, servers: [a, b, d] };
-    await scene.run(2, false);
-    expect(scene.signed).to.deep.equal([5]);
+  it("signs a decision that a failed leader left unsigned, even as a follower", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 5, servers: [a, b, d] };
+    await fixture.run(2, false);
+    expect(fixture.signed).to.deep.equal([5]);
   });
 
-  it("is stopped by a pause, and says so", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, pause: "disks are being moved" };
-    scene.silent.add(c);
-    await scene.run(120);
-    expect(scene.roles.epoch).to.equal(0);
-    expect(scene.autopilot.view?.plan.reason).to.equal("paused: disks are being moved");
+  it("is stopped by a pause, and reports it", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, pause: "disks are being moved" };
+    fixture.unresponsive.add(c);
+    await fixture.run(120);
+    expect(fixture.roles.epoch).to.equal(0);
+    expect(fixture.autopilot.view?.plan.reason).to.equal("paused: disks are being moved");
   });
 
-  it("waits anew after it slept: it does not know what it missed", async () => {
-    const scene = new Scene();
-    await scene.run(60);
-    scene.silent.add(c);
-    await scene.run(10);
-    scene.now += 60_000;
-    await scene.run(10);
-    expect(scene.roles.epoch).to.equal(0);
+  it("restarts the grace period after it was suspended, because it may have missed changes", async () => {
+    const fixture = new Fixture();
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(10);
+    fixture.now += 60_000;
+    await fixture.run(10);
+    expect(fixture.roles.epoch).to.equal(0);
   });
 
-  it("buries who serves no more and does not answer, when nobody is to join", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 1, servers: [a, b] };
-    scene.silent.add(c);
-    await scene.run(2);
-    expect(scene.buried).to.deep.equal([nodeName(c)]);
+  it("removes an unresponsive member that is no longer elected, when no node is about to join", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 1, servers: [a, b] };
+    fixture.unresponsive.add(c);
+    await fixture.run(2);
+    expect(fixture.removed).to.deep.equal([nodeName(c)]);
   });
 });
 
-describe("autopilot's part of the audit log", () => {
-  it("has each decision with its cause, and nothing of what genesis says", async () => {
-    const scene = new Scene();
-    await scene.run(60);
-    expect(scene.recorded.size).to.equal(0);
-    scene.silent.add(c);
-    await scene.run(30);
-    const [entry] = scene.recorded.values();
+describe("autopilot's entries in the audit log", () => {
+  it("record each decision with its cause, but not the initial roles", async () => {
+    const fixture = new Fixture();
+    await fixture.run(60);
+    expect(fixture.recorded.size).to.equal(0);
+    fixture.unresponsive.add(c);
+    await fixture.run(30);
+    const [entry] = fixture.recorded.values();
     expect(entry).to.deep.include({ kind: "roles", epoch: 1, servers: [a, b, d] });
     expect(entry)
       .to.have.property("cause")
       .that.matches(/^replace n-.* by n-.*: /);
-    expect(scene.recorded.size).to.equal(1);
+    expect(fixture.recorded.size).to.equal(1);
   });
 
-  it("has what a leader decided that died at once, before the next one decides anything", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 5, servers: [a, b, c, d], cause: "promote: five are wanted" };
-    await scene.run(2, false);
-    expect(scene.recorded.size).to.equal(0);
-    await scene.run(2);
-    expect([...scene.recorded.values()][0]).to.include({ epoch: 5, cause: "promote: five are wanted" });
+  it("record a failed leader's decision before the next leader decides anything", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 5, servers: [a, b, c, d], cause: "promote: five are wanted" };
+    await fixture.run(2, false);
+    expect(fixture.recorded.size).to.equal(0);
+    await fixture.run(2);
+    expect([...fixture.recorded.values()][0]).to.include({ epoch: 5, cause: "promote: five are wanted" });
   });
 
-  it("has a removal before it is done: nothing would tell of it afterwards", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 1, servers: [a, b] };
-    scene.silent.add(c);
-    await scene.run(2);
-    expect(scene.done).to.deep.equal(["record roles", "record removal", "bury"]);
-    expect(scene.recorded.get(`removal ${nodeName(c)} 1`)).to.include({ name: nodeName(c) });
+  it("record a removal before it is executed, because it leaves no trace afterwards", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 1, servers: [a, b] };
+    fixture.unresponsive.add(c);
+    await fixture.run(2);
+    expect(fixture.calls).to.deep.equal(["record roles", "record removal", "remove member"]);
+    expect(fixture.recorded.get(`removal ${nodeName(c)} 1`)).to.include({ name: nodeName(c) });
   });
 
-  it("buries nobody who joined again while it was frozen, and says nothing of it", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 1, servers: [a, b] };
-    scene.silent.add(c);
-    scene.meanwhile = () => (scene.lives += 1);
-    await scene.run(2);
-    expect(scene.done).to.include("bury");
-    expect([scene.buried, scene.told]).to.deep.equal([[], []]);
+  it("do not cause the removal of a member that rejoined while autopilot was stalled, or an event for it", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 1, servers: [a, b] };
+    fixture.unresponsive.add(c);
+    fixture.onRemovalRecorded = () => (fixture.joinCount += 1);
+    await fixture.run(2);
+    expect(fixture.calls).to.include("remove member");
+    expect([fixture.removed, fixture.reported]).to.deep.equal([[], []]);
   });
 
-  it("takes a cause of any length", async () => {
-    const scene = new Scene();
-    scene.roles = { ...scene.roles, epoch: 1, cause: "x".repeat(5000) };
-    await scene.run(2);
-    expect(AuditEvent.safeParse([...scene.recorded.values()][0]).success).to.equal(true);
+  it("accept a cause of any length", async () => {
+    const fixture = new Fixture();
+    fixture.roles = { ...fixture.roles, epoch: 1, cause: "x".repeat(5000) };
+    await fixture.run(2);
+    expect(AuditEvent.safeParse([...fixture.recorded.values()][0]).success).to.equal(true);
   });
 });
 
-describe("events of autopilot", () => {
-  it("stand on each node that an act concerns", () => {
+describe("autopilot's events", () => {
+  it("are recorded on each node that an action affects", () => {
     const action = { kind: "replace", lost: c, nodeId: d } as const;
     const events = eventsOf({ action, reason: "it is lost", epoch: 3 });
     expect(events.map(({ node, act }) => describeAct(node, act))).to.deep.equal([
@@ -355,15 +357,15 @@ describe("events of autopilot", () => {
 });
 
 describe("autopilot with mixed versions", () => {
-  it("replaces a silent server only once it no longer runs an incompatible version", async () => {
-    const scene = new Scene();
-    scene.hold = "incompatible version";
-    scene.silent.add(c);
-    await scene.run(600);
-    expect(scene.roles.servers).to.deep.equal([a, b, c]);
-    expect(scene.autopilot.view?.plan.reason).to.contain(scene.hold);
-    scene.hold = undefined;
-    await scene.run(60);
-    expect(scene.roles.servers).to.deep.equal([a, b, d]);
+  it("replaces an unresponsive server only once it no longer runs an incompatible version", async () => {
+    const fixture = new Fixture();
+    fixture.hold = "incompatible version";
+    fixture.unresponsive.add(c);
+    await fixture.run(600);
+    expect(fixture.roles.servers).to.deep.equal([a, b, c]);
+    expect(fixture.autopilot.view?.plan.reason).to.contain(fixture.hold);
+    fixture.hold = undefined;
+    await fixture.run(60);
+    expect(fixture.roles.servers).to.deep.equal([a, b, d]);
   });
 });

@@ -20,13 +20,13 @@ const plan = {
 } as const;
 const autopilot = { epoch: 0, servers: [], plan, answering: 3, isLeader: true, pause: undefined, at: 0 };
 
-/** Their rights are those that a cluster gives them, and no more. */
+/** The servers have only the RBAC permissions that a cluster grants them. */
 describe("two servers and the ClusterConfiguration on a real API server", function () {
   this.timeout(180_000);
-  let folder: string;
+  let directory: string;
   let api: ApiServer;
   before(async function () {
-    folder = await mkdtemp(join(tmpdir(), "cluster-configuration-"));
+    directory = await mkdtemp(join(tmpdir(), "cluster-configuration-"));
     const started = await startCluster();
     if ("missing" in started) {
       console.log(`      skipped: ${started.missing}`);
@@ -36,13 +36,13 @@ describe("two servers and the ClusterConfiguration on a real API server", functi
   });
   after(async () => {
     await api?.[Symbol.asyncDispose]();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
-  it("the first makes it, a person's word counts for both, and what is as it was is not written", async () => {
+  it("the first server creates it, an administrator's edit applies to both, and an unchanged status is not written", async () => {
     const server = async (name: string, file: ClusterConfigFile) => {
       const kube = new KubeClient(await connectAs(api, serverUser(name), SERVERS_GROUP));
-      const path = join(folder, name);
+      const path = join(directory, name);
       const settings = await ClusterSettings.open({ path, seed: settingsOfFile(file), logger: silentLogger });
       return { kube, settings, object: new ConfigurationObject({ kube, settings, logger: silentLogger }) };
     };
@@ -50,17 +50,17 @@ describe("two servers and the ClusterConfiguration on a real API server", functi
     const second = await server("n-b", { admission: "open" });
     using _a = first.kube;
     using _b = second.kube;
-    const round = async ({ object }: typeof first): Promise<void> => {
+    const reconcile = async ({ object }: typeof first): Promise<void> => {
       await object.read();
       await object.keep(autopilot, NOW);
     };
-    await round(first);
-    await round(second);
+    await reconcile(first);
+    await reconcile(second);
     expect([first, second].map(({ settings }) => settings.isOpen)).to.deep.equal([false, false]);
 
     const patch = JSON.stringify({ spec: { admission: { mode: "Open" }, servers: { maximum: 1 } } });
     done(await api.kubectl(["patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]));
-    for (const one of [first, second]) await round(one);
+    for (const one of [first, second]) await reconcile(one);
     expect([first, second].map(({ settings }) => settings.isOpen)).to.deep.equal([true, true]);
 
     const before = await first.kube.get(CLUSTER_CONFIGURATIONS, { name: "cluster" });
@@ -69,7 +69,7 @@ describe("two servers and the ClusterConfiguration on a real API server", functi
       "Ready True",
       "ServersSettled True",
     ]);
-    await round(first);
+    await reconcile(first);
     expect(await first.kube.get(CLUSTER_CONFIGURATIONS, { name: "cluster" })).to.deep.equal(before);
   });
 });

@@ -31,7 +31,7 @@ describe("the cluster's DNS", () => {
       logger: silentLogger,
     });
   const settle = async () => {
-    for (let round = 0; round < 3; round += 1) {
+    for (let pass = 0; pass < 3; pass += 1) {
       now += 10_000;
       for (const [index, server] of servers.entries()) await server.round(now, index === 0);
     }
@@ -58,7 +58,7 @@ describe("the cluster's DNS", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  it("follows the servers' name servers, and tells its pods of each change", async () => {
+  it("follows the servers' name servers, and notifies its pods of each change", async () => {
     const annotations = async () => (await kube.get(RESOURCES.pod, POD)).metadata.annotations;
     expect(await settle())
       .to.include("10.86.0.1 n-a ")

@@ -16,7 +16,7 @@ const name = nodeName(nodeId);
 describe("a node's objects", () => {
   let fake: FakeApiServer;
   let kube: KubeClient;
-  let told: string | undefined;
+  let reportedZone: string | undefined;
   let objects: ClusterObjects;
   beforeEach(async () => {
     fake = await FakeApiServer.start([...Object.values(RESOURCES), CLUSTER_NODES]);
@@ -28,7 +28,7 @@ describe("a node's objects", () => {
       addressPlan: chooseAddressPlan([]),
       roster: () => [{ nodeId, index: 1, hasLeft: false }],
       isServer: () => true,
-      configuredZones: () => new Map([[nodeId, told]]),
+      configuredZones: () => new Map([[nodeId, reportedZone]]),
       exposedBy: () => [],
       removeMember: () => Promise.resolve(),
       logger: silentLogger,
@@ -39,7 +39,7 @@ describe("a node's objects", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  const zoneAfterRound = async (): Promise<string | undefined> => {
+  const zoneAfterReconcile = async (): Promise<string | undefined> => {
     await objects.round(1_700_000_000_000);
     return (await kube.get(CLUSTER_NODES, { name })).spec?.labels?.[ZONE_LABEL];
   };
@@ -68,13 +68,13 @@ describe("a node's objects", () => {
     });
   }
 
-  it("have the zone of the node's own file as soon as it says so, and a person's word from then on", async () => {
-    expect(await zoneAfterRound()).to.equal(undefined);
-    told = "room-2";
-    expect(await zoneAfterRound()).to.equal("room-2");
+  it("take the zone from the node's config file once it is reported, and keep an administrator's later edits", async () => {
+    expect(await zoneAfterReconcile()).to.equal(undefined);
+    reportedZone = "room-2";
+    expect(await zoneAfterReconcile()).to.equal("room-2");
     for (const zone of ["room-3", ""]) {
       await kube.patch(CLUSTER_NODES, { name }, { spec: { labels: { [ZONE_LABEL]: zone } } });
-      expect(await zoneAfterRound()).to.equal(zone);
+      expect(await zoneAfterReconcile()).to.equal(zone);
     }
   });
 });

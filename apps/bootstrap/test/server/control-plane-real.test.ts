@@ -30,8 +30,8 @@ describe("bootstrap's watches on a real API server", function () {
     const leader = await cluster.start(self, await connectAs(api, serverUser(nodeName(self)), SERVERS_GROUP));
     const watches = Object.values(leader.controlPlane.watches).filter((one) => one instanceof Watched);
     const renewTime = () => leader.controlPlane.watches.lease.cached?.[0]?.spec?.renewTime;
-    const run = async (rounds: number): Promise<void> => {
-      for (let round = 0; round < rounds; round += 1) {
+    const run = async (passes: number): Promise<void> => {
+      for (let pass = 0; pass < passes; pass += 1) {
         const before = renewTime();
         cluster.now += 2000;
         await leader.round();
@@ -45,9 +45,9 @@ describe("bootstrap's watches on a real API server", function () {
     const kube = leader.controlPlane.requireKube();
     const request = kube.request.bind(kube);
     const writes: string[] = [];
-    kube.request = (doing, call, options) => {
-      if (call.method !== "GET") writes.push(doing);
-      return request(doing, call, options);
+    kube.request = (operation, call, options) => {
+      if (call.method !== "GET") writes.push(operation);
+      return request(operation, call, options);
     };
     await run(30);
     expect(writes).to.deep.equal(Array(30).fill("replace Lease cluster-os/bootstrap-control"));

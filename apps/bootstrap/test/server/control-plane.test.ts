@@ -6,7 +6,7 @@ import { delay, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { SERVER_RESOURCES, SimulatedServers } from "./simulated-servers.ts";
 
-const ROUND_MS = 2000;
+const PASS_MS = 2000;
 const until = (what: string, isTrue: () => boolean) =>
   waitFor(isTrue, { what, timeoutMs: 20_000, everyMs: 1 });
 
@@ -19,10 +19,10 @@ async function idleCluster(stack: AsyncDisposableStack, size: number) {
   const leader = await cluster.start(cluster.servers[0] as NodeId, fake.connection);
   const follower = await cluster.start(cluster.servers[1] as NodeId, fake.connection);
   /** Simulated time advances only after the watches have delivered the Lease. */
-  const run = async (rounds: number, servers = [leader, follower]): Promise<void> => {
-    for (let round = 0; round < rounds; round += 1) {
+  const run = async (passes: number, servers = [leader, follower]): Promise<void> => {
+    for (let pass = 0; pass < passes; pass += 1) {
       await delay(1);
-      cluster.now += ROUND_MS;
+      cluster.now += PASS_MS;
       for (const server of servers) await server.round();
       const { resourceVersion } = fake.world.get("leases", `${NAMESPACE}/bootstrap-control`).metadata;
       await until("the Lease", () =>
@@ -55,7 +55,7 @@ describe("the control plane of a server", function () {
       // Watches are renewed in real time.
       fake.requests.delete("watch");
       counts.push(Object.fromEntries(fake.requests));
-      expect(cluster.scans, "scans of all nodes in 150 rounds").to.be.at.most(30);
+      expect(cluster.scans, "scans of all nodes in 150 passes").to.be.at.most(30);
       expect(cluster.warnings).to.deep.equal([]);
     }
     // In five minutes, for both servers: the renewals, the ClusterConfiguration, and one resync.
@@ -63,7 +63,7 @@ describe("the control plane of a server", function () {
     expect(counts[1]).to.deep.equal(counts[0]);
   });
 
-  it("takes over within a round after the Lease has expired", async () => {
+  it("takes over within one reconcile pass after the Lease has expired", async () => {
     await using stack = new AsyncDisposableStack();
     const { leader, follower, run } = await idleCluster(stack, 3);
     leader.stop();
@@ -131,19 +131,19 @@ describe("the control plane of a server", function () {
     expect(fake.world.get("nodes", name)).to.have.nested.property("spec.podCIDR");
   });
 
-  it("does not report cached settings as read while the API is silent", async () => {
+  it("does not report cached settings as read while the API is unresponsive", async () => {
     await using stack = new AsyncDisposableStack();
     const { fake, cluster, follower } = await idleCluster(stack, 3);
     let reads = 0;
     follower.settings.onRead(() => (reads += 1));
     fake.breakWatches({ kind: "silence" });
     fake.faults = { ...NO_FAULTS, request: () => ({ kind: "status", code: 503 }) };
-    cluster.now += 2 * ROUND_MS;
+    cluster.now += 2 * PASS_MS;
     expect(await follower.round().catch((error: unknown) => error)).to.have.property("status", 503);
     expect(reads).to.equal(0);
   });
 
-  it("ends its watches when it is no longer ready, or stops", async () => {
+  it("closes its watches when it is no longer ready, or stops", async () => {
     await using stack = new AsyncDisposableStack();
     const { fake, leader, follower } = await idleCluster(stack, 3);
     leader.host.isReady = false;

@@ -26,10 +26,10 @@ const genesis = createGenesis({
   rng,
 });
 
-describe("the servers' desk", () => {
+describe("the admission service", () => {
   let fake: FakeApiServer;
   let kube: KubeClient;
-  const given = "b".repeat(16);
+  const configuredKeyId = "b".repeat(16);
 
   beforeEach(async () => {
     fake = await FakeApiServer.start([...Object.values(RESOURCES), CLUSTER_NODES]);
@@ -63,7 +63,7 @@ describe("the servers' desk", () => {
       setJoinKey: (decision) => Promise.resolve(void keys.push(decision)),
       publish: (_, bytes) => Promise.resolve(void heads.push(bytes)),
     };
-    const desk = new Desk({
+    const service = new Desk({
       kube,
       trust,
       view: {
@@ -71,7 +71,7 @@ describe("the servers' desk", () => {
         isServer: (nodeId) => nodeId === self,
         revocations: () => [],
         isRevoked: (nodeId) => revoked.includes(nodeId),
-        joinKeyIds: [given],
+        joinKeyIds: [configuredKeyId],
       },
       self,
       events: { tell: () => Promise.resolve() },
@@ -81,70 +81,74 @@ describe("the servers' desk", () => {
       rng: seededRng(81),
       logger: silentLogger,
     });
-    return { desk, admitted, keys, heads };
+    return { desk: service, admitted, keys, heads };
   }
 
-  it("lets a machine in once a person approved it, and logs that", async () => {
-    const { desk, admitted, heads } = open();
-    desk.applicants.wait(newcomer);
-    await desk.applicants.ask(NOW);
-    const [waiting] = await desk.applicants.list();
+  it("admits a node once an administrator has approved it, and logs the admission", async () => {
+    const { desk: service, admitted, heads } = open();
+    service.applicants.wait(newcomer);
+    await service.applicants.ask(NOW);
+    const [waiting] = await service.applicants.list();
     expect(waiting).to.deep.include({ name: nodeName(newcomer), nodeId: newcomer, isApproved: false });
-    await desk.round(NOW);
+    await service.round(NOW);
     expect(admitted.size).to.equal(0);
-    await desk.applicants.approve(nodeName(newcomer), NOW);
-    await desk.round(NOW);
+    await service.applicants.approve(nodeName(newcomer), NOW);
+    await service.round(NOW);
     expect([...admitted.keys()]).to.deep.equal([newcomer]);
-    await desk.round(NOW);
-    expect(await desk.applicants.list()).to.deep.equal([]);
+    await service.round(NOW);
+    expect(await service.applicants.list()).to.deep.equal([]);
     const node = await kube.find(CLUSTER_NODES, { name: nodeName(newcomer) });
     expect(node?.metadata.labels?.[PENDING_LABEL]).to.equal(undefined);
-    const { entries } = await desk.audit();
-    const verdict = verifyAudit(genesis, entries, heads.at(-1));
-    expect(verdict.isWhole).to.equal(true);
-    expect(verdict.entries.map(({ event }) => event.kind)).to.deep.equal(["genesis", "admission"]);
+    const { entries } = await service.audit();
+    const result = verifyAudit(genesis, entries, heads.at(-1));
+    expect(result.isWhole).to.equal(true);
+    expect(result.entries.map(({ event }) => event.kind)).to.deep.equal(["genesis", "admission"]);
   });
 
   const replaced: AuditEvent = { kind: "roles", epoch: 2, servers: [self] };
-  const pasts: readonly (readonly [string, readonly AuditEvent[], boolean])[] = [
-    ["never served", [replaced], false],
-    ["served and was replaced", [{ kind: "roles", epoch: 1, servers: [self, newcomer] }, replaced], true],
-    ["was handed the authority key", [{ kind: "authority", nodeId: newcomer, epoch: 1 }, replaced], true],
+  const histories: readonly (readonly [string, readonly AuditEvent[], boolean])[] = [
+    ["was never a server", [replaced], false],
+    [
+      "was a server and was replaced",
+      [{ kind: "roles", epoch: 1, servers: [self, newcomer] }, replaced],
+      true,
+    ],
+    ["received the cluster signing key", [{ kind: "authority", nodeId: newcomer, epoch: 1 }, replaced], true],
   ];
-  for (const [past, events, isExposed] of pasts) {
-    it(`a revoked worker that ${past} exposes ${isExposed ? "the" : "no"} root keys`, async () => {
-      const { desk } = open();
-      await desk.note(events.map((event) => ({ event, at: NOW, by: "a test" })));
-      await desk.revocations.revoke(newcomer, "a test", NOW);
-      await desk.round(NOW);
-      expect(desk.revocations.exposedBy).to.deep.equal(isExposed ? [nodeName(newcomer)] : []);
+  for (const [history, events, isExposed] of histories) {
+    it(`a revoked worker that ${history} exposes ${isExposed ? "the" : "no"} root keys`, async () => {
+      const { desk: service } = open();
+      await service.note(events.map((event) => ({ event, at: NOW, by: "a test" })));
+      await service.revocations.revoke(newcomer, "a test", NOW);
+      await service.round(NOW);
+      expect(service.revocations.exposedBy).to.deep.equal(isExposed ? [nodeName(newcomer)] : []);
     });
   }
 
-  it("takes an approval in advance, by public key only", async () => {
-    const { desk, admitted } = open();
-    const failure = await desk.applicants.approve("n-aaaaaaaaaa", NOW).catch((error: unknown) => error);
+  it("accepts an approval in advance, by public key only", async () => {
+    const { desk: service, admitted } = open();
+    const failure = await service.applicants.approve("n-aaaaaaaaaa", NOW).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no node named");
-    await desk.applicants.approve(newcomer, NOW);
-    await desk.round(NOW);
+    await service.applicants.approve(newcomer, NOW);
+    await service.round(NOW);
     expect(admitted.has(newcomer)).to.equal(true);
   });
 
-  it("approves nobody who is revoked", async () => {
-    const { desk, admitted } = open([newcomer]);
-    const failure = await desk.applicants.approve(newcomer, NOW).catch((error: unknown) => error);
+  it("does not approve a revoked node", async () => {
+    const { desk: service, admitted } = open([newcomer]);
+    const failure = await service.applicants.approve(newcomer, NOW).catch((error: unknown) => error);
     expect(failure).to.have.property("status", 409);
     expect(failure).to.have.property("message").that.includes("needs a new identity");
     await open().desk.applicants.approve(newcomer, NOW);
-    await desk.round(NOW);
+    await service.round(NOW);
     expect(admitted.size).to.equal(0);
-    expect(await desk.applicants.list()).to.deep.equal([]);
+    expect(await service.applicants.list()).to.deep.equal([]);
   });
 
-  it("goes on with everything else while the log has a gap, and adds nothing to it", async () => {
-    const { desk, admitted } = open();
-    await desk.joinKey.rotate(NOW);
-    await desk.round(NOW);
+  it("keeps admitting nodes while the audit log has a gap, and appends nothing to the log", async () => {
+    const { desk: service, admitted } = open();
+    await service.joinKey.rotate(NOW);
+    await service.round(NOW);
     await kube.delete(RESOURCES.configMap, { name: auditName(1), namespace: NAMESPACE });
     const next = open();
     await next.desk.applicants.approve(newcomer, NOW);
@@ -155,24 +159,24 @@ describe("the servers' desk", () => {
     expect(verifyAudit(genesis, entries)).to.include({ isWhole: false, brokenAt: 1 });
   });
 
-  it("forgets who asks no more, and lets no flood of made-up keys into the API", async () => {
-    const { desk } = open();
+  it("expires old join requests, and limits how many are stored in the API", async () => {
+    const { desk: service } = open();
     for (let number = 0; number < 200; number += 1) {
-      desk.applicants.wait(generateIdentity(seededRng(900 + number)).nodeId);
-      if (number % 50 === 49) await desk.applicants.ask(NOW);
+      service.applicants.wait(generateIdentity(seededRng(900 + number)).nodeId);
+      if (number % 50 === 49) await service.applicants.ask(NOW);
     }
-    expect(await desk.applicants.list()).to.have.length(64);
-    await desk.round(NOW + 3_600_001);
-    expect(await desk.applicants.list()).to.have.length(0);
+    expect(await service.applicants.list()).to.have.length(64);
+    await service.round(NOW + 3_600_001);
+    expect(await service.applicants.list()).to.have.length(0);
   }).timeout(20_000);
 
-  it("replaces the join key: each retires all before it, and the leader puts in force what was decided", async () => {
-    const { desk, keys } = open();
-    const first = await desk.joinKey.rotate(NOW);
-    const second = await desk.joinKey.rotate(NOW + 1);
+  it("rotates the join key: each key retires all earlier ones, and the leader applies the stored decision", async () => {
+    const { desk: service, keys } = open();
+    const first = await service.joinKey.rotate(NOW);
+    const second = await service.joinKey.rotate(NOW + 1);
     expect([first.sequence, second.sequence]).to.deep.equal([1, 2]);
-    expect(first.retired).to.deep.equal([given]);
-    expect(second.retired).to.have.members([given, joinKeyId(first.key)]);
+    expect(first.retired).to.deep.equal([configuredKeyId]);
+    expect(second.retired).to.have.members([configuredKeyId, joinKeyId(first.key)]);
     expect(keys.at(-1)).to.deep.equal(second);
     const next = open();
     await next.desk.round(NOW);
@@ -181,15 +185,15 @@ describe("the servers' desk", () => {
   });
 
   it("replaces a join key that only the members know, after a recovery from an older snapshot", async () => {
-    const { desk } = open();
-    const first = await desk.joinKey.rotate(NOW);
+    const { desk: service } = open();
+    const first = await service.joinKey.rotate(NOW);
     await kube.delete(RESOURCES.secret, joinKeyObject(first).metadata);
-    const second = await desk.joinKey.rotate(NOW + 1);
+    const second = await service.joinKey.rotate(NOW + 1);
     expect(second.sequence).to.equal(2);
-    expect(second.retired).to.have.members([given, joinKeyId(first.key)]);
+    expect(second.retired).to.have.members([configuredKeyId, joinKeyId(first.key)]);
   });
 
-  it("writes each thing into the log once, whichever server leads", async () => {
+  it("writes each event to the audit log once, whichever server leads", async () => {
     const one = open();
     const other = open();
     await one.desk.joinKey.rotate(NOW);
@@ -204,7 +208,7 @@ describe("the servers' desk", () => {
     );
   });
 
-  it("logs what else is done, each thing once, and ring keys once members seal with them", async () => {
+  it("logs other events once each, and a gossip encryption key only when it is active", async () => {
     const staged = { newest: 300, held: 300, sealing: 1, madeAt: NOW, stage: "staged" } as const;
     const first = open([], staged);
     await first.desk.round(NOW);
@@ -213,18 +217,14 @@ describe("the servers' desk", () => {
       at: NOW,
       by: "a test",
     };
-    // From several at once, as requests of machines come.
+    // Concurrent calls, as when several nodes send requests.
     await Promise.all([first.desk.note([step]), first.desk.note([step]), open().desk.note([step])]);
     const next = open([], { ...staged, stage: "active" });
     await next.desk.round(NOW);
     await next.desk.note([step]);
     const { entries } = await next.desk.audit();
-    const verdict = verifyAudit(genesis, entries, next.heads.at(-1));
-    expect(verdict.isWhole).to.equal(true);
-    expect(verdict.entries.map(({ event }) => event.kind)).to.deep.equal([
-      "genesis",
-      "step-down",
-      "ring-key",
-    ]);
+    const result = verifyAudit(genesis, entries, next.heads.at(-1));
+    expect(result.isWhole).to.equal(true);
+    expect(result.entries.map(({ event }) => event.kind)).to.deep.equal(["genesis", "step-down", "ring-key"]);
   });
 });

@@ -6,7 +6,7 @@ import { HeldLease } from "../../src/server/leadership.ts";
 const DURATION_MS = 8000;
 const WALL_MS = Date.parse("2026-01-01T00:00:00Z");
 
-/** Both of two servers have read the Lease before either writes. */
+/** Delays reads, so that both servers have read the Lease before either writes. */
 function slowReads(): Faults {
   return {
     request: (verb) => (verb === "get" ? { kind: "slow", ms: 50 } : undefined),
@@ -14,7 +14,7 @@ function slowReads(): Faults {
   };
 }
 
-describe("the Lease that at most one server holds", () => {
+describe("the leader Lease", () => {
   async function open(stack: AsyncDisposableStack) {
     const fake = stack.use(await FakeApiServer.start([RESOURCES.lease]));
     const kube = stack.use(new KubeClient(fake.connection));
@@ -27,22 +27,22 @@ describe("the Lease that at most one server holds", () => {
     const [one, other] = ["n-1", "n-2"].map((holder) => new HeldLease({ ...options, holder }));
     return { fake, one: one!, other: other! };
   }
-  /** Tries at a time that both read from clocks of their own, which agree with nothing but themselves. */
+  /** Tries to acquire or renew the Lease at the given times on that server's own monotonic and wall clocks. */
   const at = (lease: HeldLease, ms: number, wallMs = WALL_MS + ms) => lease.tryHold(ms, wallMs);
 
-  it("is the first one's as long as that renews it, and another's a whole duration after it fell silent", async () => {
+  it("stays with its holder while it is renewed, and passes on one full duration after the last observed renewal", async () => {
     await using stack = new AsyncDisposableStack();
     const { one, other } = await open(stack);
     expect(await at(one, 0)).to.equal(true);
     expect(await at(other, 1000)).to.equal(false);
     expect(await at(one, 5000)).to.equal(true);
-    expect(await at(other, 5000 + DURATION_MS - 1), "sees the renewal now, and waits from here").to.equal(
+    expect(await at(other, 5000 + DURATION_MS - 1), "the wait restarts at an observed renewal").to.equal(
       false,
     );
     const seenAt = 5000 + DURATION_MS - 1;
     expect(await at(other, seenAt + DURATION_MS - 1)).to.equal(false);
     expect(await at(other, seenAt + DURATION_MS + 1)).to.equal(true);
-    expect(await at(one, seenAt + DURATION_MS + 2), "the first one, back").to.equal(false);
+    expect(await at(one, seenAt + DURATION_MS + 2), "the previous holder returns").to.equal(false);
   });
 
   it("is renewed without a read, and recreated after a deletion", async () => {
@@ -68,7 +68,7 @@ describe("the Lease that at most one server holds", () => {
     expect(await at(other, 2000 + DURATION_MS + 1)).to.equal(true);
   });
 
-  it("is lost by nobody whose clock is an hour off", async () => {
+  it("is not lost because of a clock that is an hour off", async () => {
     await using stack = new AsyncDisposableStack();
     const { one, other } = await open(stack);
     expect(await at(one, 0, WALL_MS - 3_600_000)).to.equal(true);
@@ -77,17 +77,17 @@ describe("the Lease that at most one server holds", () => {
     expect(await at(other, 8500, WALL_MS + 3_600_000)).to.equal(false);
   });
 
-  it("is one's only, when two take it at once", async () => {
+  it("has one holder when two servers acquire it concurrently", async () => {
     await using stack = new AsyncDisposableStack();
     const { fake, one, other } = await open(stack);
     const both = () => Promise.all([at(one, 0), at(other, 0)]);
     fake.faults = slowReads();
-    expect((await both()).filter(Boolean), "where there was none").to.have.length(1);
+    expect((await both()).filter(Boolean), "without an existing Lease").to.have.length(1);
     fake.world.mergePatch("leases", "kube-system/autopilot", { spec: { holderIdentity: "" } });
-    expect((await both()).filter(Boolean), "where it was free").to.have.length(1);
+    expect((await both()).filter(Boolean), "with a released Lease").to.have.length(1);
   });
 
-  it("is free at once when it is given up, and nobody gives up another's", async () => {
+  it("is free immediately after its release, and only its holder can release it", async () => {
     await using stack = new AsyncDisposableStack();
     const { one, other } = await open(stack);
     expect(await at(one, 0)).to.equal(true);

@@ -8,7 +8,7 @@ import { CONTROL_PLANE_LABEL } from "../../src/server/node-restoration.ts";
 
 const name = "n-lost";
 
-describe("the Node of a lost server whose removal was interrupted, on a real API server", function () {
+describe("the Node of a failed server whose removal was interrupted, on a real API server", function () {
   this.timeout(180_000);
   let api: ApiServer;
   let admin: KubeClient;
@@ -59,7 +59,7 @@ describe("the Node of a lost server whose removal was interrupted, on a real API
     "its kubelet reports Ready": { ready: "True" },
     "the node is alive or still has the server role": { failed: [] },
     "etcd still lists the member": { etcd: ["n-a", "n-b", name] },
-    "etcd does not answer": { etcd: [] },
+    "etcd does not respond": { etcd: [] },
     "it changed after it was read": { changes: true },
   })) {
     it(`is kept if ${why}`, async () => {

@@ -21,7 +21,7 @@ const configMap = (name: string, namespace = "default") => ({
   metadata: { name, namespace },
 });
 
-describe("a cluster that may dissolve, on a real API server with the chart", function () {
+describe("a cluster that may be merged into another, on a real API server with the chart", function () {
   this.timeout(180_000);
   let api: ApiServer;
   let admin: KubeClient;
@@ -55,11 +55,11 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
   const create = (input: object, as: KubectlOptions = {}) =>
     api.kubectl(["create", "--dry-run=server", "-f", "-"], { ...as, input });
 
-  it("is not in use as it is installed", async () => {
+  it("is not in use right after its installation", async () => {
     expect(await lookForUse(admin)).to.equal(undefined);
   });
 
-  it("is not in use by the zone that a machine's own file names", async () => {
+  it("is not in use because of a zone from a node's config file", async () => {
     const { nodeId } = generateIdentity(seededRng(1));
     const objects = new ClusterObjects({
       kube: admin,
@@ -104,7 +104,11 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
     done(await api.kubectl(["delete", "secret", ...secret]));
   });
 
-  const made: readonly (readonly [what: string, make: readonly string[], remove: readonly string[]])[] = [
+  const userObjects: readonly (readonly [
+    what: string,
+    createArgs: readonly string[],
+    deleteArgs: readonly string[],
+  ])[] = [
     ["ConfigMap default/mine", ["create", "configmap", "mine"], ["delete", "configmap", "mine"]],
     ["Deployment default/web", ["create", "deployment", "web", "--image=x"], ["delete", "deployment", "web"]],
     [
@@ -114,14 +118,14 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
     ],
     ["Namespace team", ["create", "namespace", "team"], ["delete", "namespace", "team", "--wait=false"]],
   ];
-  for (const [what, make, remove] of made)
+  for (const [what, createArgs, deleteArgs] of userObjects)
     it(`is in use by ${what}`, async () => {
-      done(await api.kubectl(make));
+      done(await api.kubectl(createArgs));
       expect(await lookForUse(admin)).to.equal(what);
-      done(await api.kubectl(remove));
+      done(await api.kubectl(deleteArgs));
     });
 
-  it("is in use by a node's spec that somebody changed", async () => {
+  it("is in use by an edited ClusterNode spec", async () => {
     done(
       await api.kubectl([
         "patch",
@@ -131,20 +135,20 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
         '--patch={"spec":{"labels":{"rack":"1"}}}',
       ]),
     );
-    // No controller ends the namespace of the test before.
+    // No controller runs to finalize the previous test's namespace.
     const use = await lookForUse(admin);
     expect(use).to.be.oneOf(["the changed spec of ClusterNode n-a", "Namespace team"]);
   });
 
-  it("takes in nothing new while it yields, but from its own parts", async () => {
+  it("rejects new objects while it yields, except from its own components", async () => {
     const merger = new MergerObject(admin);
     await merger.read();
     expect(await merger.decide({ kind: "yields", id: ID, other: OTHER })).to.equal(true);
-    const isRefused = async () =>
+    const isRejected = async () =>
       (await create(configMap("late"))).stderr.includes("is dissolving into another one");
-    const begun = performance.now();
-    await waitFor(isRefused, { what: "the refusal", timeoutMs: 30_000, everyMs: 50 });
-    console.log(`      (refused after ${Math.round(performance.now() - begun)} ms)`);
+    const startedAt = performance.now();
+    await waitFor(isRejected, { what: "the rejection", timeoutMs: 30_000, everyMs: 50 });
+    console.log(`      (rejected after ${Math.round(performance.now() - startedAt)} ms)`);
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "late" } };
     expect((await create(namespace)).stderr).to.include("is dissolving into another one");
     done(await create(configMap("ours", "cluster-os"), { user: serverUser("n-a"), groups: [SERVERS_GROUP] }));
@@ -160,7 +164,7 @@ describe("a cluster that may dissolve, on a real API server with the chart", fun
     });
   });
 
-  it("decides once on what was read once", async () => {
+  it("rejects a decision that is based on a stale read", async () => {
     const [one, other] = [new MergerObject(admin), new MergerObject(admin)];
     await one.read();
     await other.read();

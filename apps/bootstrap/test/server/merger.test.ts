@@ -11,23 +11,23 @@ import { describeMerger } from "../../src/server/merge/events.ts";
 
 const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
 
-/** A cluster with an API of its own, and its leading server; what it tells others arrives at once. */
-class Side implements AsyncDisposable {
+/** A cluster with its own API server and leader. What it publishes reaches the other cluster immediately. */
+class SimulatedCluster implements AsyncDisposable {
   readonly id: string;
   readonly kube: KubeClient;
   readonly #fake: FakeApiServer;
   readonly #clock: Clock;
-  readonly verdicts: MergerVerdict["kind"][] = [];
+  readonly results: MergerVerdict["kind"][] = [];
   use: string | undefined;
   nodes = 2;
   needsApproval = false;
   heard: OtherCluster[] = [];
-  said: StandingPayload | undefined;
+  published: StandingPayload | undefined;
   dissolvedInto: string | undefined;
-  /** How often it was looked whether somebody uses the cluster. */
-  looks = 0;
-  /** Runs while it is looked. */
-  meanwhile: () => Promise<unknown> = () => Promise.resolve();
+  /** How often the cluster's usage was checked. */
+  usageChecks = 0;
+  /** Runs during each usage check. */
+  duringUsageCheck: () => Promise<unknown> = () => Promise.resolve();
   merger: Merger;
 
   private constructor(id: string, fake: FakeApiServer, clock: Clock) {
@@ -38,39 +38,39 @@ class Side implements AsyncDisposable {
     this.merger = this.lead();
   }
 
-  static async start(id: string, clock: Clock): Promise<Side> {
-    return new Side(id, await FakeApiServer.start(Object.values(RESOURCES)), clock);
+  static async start(id: string, clock: Clock): Promise<SimulatedCluster> {
+    return new SimulatedCluster(id, await FakeApiServer.start(Object.values(RESOURCES)), clock);
   }
 
-  /** Another server leads. */
+  /** Simulates a change of leader. */
   lead(): Merger {
     this.merger = new Merger({
       clusterId: this.id,
       object: new MergerObject(this.kube),
       others: {
         heard: () => this.heard,
-        tell: (standing) => Promise.resolve(void (this.said = { clusterId: this.id, ...standing })),
+        tell: (standing) => Promise.resolve(void (this.published = { clusterId: this.id, ...standing })),
         dissolve: (into) => Promise.resolve(void (this.dissolvedInto = into)),
       },
       nodeCount: () => this.nodes,
       needsApproval: () => this.needsApproval,
       lookForUse: async () => {
-        this.looks += 1;
+        this.usageChecks += 1;
         const { use } = this;
-        await this.meanwhile();
+        await this.duringUsageCheck();
         return use;
       },
-      tell: (verdict) => Promise.resolve(void this.verdicts.push(verdict.kind)),
+      tell: (result) => Promise.resolve(void this.results.push(result.kind)),
       patience: 1,
       clock: this.#clock,
-      rng: seededRng(this.verdicts.length + 7),
+      rng: seededRng(this.results.length + 7),
       logger: silentLogger,
     });
     return this.merger;
   }
 
-  hear({ id, said }: Side): void {
-    this.heard = [{ clusterId: id, ...(said && { standing: said }) }];
+  discover({ id, published }: SimulatedCluster): void {
+    this.heard = [{ clusterId: id, ...(published && { standing: published }) }];
   }
 
   loseQuorum(): void {
@@ -82,13 +82,13 @@ class Side implements AsyncDisposable {
     return object?.metadata.labels?.[MERGER_FROZEN_LABEL] !== undefined;
   }
 
-  /** As `cluster-os dissolve --yes` does. */
-  async giveUp(): Promise<void> {
+  /** Marks the cluster as abandoned, as `cluster-os dissolve --yes` does. */
+  async abandon(): Promise<void> {
     const annotations = { [GIVEN_UP_ANNOTATION]: "by-hand" };
     await this.kube.patch(RESOURCES.configMap, NAME, { metadata: { annotations } });
   }
 
-  async isGivenUp(): Promise<boolean> {
+  async isAbandoned(): Promise<boolean> {
     const object = await this.kube.find(RESOURCES.configMap, NAME);
     return object?.metadata.annotations?.[GIVEN_UP_ANNOTATION] !== undefined;
   }
@@ -99,117 +99,117 @@ class Side implements AsyncDisposable {
   }
 }
 
-describe("the leading servers of two clusters that meet", () => {
+describe("the leaders of two clusters that discover each other", () => {
   let now = 0;
   const clock: Clock = { now: () => now, wallTime: () => now };
-  let left: Side;
-  let right: Side;
+  let left: SimulatedCluster;
+  let right: SimulatedCluster;
 
   beforeEach(async () => {
     now = 0;
-    left = await Side.start("a", clock);
-    right = await Side.start("b", clock);
+    left = await SimulatedCluster.start("a", clock);
+    right = await SimulatedCluster.start("b", clock);
   });
   afterEach(async () => {
     await left[Symbol.asyncDispose]();
     await right[Symbol.asyncDispose]();
   });
 
-  /** Rounds of both, two seconds apart, until the end or as long as it takes. */
-  async function run(rounds = 20, isSo = () => false): Promise<void> {
-    for (let round = 0; round < rounds && !isSo(); round += 1) {
-      left.hear(right);
-      right.hear(left);
+  /** Runs reconcile passes on both leaders, two seconds apart, until `isDone` or for at most `passes`. */
+  async function run(passes = 20, isDone = () => false): Promise<void> {
+    for (let pass = 0; pass < passes && !isDone(); pass += 1) {
+      left.discover(right);
+      right.discover(left);
       await left.merger.round();
       await right.merger.round();
       now += 2_000;
     }
   }
   const IN_USE = ["silent", "both-in-use"];
-  const hasYielded = (): boolean => right.said?.decision?.kind === "yields";
+  const hasYielded = (): boolean => right.published?.decision?.kind === "yields";
 
-  it("ask nothing of the API while no other cluster is heard", async () => {
+  it("do not check usage while no other cluster is discovered", async () => {
     await left.merger.round();
     await left.merger.round();
-    expect(left.looks).to.equal(0);
+    expect(left.usageChecks).to.equal(0);
   });
 
-  it("dissolve the one that nobody uses, and freeze it before", async () => {
+  it("freeze the unused cluster, and then merge it into the other", async () => {
     left.use = "Deployment default/web";
     await run(20, hasYielded);
     expect(await right.isFrozen()).to.equal(true);
     expect(right.dissolvedInto).to.equal(undefined);
     await run();
     expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([undefined, left.id]);
-    expect(left.verdicts).to.deep.equal(["silent", "meets", "takes-in"]);
-    expect(right.verdicts).to.deep.equal(["silent", "yields", "dissolves"]);
+    expect(left.results).to.deep.equal(["silent", "meets", "takes-in"]);
+    expect(right.results).to.deep.equal(["silent", "yields", "dissolves"]);
   });
 
-  it("leave both as they are while both are in use, and say so once; a person may give one up", async () => {
+  it("keep both clusters while both are in use, and report it once; an administrator can abandon one", async () => {
     left.use = "Deployment default/web";
     right.use = "2 jobs of SLURM";
     await run();
-    expect([left.verdicts, right.verdicts]).to.deep.equal([IN_USE, IN_USE]);
+    expect([left.results, right.results]).to.deep.equal([IN_USE, IN_USE]);
     expect(await left.isFrozen()).to.equal(false);
-    await left.giveUp();
+    await left.abandon();
     await run();
     expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([right.id, undefined]);
   });
 
-  /** Months later a fresh machine is met that nobody uses, and agrees to whatever it is asked. */
-  async function meetAnother(side: Side): Promise<void> {
+  /** Simulates the much later discovery of a new, unused one-node cluster that accepts any merge. */
+  async function meetAnother(cluster: SimulatedCluster): Promise<void> {
     const clusterId = "c".repeat(32);
-    for (let round = 0; round < 10; round += 1, now += 2_000) {
-      const asked = side.said?.decision;
-      const answer = asked?.kind === "yields" && {
-        decision: { kind: "stays", id: "9".repeat(16), other: side.id, answers: asked.id } as const,
+    for (let pass = 0; pass < 10; pass += 1, now += 2_000) {
+      const request = cluster.published?.decision;
+      const response = request?.kind === "yields" && {
+        decision: { kind: "stays", id: "9".repeat(16), other: cluster.id, answers: request.id } as const,
       };
-      side.heard = [{ clusterId, standing: { clusterId, isInUse: false, nodes: 1, ...answer } }];
-      await side.merger.round();
+      cluster.heard = [{ clusterId, standing: { clusterId, isInUse: false, nodes: 1, ...response } }];
+      await cluster.merger.round();
     }
   }
 
-  const given: readonly (readonly [when: string, since: () => Promise<void>])[] = [
+  const timings: readonly (readonly [when: string, advance: () => Promise<void>])[] = [
     ["before it yields", () => Promise.resolve()],
     ["while it yields", () => left.merger.round()],
   ];
-  for (const [when, since] of given)
-    it(`keep a cluster that a person gave up for one that falls silent ${when}`, async () => {
+  for (const [when, advance] of timings)
+    it(`keep an abandoned cluster if the merge target becomes unresponsive ${when}`, async () => {
       left.use = "Deployment default/web";
       right.use = "2 jobs of SLURM";
       await run(4);
-      await left.giveUp();
-      await since();
+      await left.abandon();
+      await advance();
       left.heard = [{ clusterId: right.id }];
       await left.merger.round();
-      expect(await left.isGivenUp()).to.equal(false);
+      expect(await left.isAbandoned()).to.equal(false);
       left.heard = [];
       await left.merger.round();
       await meetAnother(left);
       expect(left.dissolvedInto).to.equal(undefined);
     });
 
-  it("forget what a person said while no other cluster was heard", async () => {
+  it("discard a request to abandon the cluster that was made while no other cluster was known", async () => {
     left.use = "Deployment default/web";
     await left.merger.round();
-    await left.giveUp();
+    await left.abandon();
     await left.merger.round();
     await meetAnother(left);
-    expect([left.dissolvedInto, await left.isGivenUp()]).to.deep.equal([undefined, false]);
+    expect([left.dissolvedInto, await left.isAbandoned()]).to.deep.equal([undefined, false]);
   });
 
-  it("give a cluster up for the one that was met, and for no other", async () => {
+  it("abandon a cluster only for the cluster that was known at the time of the request", async () => {
     left.use = "Deployment default/web";
     right.use = "2 jobs of SLURM";
     await run(4);
-    await left.giveUp();
+    await left.abandon();
     await left.merger.round();
-    // That one is silent from now on.
+    // The right cluster is unresponsive from here on.
     await meetAnother(left);
     expect(left.dissolvedInto).to.equal(undefined);
   });
 
-  it("leave both as they are where a person decides who comes in, and say so; a person may give one up", async () => {
+  it("keep both clusters if admission needs approval, and report it; an administrator can abandon one", async () => {
     left.use = "Deployment default/web";
     left.needsApproval = true;
     await run();
@@ -217,12 +217,12 @@ describe("the leading servers of two clusters that meet", () => {
     expect(left.merger.verdict).to.deep.equal({ kind: "barred", other: right.id, host });
     expect(right.merger.verdict).to.deep.equal({ kind: "barred", other: left.id, host });
     expect(await right.isFrozen()).to.equal(false);
-    await right.giveUp();
+    await right.abandon();
     await run();
     expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([undefined, left.id]);
   });
 
-  it("lift the freeze when somebody was faster, or the other one is gone", async () => {
+  it("lift the freeze if the cluster came into use first, or the other cluster is gone", async () => {
     left.use = "Deployment default/web";
     await run(20, hasYielded);
     right.use = "Pod default/late";
@@ -236,17 +236,17 @@ describe("the leading servers of two clusters that meet", () => {
     expect(await right.isFrozen()).to.equal(false);
   });
 
-  it("do nothing about a cluster that says nothing, as one without a quorum does", async () => {
+  it("take no action on a cluster that publishes no state, such as one without quorum", async () => {
     left.heard = [{ clusterId: right.id }];
-    for (let round = 0; round < 10; round += 1, now += 2_000) await left.merger.round();
-    expect(left.verdicts).to.deep.equal(["silent"]);
+    for (let pass = 0; pass < 10; pass += 1, now += 2_000) await left.merger.round();
+    expect(left.results).to.deep.equal(["silent"]);
     expect(await left.isFrozen()).to.equal(false);
   });
 
-  it("count as in use what cannot be told, and take back what was decided before", async () => {
+  it("treat unknown usage as in use, and withdraw an earlier decision", async () => {
     left.use = "Deployment default/web";
     await run(20, hasYielded);
-    right.meanwhile = () => Promise.reject(new Error("metrics.k8s.io/v1beta1 does not answer"));
+    right.duringUsageCheck = () => Promise.reject(new Error("metrics.k8s.io/v1beta1 does not answer"));
     await run();
     expect(await right.isFrozen()).to.equal(false);
     expect(right.merger.verdict).to.deep.equal({
@@ -254,21 +254,21 @@ describe("the leading servers of two clusters that meet", () => {
       other: left.id,
       use: "usage is unknown: metrics.k8s.io/v1beta1 does not answer",
     });
-    right.meanwhile = () => Promise.resolve();
+    right.duringUsageCheck = () => Promise.resolve();
     await run();
     expect(right.dissolvedInto).to.equal(left.id);
   });
 
-  it("decide nothing while the API does not answer", async () => {
+  it("decide nothing while the API does not respond", async () => {
     left.use = "Deployment default/web";
     await run(1);
-    const { said } = right;
+    const { published } = right;
     right.loseQuorum();
     await run(3);
-    expect(right.said).to.equal(said);
+    expect(right.published).to.equal(published);
   });
 
-  it("go on where the one before was cut off", async () => {
+  it("resume a merge that the previous leader left unfinished", async () => {
     left.use = "Deployment default/web";
     await run(20, () => right.dissolvedInto !== undefined);
     right.dissolvedInto = undefined;
@@ -277,14 +277,14 @@ describe("the leading servers of two clusters that meet", () => {
     expect(right.dissolvedInto).to.equal(left.id);
   });
 
-  it("decide nothing on what they saw before another server decided", async () => {
+  it("do not act on an observation from before another leader's decision", async () => {
     left.use = "Deployment default/web";
     await run(20, hasYielded);
     await run(4);
-    // It is about to dissolve, and looks; meanwhile another server leads, finds the cluster in use and lifts the freeze.
+    // During the old leader's last usage check, a new leader finds the cluster in use and lifts the freeze.
     const late = right.merger;
-    right.meanwhile = async () => {
-      right.meanwhile = () => Promise.resolve();
+    right.duringUsageCheck = async () => {
+      right.duringUsageCheck = () => Promise.resolve();
       right.use = "Pod default/late";
       await right.lead().round();
     };
@@ -294,9 +294,9 @@ describe("the leading servers of two clusters that meet", () => {
     expect(await right.isFrozen()).to.equal(false);
   });
 
-  it("tell people in events whose notes the API takes", () => {
+  it("emit events whose notes fit the API's length limit", () => {
     const other = "c".repeat(32);
-    const verdicts: readonly MergerVerdict[] = [
+    const results: readonly MergerVerdict[] = [
       { kind: "both-in-use", other, use: `Deployment default/${"x".repeat(253)}` },
       { kind: "barred", other, host: other },
       { kind: "yields", other },
@@ -304,6 +304,6 @@ describe("the leading servers of two clusters that meet", () => {
       { kind: "takes-in", other },
       { kind: "silent", other },
     ];
-    for (const verdict of verdicts) expect(describeMerger(verdict).message.length).to.be.lessThan(1024);
+    for (const result of results) expect(describeMerger(result).message.length).to.be.lessThan(1024);
   });
 });

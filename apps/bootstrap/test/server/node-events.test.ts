@@ -4,7 +4,7 @@ import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { NodeEvents } from "../../src/server/node-events.ts";
 
-/** An API that has one ClusterNode, and remembers what was created. */
+/** Returns an event recorder on a fake API that has at most one ClusterNode, and the objects that it creates. */
 function api(hasNode: boolean) {
   const created: Record<string, unknown>[] = [];
   const node = { ...clusterNodeObject("n-a"), metadata: { name: "n-a", uid: "u-1" } };
@@ -29,7 +29,7 @@ describe("events of the servers' bootstrap", () => {
     { act: { kind: "left" }, reason: "NodeLeft", note: /keeps its index/ },
   ] as const;
   for (const { act, reason, note } of cases) {
-    it(`${reason} is told on the ClusterNode, by its uid`, async () => {
+    it(`${reason} is recorded on the ClusterNode, by its uid`, async () => {
       const { events, created } = api(true);
       await events.tell("n-a", act);
       await Promise.resolve();
@@ -44,7 +44,7 @@ describe("events of the servers' bootstrap", () => {
     });
   }
 
-  it("a node without an object has none", async () => {
+  it("no event is recorded for a node without a ClusterNode", async () => {
     const { events, created } = api(false);
     await events.tell("n-a", { kind: "left" });
     expect(created).to.deep.equal([]);

@@ -18,17 +18,17 @@ describe("a missing Kubernetes Node", () => {
   let restoration: NodeRestoration;
   let ready: NodeId[];
   let servers: NodeId[];
-  let asked: number;
+  let requests: number;
 
   const register = () => kube.create(RESOURCES.node, { apiVersion: "v1", kind: "Node", metadata: { name } });
-  const askedAfter = async (...seconds: number[]) => {
+  const requestsAfter = async (...seconds: number[]) => {
     for (const second of seconds)
       await restoration.round((await kube.list(RESOURCES.node)).items, second * 1000);
-    return asked;
+    return requests;
   };
   const deleteSeenNode = async () => {
     await register();
-    await askedAfter(0);
+    await requestsAfter(0);
     await kube.delete(RESOURCES.node, { name });
   };
 
@@ -36,13 +36,13 @@ describe("a missing Kubernetes Node", () => {
     fake = await FakeApiServer.start([...Object.values(RESOURCES), CLUSTER_NODES]);
     kube = new KubeClient(fake.connection);
     await createOnce(kube, clusterNodeObject(name));
-    [ready, servers, asked] = [[nodeId], [], 0];
+    [ready, servers, requests] = [[nodeId], [], 0];
     restoration = new NodeRestoration({
       kube,
       readyMembers: () => ready,
       readyServers: () => servers,
       serverLabels: LABELS_OF_SERVERS,
-      askToRegister: () => Promise.resolve(void (asked += 1)),
+      askToRegister: () => Promise.resolve(void (requests += 1)),
       patience: 1,
       logger: silentLogger,
     });
@@ -52,37 +52,37 @@ describe("a missing Kubernetes Node", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  it("is asked for soon after it was deleted, and again only after a pause", async () => {
+  it("is requested soon after it was deleted, and again only after a pause", async () => {
     await deleteSeenNode();
-    expect(await askedAfter(2, 4)).to.equal(0);
-    expect(await askedAfter(6, 8, 60)).to.equal(1);
-    expect(await askedAfter(100)).to.equal(2);
+    expect(await requestsAfter(2, 4)).to.equal(0);
+    expect(await requestsAfter(6, 8, 60)).to.equal(1);
+    expect(await requestsAfter(100)).to.equal(2);
   });
 
   it("is waited for while the kubelet may be starting", async () => {
-    expect(await askedAfter(0, 60)).to.equal(0);
-    expect(await askedAfter(90)).to.equal(1);
+    expect(await requestsAfter(0, 60)).to.equal(0);
+    expect(await requestsAfter(90)).to.equal(1);
   });
 
-  it("is not asked for from a member that is not ready", async () => {
+  it("is not requested from a member that is not ready", async () => {
     await deleteSeenNode();
     ready = [];
-    expect(await askedAfter(2, 200)).to.equal(0);
+    expect(await requestsAfter(2, 200)).to.equal(0);
   });
 
-  it("is not asked for when its ClusterNode was deleted", async () => {
+  it("is not requested when its ClusterNode was deleted", async () => {
     await deleteSeenNode();
     await kube.delete(CLUSTER_NODES, { name });
-    expect(await askedAfter(2, 200)).to.equal(0);
+    expect(await requestsAfter(2, 200)).to.equal(0);
   });
 
   it("gets the control-plane labels back on a server only", async () => {
     const labels = async () => Object.keys((await kube.get(RESOURCES.node, { name })).metadata.labels ?? {});
     await register();
-    await askedAfter(0);
+    await requestsAfter(0);
     expect(await labels()).to.deep.equal([]);
     servers = [nodeId];
-    await askedAfter(2);
+    await requestsAfter(2);
     expect(await labels()).to.have.members([...LABELS_OF_SERVERS]);
   });
 });
@@ -104,7 +104,7 @@ describe("a request to register again", () => {
   }
 
   it("restarts the kubelet once", async () => expect(await restartsAfter(true, true)).to.equal(1));
-  it("is refused from a worker", async () => expect(await restartsAfter(false, true)).to.equal(0));
+  it("is rejected from a worker", async () => expect(await restartsAfter(false, true)).to.equal(0));
   it("is dropped by a node that is starting", async () =>
     expect(await restartsAfter(true, false)).to.equal(0));
 });

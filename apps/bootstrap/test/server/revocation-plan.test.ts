@@ -1,14 +1,14 @@
 import { expect } from "chai";
 import { isVoteNeeded, planRevocation } from "../../src/server/revocation/plan.ts";
 
-/** Voters as words: "a" answers, "-a" does not, "+a" is a learner. */
-function members(...words: readonly string[]) {
-  return words.map((word) => ({
-    id: word,
-    name: word.replace(/^[-+]/, ""),
-    healthy: !word.startsWith("-"),
+/** Builds etcd members from a short notation: "a" is a healthy voter, "-a" an unhealthy one, and "+a" a learner. */
+function members(...specs: readonly string[]) {
+  return specs.map((spec) => ({
+    id: spec,
+    name: spec.replace(/^[-+]/, ""),
+    healthy: !spec.startsWith("-"),
     address: "",
-    isLearner: word.startsWith("+"),
+    isLearner: spec.startsWith("+"),
   }));
 }
 
@@ -24,14 +24,20 @@ describe("planRevocation", () => {
       refusal: undefined,
     },
     {
-      name: "a living one beside a dead one",
+      name: "a healthy server next to a dead one",
       isServer: true,
       etcd: ["a", "b", "-c"],
       target: "b",
       refusal: /only 1 of 2.*Bring c back/,
     },
     { name: "one of two", isServer: true, etcd: ["a", "b"], target: "b", refusal: undefined },
-    { name: "the living one of two", isServer: true, etcd: ["a", "-b"], target: "a", refusal: /only 0 of 1/ },
+    {
+      name: "the healthy one of two",
+      isServer: true,
+      etcd: ["a", "-b"],
+      target: "a",
+      refusal: /only 0 of 1/,
+    },
     {
       name: "the only server",
       isServer: true,
@@ -41,14 +47,14 @@ describe("planRevocation", () => {
     },
     { name: "a learner", isServer: true, etcd: ["a", "+b"], target: "b", refusal: undefined },
     {
-      name: "a server that is out of etcd already",
+      name: "a server that was already removed from etcd",
       isServer: true,
       etcd: ["a", "-b"],
       target: "c",
       refusal: undefined,
     },
     {
-      name: "two of five dead, and a living one",
+      name: "a healthy server while two of five are dead",
       isServer: true,
       etcd: ["a", "b", "c", "-d", "-e"],
       target: "c",
@@ -56,10 +62,10 @@ describe("planRevocation", () => {
     },
   ] as const;
   for (const { name, isServer, etcd, target, refusal } of table) {
-    it(`${name} ${refusal === undefined ? "may go" : "must not go"}`, () => {
-      const answer = planRevocation({ name: target, isServer, etcdMembers: members(...etcd) });
-      if (refusal === undefined) expect(answer).to.equal(undefined);
-      else expect(answer).to.match(refusal);
+    it(`${name} ${refusal === undefined ? "can be revoked" : "cannot be revoked"}`, () => {
+      const result = planRevocation({ name: target, isServer, etcdMembers: members(...etcd) });
+      if (refusal === undefined) expect(result).to.equal(undefined);
+      else expect(result).to.match(refusal);
     });
   }
 });
@@ -75,7 +81,7 @@ describe("isVoteNeeded", () => {
     ["a c", false],
   ] as const;
   for (const [etcd, isNeeded] of table) {
-    it(`b's among ${etcd}: ${isNeeded}`, () => {
+    it(`the vote of b among ${etcd}: ${isNeeded}`, () => {
       expect(isVoteNeeded("b", members(...etcd.split(" ")))).to.equal(isNeeded);
     });
   }

@@ -22,7 +22,7 @@ import { Revocations } from "../../src/server/revocation/revocations.ts";
 
 const NOW = 1_700_000_000_000;
 const KEY = "0123456789abcdef";
-const [self, server, worker, stranger] = Array.from(
+const [self, server, worker, nonMember] = Array.from(
   { length: 4 },
   (_, at) => generateIdentity(seededRng(60 + at)).nodeId,
 ) as [NodeId, NodeId, NodeId, NodeId];
@@ -46,13 +46,13 @@ describe("revocations in the API", () => {
     await fake[Symbol.asyncDispose]();
   });
 
-  /** One server's part; what it spread, told and removed. */
+  /** Creates one server's `Revocations`, and records what it publishes, reports and removes. */
   function onServer(owner: NodeId = self) {
     const revoked: RevocationDecision[] = [];
-    const told: NodeAct["kind"][] = [];
+    const reported: NodeAct["kind"][] = [];
     const removed: string[] = [];
     const known: NodeId[] = [];
-    /** Who lost its vote while it was in the mesh still. */
+    /** The voters that were removed before the revocation cut them off from the mesh. */
     const votedOut: string[] = [];
     const revocations = new Revocations({
       kube,
@@ -65,7 +65,7 @@ describe("revocations in the API", () => {
           known.map((nodeId) => ({ clusterId: "c0ffee", nodeId, revokedAt: 7, retiredJoinKeys: [KEY] })),
         joinKeyIds: [KEY],
       },
-      events: { tell: (_, act) => Promise.resolve(void told.push(act.kind)) },
+      events: { tell: (_, act) => Promise.resolve(void reported.push(act.kind)) },
       etcdMembers: () =>
         Promise.resolve(
           SERVERS.map((nodeId) => ({
@@ -84,21 +84,21 @@ describe("revocations in the API", () => {
       },
       logger: silentLogger,
     });
-    return { revocations, revoked, told, removed, known, votedOut };
+    return { revocations, revoked, reported, removed, known, votedOut };
   }
 
   const exists = async (object: KubeObject): Promise<boolean> =>
     (await kube.find(resourceOf(object, [CLUSTER_NODES]), object.metadata)) !== undefined;
 
-  it("are there before anybody hears of them", async () => {
+  it("are stored before they are published", async () => {
     const { revocations, revoked } = onServer();
-    const answer = await revocations.revoke(nodeName(worker), "a test", NOW);
+    const result = await revocations.revoke(nodeName(worker), "a test", NOW);
     const object = await kube.find(RESOURCES.configMap, {
       name: revocationName(nodeName(worker)),
       namespace: NAMESPACE,
     });
-    expect(object && readRevocation(object)).to.deep.equal(answer);
-    expect(answer).to.deep.include({
+    expect(object && readRevocation(object)).to.deep.equal(result);
+    expect(result).to.deep.include({
       nodeId: worker,
       revokedAt: NOW,
       retiredJoinKeys: [KEY],
@@ -107,25 +107,25 @@ describe("revocations in the API", () => {
     expect(revoked).to.deep.equal([{ nodeId: worker, revokedAt: NOW, retiredJoinKeys: [KEY] }]);
   });
 
-  it("let the node's index rest, though nobody had made an object of it yet", async () => {
+  it("quarantine the node's index, even if its object did not exist yet", async () => {
     const index = nodeIndexObject(3, worker);
     await kube.delete(RESOURCES.configMap, index.metadata);
     const { revocations } = onServer();
     await revocations.revoke(worker, "a test", NOW);
-    expect(await exists(index), "whoever is admitted now finds it taken").to.equal(true);
+    expect(await exists(index), "the index is taken for the next admission").to.equal(true);
     await revocations.round(NOW);
-    const resting = await kube.find(RESOURCES.configMap, index.metadata);
-    expect(resting?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
+    const quarantined = await kube.find(RESOURCES.configMap, index.metadata);
+    expect(quarantined?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
   });
 
-  it("are decided once: a second server spreads the same", async () => {
+  it("are decided once: a second server publishes the same decision", async () => {
     const first = await onServer().revocations.revoke(worker, "one", NOW);
     const other = onServer(server);
     expect(await other.revocations.revoke(nodeName(worker), "two", NOW + 5_000)).to.deep.equal(first);
     expect(other.revoked).to.deep.equal([{ nodeId: worker, revokedAt: NOW, retiredJoinKeys: [KEY] }]);
   });
 
-  it("are entered anew where etcd was made anew from an older state: none is ever lost", async () => {
+  it("are stored again after etcd was restored from an older state", async () => {
     const { revocations, known, removed } = onServer();
     known.push(worker);
     await revocations.round(NOW);
@@ -140,7 +140,7 @@ describe("revocations in the API", () => {
     expect(removed).to.deep.equal([nodeName(worker)]);
   });
 
-  it("reach nobody when the API does not take them", async () => {
+  it("are not published if the API does not store them", async () => {
     const { revocations, revoked } = onServer();
     await fake[Symbol.asyncDispose]();
     const failure = await revocations.revoke(worker, "a test", NOW).catch((error: unknown) => error);
@@ -148,22 +148,22 @@ describe("revocations in the API", () => {
     expect(revoked).to.deep.equal([]);
   });
 
-  it("are finished by the server that leads, whoever began", async () => {
+  it("are completed by the leader, whichever server started them", async () => {
     await onServer().revocations.revoke(worker, "one", NOW);
-    const { revocations, revoked, told, removed } = onServer(server);
+    const { revocations, revoked, reported, removed } = onServer(server);
     expect(await revocations.round(NOW)).to.equal(true);
     expect(revoked).to.have.length(1);
     const name = nodeName(worker);
     for (const object of [nodeLeaseObject(name), ...agentAccessObjects(name)])
       expect(await exists(object), `${object.kind} ${object.metadata.name}`).to.equal(false);
     expect(removed).to.deep.equal([name]);
-    expect(told).to.deep.equal(["revoked"]);
+    expect(reported).to.deep.equal(["revoked"]);
     const node = await kube.find(CLUSTER_NODES, { name });
-    // The operator's finalizer holds it until its part is done, too.
+    // The operator's finalizer keeps the object until the operator has cleaned up too.
     expect(node === undefined || node.metadata.deletionTimestamp !== undefined).to.equal(true);
     const index = nodeIndexObject(3, worker);
-    const resting = await kube.find(RESOURCES.configMap, index.metadata);
-    expect(resting?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
+    const quarantined = await kube.find(RESOURCES.configMap, index.metadata);
+    expect(quarantined?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
     expect(await exists(clusterNodeObject(nodeName(server)))).to.equal(true);
     await revocations.round(NOW);
     expect(removed).to.have.length(1);
@@ -176,7 +176,7 @@ describe("revocations in the API", () => {
     expect(revoked.map(({ nodeId }) => nodeId)).to.deep.equal([worker]);
   });
 
-  it("take away certificates that were asked for", async () => {
+  it("delete the node's certificate signing requests", async () => {
     const name = nodeName(worker);
     for (const object of [
       request(`cluster-os-${name}-1`),
@@ -191,7 +191,7 @@ describe("revocations in the API", () => {
     expect(items.map(({ metadata }) => metadata.name)).to.deep.equal(["csr-2"]);
   });
 
-  it("of a server are remembered as an exposure until its keys are replaced", async () => {
+  it("of a server are reported as a key exposure until the keys are replaced", async () => {
     const { revocations } = onServer();
     const { wasServer } = await revocations.revoke(server, "a test", NOW);
     expect(wasServer).to.equal(true);
@@ -205,13 +205,13 @@ describe("revocations in the API", () => {
     expect(revocations.exposedBy).to.deep.equal([]);
   });
 
-  it("of one of two voters take its vote before the mesh drops it", async () => {
+  it("of one of two voters remove its vote before the mesh drops it", async () => {
     const { revocations, votedOut } = onServer();
     await revocations.revoke(server, "a test", NOW);
     expect(votedOut).to.deep.equal([nodeName(server)]);
   });
 
-  it("of the leader itself are left to the next one", async () => {
+  it("of the leader itself are left to the next leader", async () => {
     const { revocations, revoked, removed } = onServer();
     await revocations.revoke(self, "a test", NOW);
     expect(await revocations.round(NOW)).to.equal(false);
@@ -222,12 +222,12 @@ describe("revocations in the API", () => {
     expect(next.removed).to.deep.equal([nodeName(self)]);
   });
 
-  it("name a node that nobody knows, and take a key that never was a member's", async () => {
+  it("reject an unknown node name, but accept a public key that never belonged to a member", async () => {
     const { revocations, revoked } = onServer();
     const failure = await revocations.revoke("n-aaaaaaaaaa", "a test", NOW).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no member is named");
-    await revocations.revoke(stranger, "a test", NOW);
-    expect(revoked.map(({ nodeId }) => nodeId)).to.deep.equal([stranger]);
+    await revocations.revoke(nonMember, "a test", NOW);
+    expect(revoked.map(({ nodeId }) => nodeId)).to.deep.equal([nonMember]);
   });
 
   async function setSpec(name: string): Promise<void> {

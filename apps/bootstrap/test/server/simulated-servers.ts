@@ -41,7 +41,7 @@ export class SimulatedServers implements AsyncDisposable {
   /** The names of the nodes that were removed from Kubernetes. */
   readonly removed: string[] = [];
   now = 0;
-  /** How often a server has gone through all admitted nodes. */
+  /** How often a server has iterated over all admitted nodes. */
   scans = 0;
   readonly #rng = seededRng(1);
   readonly #authority = generateSigningKey(this.#rng);
@@ -133,11 +133,11 @@ export class SimulatedServers implements AsyncDisposable {
     const path = join(directory, "settings.json");
     const settings = await ClusterSettings.open({ path, seed: settingsOfFile({ maxServers: 3 }), logger });
     const view = new View(this.#protocol());
-    const nothing = (): Promise<void> => Promise.resolve();
+    const noop = (): Promise<void> => Promise.resolve();
     const host = { isReady: true };
     const distribution = {
       name: "k3s",
-      issueKubeconfig: nothing,
+      issueKubeconfig: noop,
       nameservers: () => Promise.resolve(["192.0.2.1"]),
       removeMember: (name: string) => Promise.resolve(void this.removed.push(name)),
     };
@@ -158,12 +158,12 @@ export class SimulatedServers implements AsyncDisposable {
         joinKeyInForce: () => undefined,
         isMember: (nodeId) => this.nodeIds.includes(nodeId),
         admit: (nodeId) => Promise.resolve(void this.nodeIds.push(nodeId)),
-        revoke: nothing,
-        setJoinKey: nothing,
-        publish: nothing,
+        revoke: noop,
+        setJoinKey: noop,
+        publish: noop,
       },
       settings,
-      otherClusters: { heard: () => [], tell: nothing, dissolve: nothing },
+      otherClusters: { heard: () => [], tell: noop, dissolve: noop },
       patience: 1,
       autopilot: {
         policy: () => autopilotPolicy(settings.current, 1),
@@ -181,7 +181,7 @@ export class SimulatedServers implements AsyncDisposable {
         nodes: () => autopilotNodes(view),
         nodeIdOf: (name) => this.servers.find((nodeId) => nodeName(nodeId) === name),
         known: () => ({ epoch: 0, servers: this.servers }),
-        publish: nothing,
+        publish: noop,
       },
       clock: { now: () => this.now, wallTime: () => 1_800_000_000_000 + this.now },
       rng: this.#rng,
@@ -195,7 +195,7 @@ export class SimulatedServers implements AsyncDisposable {
     return this.#resources.disposeAsync();
   }
 
-  /** As much of the protocol as a {@link View} reads. */
+  /** Returns the subset of the protocol that a {@link View} reads. */
   #protocol(): NodeProtocol {
     const { nodeIds } = this;
     const roster = {

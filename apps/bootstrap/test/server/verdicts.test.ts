@@ -16,13 +16,13 @@ describe("planIdentity", () => {
 });
 
 describe("planExposure", () => {
-  it("says nothing while no revoked server's keys are in use", () => {
+  it("returns no condition while no revoked server's keys are in use", () => {
     expect(planExposure([])).to.equal(undefined);
   });
 
   it("names the servers, and the guide", () => {
-    const verdict = planExposure(["n-a", "n-b"]);
-    expect(verdict).to.include({ status: "True", reason: "ServerRevoked" });
-    expect(verdict?.message).to.include("n-a, n-b").and.include("docs/guides/revoking-nodes.md");
+    const condition = planExposure(["n-a", "n-b"]);
+    expect(condition).to.include({ status: "True", reason: "ServerRevoked" });
+    expect(condition?.message).to.include("n-a, n-b").and.include("docs/guides/revoking-nodes.md");
   });
 });

@@ -35,27 +35,27 @@ const genesis = createGenesis({
   rng,
 });
 
-describe("the keeper of snapshots", () => {
-  let folder: string;
+describe("snapshots across nodes", () => {
+  let directory: string;
   let statuses: Map<NodeId, Member["status"]>;
-  let keepers: Map<NodeId, SnapshotKeeper>;
-  let asked: string[];
-  /** Hears the request, and never answers. */
-  let silent: NodeId | undefined;
+  let managers: Map<NodeId, SnapshotKeeper>;
+  let requests: string[];
+  /** A node that receives requests and never responds. */
+  let unresponsive: NodeId | undefined;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "snapshots-"));
+    directory = await mkdtemp(join(tmpdir(), "snapshots-"));
     statuses = new Map(ids.map((nodeId) => [nodeId, "alive"]));
-    keepers = new Map(ids.map((nodeId) => [nodeId, keeperOf(nodeId)]));
-    asked = [];
-    silent = undefined;
+    managers = new Map(ids.map((nodeId) => [nodeId, createManager(nodeId)]));
+    requests = [];
+    unresponsive = undefined;
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   const view = {
     isServer: (nodeId: NodeId) => nodeId === self,
     members: () =>
-      [...statuses].map(([nodeId, status], place) => ({
+      [...statuses].map(([nodeId, status], position) => ({
         member: {
           nodeId,
           name: nameOf(nodeId),
@@ -64,25 +64,25 @@ describe("the keeper of snapshots", () => {
           address: "",
           description: undefined,
         },
-        index: place + 1,
-        meshAddress: `10.86.0.${place + 1}`,
+        index: position + 1,
+        meshAddress: `10.86.0.${position + 1}`,
       })),
   };
   const peersOf = (from: NodeId): ConstructorParameters<typeof SnapshotKeeper>[0]["peers"] => ({
     ask: ({ to, topic, body, signal }) => {
-      asked.push(`${nameOf(to)} ${topic}`);
-      if (to === silent)
+      requests.push(`${nameOf(to)} ${topic}`);
+      if (to === unresponsive)
         return new Promise((_resolve, reject) => {
           signal.addEventListener("abort", () => reject(new Error("no answer in time")));
         });
-      const handler = keepers.get(to)?.handlers[topic];
+      const handler = managers.get(to)?.handlers[topic];
       return handler ? handler(from, body, signal) : Promise.reject(new PeerApiError(404, "it is gone"));
     },
   });
-  function keeperOf(nodeId: NodeId): SnapshotKeeper {
+  function createManager(nodeId: NodeId): SnapshotKeeper {
     return new SnapshotKeeper({
       self: nodeId,
-      folder: join(folder, nameOf(nodeId)),
+      folder: join(directory, nameOf(nodeId)),
       config: {},
       clusterSettings: { current: CLUSTER_CONFIGURATION_DEFAULTS },
       view,
@@ -95,14 +95,14 @@ describe("the keeper of snapshots", () => {
       logger: silentLogger,
     });
   }
-  const keeper = (nodeId: NodeId): SnapshotKeeper => keepers.get(nodeId) as SnapshotKeeper;
+  const manager = (nodeId: NodeId): SnapshotKeeper => managers.get(nodeId) as SnapshotKeeper;
   const take = (nodeId: NodeId, text: string, takenAt = NOW) =>
-    keeper(nodeId).store.take(takenAt, keeper(nodeId).key as Uint8Array, (path) => writeFile(path, text));
+    manager(nodeId).store.take(takenAt, manager(nodeId).key as Uint8Array, (path) => writeFile(path, text));
   const { signal } = new AbortController();
   const sources = async (during = signal) =>
-    snapshotSources(await keeper(self).store.list(), await keeper(self).keptElsewhere(during));
+    snapshotSources(await manager(self).store.list(), await manager(self).keptElsewhere(during));
 
-  it("finds what the others keep, those that are doubted among them, and asks nobody else", async () => {
+  it("lists the snapshots of live and suspect members, and queries no other node", async () => {
     await take(second, "a copy");
     await take(third, "a copy");
     await take(third, "an old one", NOW - 60_000);
@@ -112,51 +112,51 @@ describe("the keeper of snapshots", () => {
       { name: NAME, takenAt: NOW, holders: ["n-2", "n-3"] },
       { name: "20261121T122900Z", takenAt: NOW - 60_000, holders: ["n-3"] },
     ]);
-    expect(asked).to.have.members(["n-2 snapshot-list", "n-3 snapshot-list"]);
+    expect(requests).to.have.members(["n-2 snapshot-list", "n-3 snapshot-list"]);
   });
 
-  it("leaves out who does not answer in time, and who refuses", async () => {
+  it("omits nodes that time out or reject the request", async () => {
     await take(second, "a copy");
     await take(third, "a copy");
-    silent = third;
-    keepers.delete(fourth);
+    unresponsive = third;
+    managers.delete(fourth);
     const patience = new AbortController();
     const found = sources(patience.signal);
-    await waitFor(() => asked.length === 3, { what: "all were asked", timeoutMs: 8000, everyMs: 1 });
+    await waitFor(() => requests.length === 3, { what: "all requests", timeoutMs: 8000, everyMs: 1 });
     patience.abort();
     expect(await found).to.deep.equal([{ name: NAME, takenAt: NOW, holders: ["n-2"] }]);
   });
 
-  it("opens one that only another machine keeps, and has it from then on", async () => {
+  it("opens a snapshot that only another node stores, and keeps a local copy", async () => {
     await take(second, "all that is in etcd");
-    const path = await keeper(self).open(NAME, ["n-2"]);
+    const path = await manager(self).open(NAME, ["n-2"]);
     expect(await readFile(path, "utf8")).to.equal("all that is in etcd");
     expect(await sources()).to.deep.equal([{ name: NAME, takenAt: NOW }]);
   });
 
-  it("opens its own without asking anybody", async () => {
+  it("opens a local snapshot without any request", async () => {
     await take(self, "own");
     await take(second, "a copy");
-    expect(await readFile(await keeper(self).open(NAME, ["n-2"]), "utf8")).to.equal("own");
-    expect(asked).to.deep.equal([]);
+    expect(await readFile(await manager(self).open(NAME, ["n-2"]), "utf8")).to.equal("own");
+    expect(requests).to.deep.equal([]);
   });
 
-  it("opens it from another machine that keeps it, when one is gone since it was found", async () => {
+  it("opens a snapshot from the next node if one has gone since the listing", async () => {
     await take(second, "a copy");
     await take(third, "a copy");
     const [found] = await sources();
-    keepers.delete(second);
-    const path = await keeper(self).open(NAME, found?.holders);
+    managers.delete(second);
+    const path = await manager(self).open(NAME, found?.holders);
     expect(await readFile(path, "utf8")).to.equal("a copy");
   });
 
-  it("names all machines that were asked in vain", async () => {
+  it("names every node that it failed to fetch from", async () => {
     await take(second, "a copy");
     await take(third, "a copy");
     const [found] = await sources();
-    keepers.delete(second);
-    keepers.delete(third);
-    const failure = await keeper(self).open(NAME, found?.holders).catch(describeError);
+    managers.delete(second);
+    managers.delete(third);
+    const failure = await manager(self).open(NAME, found?.holders).catch(describeError);
     expect(failure).to.equal(`snapshot ${NAME} could not be fetched (n-2: it is gone; n-3: it is gone)`);
   });
 });

@@ -19,38 +19,38 @@ const holderAt = (index: number) => ({ nodeId: nodeId(index), name: `n-${index}`
 
 type Handlers = Readonly<Record<string, PeerHandler>>;
 
-describe("snapshots are fetched from other machines", () => {
+describe("fetching a snapshot from other nodes", () => {
   const key = snapshotKey(new Uint8Array(32).fill(1), "c0ffee");
-  /** 200,000 bytes that do not compress: five pieces. */
+  /** 200,000 incompressible bytes, which are five chunks. */
   const content = Buffer.from(seededRng(3).bytes(200_000));
-  let folder: string;
-  /** What each machine answers, by its ID. */
-  let machines: Map<NodeId, Handlers>;
-  let asked: string[];
-  const at = (name: string): string => join(folder, name);
+  let directory: string;
+  /** Each node's request handlers, by node ID. */
+  let nodes: Map<NodeId, Handlers>;
+  let requests: string[];
+  const at = (name: string): string => join(directory, name);
   const target = (): string => at("here/fetched.snapshot");
-  const draft = (): string => `${target()}.fetched`;
-  const kept = (index: number): string => at(`n-${index}/${NAME}.snapshot`);
+  const partial = (): string => `${target()}.fetched`;
+  const replicaPath = (index: number): string => at(`n-${index}/${NAME}.snapshot`);
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "snapshots-"));
-    machines = new Map();
-    asked = [];
+    directory = await mkdtemp(join(tmpdir(), "snapshots-"));
+    nodes = new Map();
+    requests = [];
     const stores = [2, 3].map((index) => new SnapshotStore(at(`n-${index}`), seededRng(index), silentLogger));
     for (const store of stores) await store.take(NOW, key, (path) => writeFile(path, content));
-    // A copy is the same to the last bit.
-    await writeFile(kept(3), await readFile(kept(2)));
-    stores.forEach((store, place) =>
-      machines.set(nodeId(place + 2), snapshotSource({ store, isServer: (id) => id === SERVER })),
+    // Replicas of a snapshot are byte-identical.
+    await writeFile(replicaPath(3), await readFile(replicaPath(2)));
+    stores.forEach((store, position) =>
+      nodes.set(nodeId(position + 2), snapshotSource({ store, isServer: (id) => id === SERVER })),
     );
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   const peersOf = (from: NodeId = SERVER) => ({
     ask: async ({ to, topic, body }: { to: NodeId; topic: string; body: Uint8Array }) => {
-      asked.push(`${to.at(-1)} ${topic}`);
-      const handler = machines.get(to)?.[topic];
-      if (!handler) throw new PeerApiError(404, `nobody answers ${topic}`);
+      requests.push(`${to.at(-1)} ${topic}`);
+      const handler = nodes.get(to)?.[topic];
+      if (!handler) throw new PeerApiError(404, `no handler for ${topic}`);
       return handler(from, body, signal);
     },
   });
@@ -68,155 +68,155 @@ describe("snapshots are fetched from other machines", () => {
       () => "it did not fail",
       (error: unknown) => describeError(error),
     );
-  const here = (): Promise<string[]> => readdir(at("here"));
+  const localFiles = (): Promise<string[]> => readdir(at("here"));
   const damage = async (path: string): Promise<void> => {
     const bytes = await readFile(path);
     await writeFile(
       path,
-      bytes.map((byte, place) => (place === 5_000 ? byte ^ 1 : byte)),
+      bytes.map((byte, position) => (position === 5_000 ? byte ^ 1 : byte)),
     );
   };
-  const expectWhole = async (): Promise<void> => {
+  const expectComplete = async (): Promise<void> => {
     await openFile(target(), at("opened"), key);
     expect((await readFile(at("opened"))).equals(content)).to.equal(true);
     expect((await stat(target())).mode & 0o777).to.equal(0o600);
-    expect(await here()).to.deep.equal(["fetched.snapshot"]);
+    expect(await localFiles()).to.deep.equal(["fetched.snapshot"]);
   };
-  /** This machine gives so many pieces, and is gone. */
-  const cutAfter = (index: number, pieces: number): void => {
-    const whole = machines.get(nodeId(index))?.["snapshot-read"] as PeerHandler;
-    let given = 0;
-    machines.set(nodeId(index), {
+  /** Makes a node fail after it has served `chunks` chunks. */
+  const cutAfter = (index: number, chunks: number): void => {
+    const original = nodes.get(nodeId(index))?.["snapshot-read"] as PeerHandler;
+    let served = 0;
+    nodes.set(nodeId(index), {
       "snapshot-read": (...args) => {
-        if ((given += 1) > pieces) throw new Error("the cable");
-        return whole(...args);
+        if ((served += 1) > chunks) throw new Error("connection lost");
+        return original(...args);
       },
     });
   };
 
-  it("which tell what they keep", async () => {
+  it("lists the snapshots that a node stores", async () => {
     expect(await listSnapshots(peersOf(), holderAt(2), signal)).to.deep.equal([NAME]);
   });
 
-  it("whole, for root alone, and from the first one that has it", async () => {
+  it("fetches the whole file from the first node that has it, readable by root only", async () => {
     await fetch();
-    await expectWhole();
-    expect(asked).to.deep.equal(Array.from({ length: 5 }, () => "2 snapshot-read"));
+    await expectComplete();
+    expect(requests).to.deep.equal(Array.from({ length: 5 }, () => "2 snapshot-read"));
   });
 
-  for (const pieces of [0, 1, 2, 3, 4]) {
-    it(`from the next one, which goes on when the first is cut off after ${pieces} pieces`, async () => {
-      cutAfter(2, pieces);
+  for (const chunks of [0, 1, 2, 3, 4]) {
+    it(`resumes from the next node if the first fails after ${chunks} chunks`, async () => {
+      cutAfter(2, chunks);
       await fetch();
-      await expectWhole();
-      // One more was asked for in vain.
-      expect(asked).to.have.length(6);
+      await expectComplete();
+      // Five chunks and one failed request.
+      expect(requests).to.have.length(6);
     });
 
-    it(`at the next try, which goes on when the only ones are cut off after ${pieces} pieces`, async () => {
-      const all = new Map(machines);
-      cutAfter(2, pieces);
-      machines.delete(nodeId(3));
-      expect(await message(fetch())).to.match(/\(n-2: the cable; n-3: nobody answers snapshot-read\)$/);
-      expect(await here()).to.deep.equal(pieces === 0 ? [] : ["fetched.snapshot.fetched"]);
-      if (pieces > 0) expect((await stat(draft())).mode & 0o777).to.equal(0o600);
-      machines = all;
-      asked = [];
+    it(`resumes at the next attempt if the last reachable node fails after ${chunks} chunks`, async () => {
+      const all = new Map(nodes);
+      cutAfter(2, chunks);
+      nodes.delete(nodeId(3));
+      expect(await message(fetch())).to.match(/\(n-2: connection lost; n-3: no handler for snapshot-read\)$/);
+      expect(await localFiles()).to.deep.equal(chunks === 0 ? [] : ["fetched.snapshot.fetched"]);
+      if (chunks > 0) expect((await stat(partial())).mode & 0o777).to.equal(0o600);
+      nodes = all;
+      requests = [];
       await fetch();
-      await expectWhole();
-      expect(asked).to.have.length(5 - pieces);
+      await expectComplete();
+      expect(requests).to.have.length(5 - chunks);
     });
   }
 
-  it("at once, where all had come but had no name yet", async () => {
+  it("finishes at once if the download was complete but not yet renamed", async () => {
     await mkdir(at("here"));
-    await copyFile(kept(2), draft());
+    await copyFile(replicaPath(2), partial());
     await fetch();
-    expect(asked).to.deep.equal(["2 snapshot-read"]);
+    expect(requests).to.deep.equal(["2 snapshot-read"]);
     await openFile(target(), at("opened"), key);
   });
 
-  const remains: readonly [string, (whole: Buffer) => Buffer][] = [
-    ["another one's beginning", () => Buffer.alloc(70_000)],
-    ["another one, longer than this", (whole) => Buffer.concat([whole, whole])],
+  const leftovers: readonly [string, (original: Buffer) => Buffer][] = [
+    ["the start of another snapshot", () => Buffer.alloc(70_000)],
+    ["another, longer snapshot", (original) => Buffer.concat([original, original])],
   ];
-  for (const [name, of] of remains)
-    it(`anew, where what was there is ${name}`, async () => {
+  for (const [name, of] of leftovers)
+    it(`starts over if the partial file is ${name}`, async () => {
       await mkdir(at("here"));
-      await writeFile(draft(), of(await readFile(kept(2))), { mode: 0o600 });
+      await writeFile(partial(), of(await readFile(replicaPath(2))), { mode: 0o600 });
       await fetch();
-      await expectWhole();
-      expect(new Set(asked)).to.deep.equal(new Set(["2 snapshot-read"]));
+      await expectComplete();
+      expect(new Set(requests)).to.deep.equal(new Set(["2 snapshot-read"]));
     });
 
-  it("and the pieces of other snapshots go, but no whole one", async () => {
+  it("deletes partial downloads of other snapshots, but no complete snapshot", async () => {
     await mkdir(at("here"));
     await writeFile(at("here/20200101T000000Z.snapshot.fetched"), "pieces");
     await writeFile(at("here/20200101T000000Z.snapshot"), "whole");
     await fetch();
-    expect(await here()).to.have.members(["20200101T000000Z.snapshot", "fetched.snapshot"]);
+    expect(await localFiles()).to.have.members(["20200101T000000Z.snapshot", "fetched.snapshot"]);
   });
 
-  it("from the next one, when the first one's copy is damaged", async () => {
-    await damage(kept(2));
+  it("uses the next node if the first node's replica is damaged", async () => {
+    await damage(replicaPath(2));
     await fetch();
-    await expectWhole();
-    expect(asked).to.have.length(10);
+    await expectComplete();
+    expect(requests).to.have.length(10);
   });
 
-  it("from the next one, when the first one's copy is another cluster's", async () => {
+  it("uses the next node if the first node's replica belongs to another cluster", async () => {
     await writeFile(at("clear"), content);
-    await sealFile(at("clear"), kept(2), snapshotKey(new Uint8Array(32), "decaf"), seededRng(9));
+    await sealFile(at("clear"), replicaPath(2), snapshotKey(new Uint8Array(32), "decaf"), seededRng(9));
     await fetch();
-    await expectWhole();
+    await expectComplete();
   });
 
-  it("from the next one, when the first one gives less than it says", async () => {
+  it("uses the next node if the first sends fewer bytes than it announced", async () => {
     const nothing = encodeCbor({ size: 9, bytes: new Uint8Array() });
-    machines.set(nodeId(2), { "snapshot-read": () => Promise.resolve(nothing) });
+    nodes.set(nodeId(2), { "snapshot-read": () => Promise.resolve(nothing) });
     await fetch();
-    await expectWhole();
-    machines.delete(nodeId(3));
+    await expectComplete();
+    nodes.delete(nodeId(3));
     await rm(target());
     expect(await message(fetch())).to.contain("n-2: the node sent 0 bytes at offset 0 of 9");
   });
 
-  it("or not at all, where every copy is damaged: then nothing is left", async () => {
-    await damage(kept(2));
-    await damage(kept(3));
+  it("fails and leaves no file if every replica is damaged", async () => {
+    await damage(replicaPath(2));
+    await damage(replicaPath(3));
     expect(await message(fetch())).to.match(/\(n-2: .*cannot decrypt.*; n-3: .*cannot decrypt/);
-    expect(await here()).to.deep.equal([]);
+    expect(await localFiles()).to.deep.equal([]);
   });
 
-  it("or not at all, where nobody has it any more: then every machine is named", async () => {
-    machines.delete(nodeId(2));
-    await rm(kept(3));
+  it("fails and names every node if none has the snapshot any more", async () => {
+    nodes.delete(nodeId(2));
+    await rm(replicaPath(3));
     expect(await message(fetch())).to.match(
-      /could not be fetched \(n-2: nobody answers.*; n-3: this node has no snapshot 20261121T123000Z/,
+      /could not be fetched \(n-2: no handler for.*; n-3: this node has no snapshot 20261121T123000Z/,
     );
-    expect(await here()).to.deep.equal([]);
+    expect(await localFiles()).to.deep.equal([]);
   });
 
-  describe("but are refused", () => {
-    const refusal = async (from: NodeId, topic: string, body: Uint8Array): Promise<string> => {
-      const handler = machines.get(nodeId(2))?.[topic] as PeerHandler;
+  describe("is rejected", () => {
+    const rejection = async (from: NodeId, topic: string, body: Uint8Array): Promise<string> => {
+      const handler = nodes.get(nodeId(2))?.[topic] as PeerHandler;
       try {
         await handler(from, body, signal);
-        return "it was answered";
+        return "it was accepted";
       } catch (error) {
         return error instanceof PeerApiError
           ? `${error.status} ${error.message}`
-          : `no refusal: ${describeError(error)}`;
+          : `not a rejection: ${describeError(error)}`;
       }
     };
-    const read = (request: unknown, from = SERVER) => refusal(from, "snapshot-read", encodeCbor(request));
+    const read = (request: unknown, from = SERVER) => rejection(from, "snapshot-read", encodeCbor(request));
 
-    it("to who is no server: even what there is", async () => {
+    it("for a node that is not a server, including the listing", async () => {
       const text = "403 only a server can fetch snapshots; run the command on a server";
       expect(await read({ name: NAME, offset: 0 }, WORKER)).to.equal(text);
-      expect(await refusal(WORKER, "snapshot-list", encodeCbor({}))).to.equal(text);
+      expect(await rejection(WORKER, "snapshot-list", encodeCbor({}))).to.equal(text);
       expect(await message(fetch(WORKER))).to.contain("only a server");
-      expect(await here()).to.deep.equal([]);
+      expect(await localFiles()).to.deep.equal([]);
     });
 
     for (const name of ["../../etc/passwd", `../n-3/${NAME}`, `${NAME}/../a`, `${NAME}\0`, "..", ""])
@@ -227,10 +227,10 @@ describe("snapshots are fetched from other machines", () => {
       });
 
     const malformed: readonly [string, unknown, RegExp][] = [
-      ["an offset before the beginning", { name: NAME, offset: -1 }, /offset/],
+      ["a negative offset", { name: NAME, offset: -1 }, /offset/],
       ["no offset", { name: NAME }, /offset/],
       ["a name that is too long", { name: "2".repeat(33), offset: 0 }, /name/],
-      ["something else", 7, /expected object/],
+      ["a body that is not an object", 7, /expected object/],
     ];
     for (const [what, request, reason] of malformed)
       it(`for ${what}`, async () => {
@@ -239,12 +239,12 @@ describe("snapshots are fetched from other machines", () => {
         expect(text).to.match(reason);
       });
 
-    it("for what is not CBOR", async () => {
-      const text = await refusal(SERVER, "snapshot-read", new Uint8Array([0xff, 0xff]));
+    it("for a body that is not CBOR", async () => {
+      const text = await rejection(SERVER, "snapshot-read", new Uint8Array([0xff, 0xff]));
       expect(text).to.match(/^400 the body of snapshot-read is malformed/);
     });
 
-    it("where there is none of the name", async () => {
+    it("for an unknown snapshot", async () => {
       expect(await read({ name: "20200101T000000Z", offset: 0 })).to.equal(
         "404 this node has no snapshot 20200101T000000Z; snapshot-list lists the available ones",
       );

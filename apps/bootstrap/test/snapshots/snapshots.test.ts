@@ -23,39 +23,39 @@ const DAY = 24 * HOUR;
 const NOW = Date.UTC(2026, 10, 21, 12, 30);
 const { signal } = new AbortController();
 const SERVER = `ed25519:${"1".repeat(64)}` as NodeId;
-const kept = (...ages: readonly number[]) =>
+const snapshotsAged = (...ages: readonly number[]) =>
   ages.map((age) => ({ name: snapshotName(NOW - age), takenAt: NOW - age }));
 
-describe("the plan of snapshots", () => {
+describe("the snapshot plan", () => {
   const due: readonly [string, readonly number[], boolean][] = [
     ["the first one", [], true],
-    ["an hour after the last", [HOUR], true],
-    ["not before", [HOUR - 1, 5 * HOUR], false],
-    ["whatever a clock that was ahead has left", [-DAY, 2 * HOUR], true],
+    ["an hour after the last one", [HOUR], true],
+    ["not within the hour", [HOUR - 1, 5 * HOUR], false],
+    ["regardless of a snapshot that is dated in the future", [-DAY, 2 * HOUR], true],
   ];
   for (const [name, ages, expected] of due)
     it(`is due: ${name}`, () =>
-      expect(isSnapshotDue(kept(...ages), { now: NOW, intervalMs: HOUR })).to.equal(expected));
+      expect(isSnapshotDue(snapshotsAged(...ages), { now: NOW, intervalMs: HOUR })).to.equal(expected));
 
   it("keeps the eight newest, and the last of each of seven days", () => {
     const hours = Array.from({ length: 24 * 10 }, (_, hour) => hour * HOUR);
-    const all = kept(...hours);
+    const all = snapshotsAged(...hours);
     const gone = new Set(superfluous(all, NOW));
     const left = all.filter((one) => !gone.has(one)).map(({ takenAt }) => (NOW - takenAt) / HOUR);
     expect(left).to.deep.equal([0, 1, 2, 3, 4, 5, 6, 7, 13, 37, 61, 85, 109, 133, 157]);
   });
 
-  it("never lets the newest go, however old", () => {
-    expect(superfluous(kept(400 * DAY, 500 * DAY), NOW)).to.deep.equal([]);
+  it("never deletes the newest, however old", () => {
+    expect(superfluous(snapshotsAged(400 * DAY, 500 * DAY), NOW)).to.deep.equal([]);
   });
 
-  it("gives copies to servers first, then to the lowest index", () => {
+  it("places replicas on servers first, then on the lowest index", () => {
     const holder = (index: number, isServer: boolean) => ({ nodeId: `n${index}`, index, isServer });
     const chosen = chooseHolders([holder(4, false), holder(5, true), holder(2, false)]);
     expect(chosen.map(({ index }) => index)).to.deep.equal([5, 2]);
   });
 
-  it("names them by their time, and believes no other name", () => {
+  it("names snapshots by their time, and rejects any other name", () => {
     expect(snapshotName(NOW)).to.equal("20261121T123000Z");
     expect(timeOfName("20261121T123000Z")).to.equal(NOW);
     for (const name of ["", "../../etc/passwd", "20261399T000000Z", "opened"])
@@ -64,11 +64,11 @@ describe("the plan of snapshots", () => {
 });
 
 describe("snapshots on disk", () => {
-  let folder: string;
+  let directory: string;
   const key = snapshotKey(new Uint8Array(32).fill(1), "c0ffee");
-  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "snapshots-"))));
-  afterEach(() => rm(folder, { recursive: true }));
-  const at = (name: string): string => join(folder, name);
+  beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "snapshots-"))));
+  afterEach(() => rm(directory, { recursive: true }));
+  const at = (name: string): string => join(directory, name);
   const content = Buffer.from(seededRng(3).bytes(200_000));
   const failure = (work: Promise<unknown>): Promise<unknown> =>
     work.then(
@@ -76,7 +76,7 @@ describe("snapshots on disk", () => {
       (error: unknown) => error,
     );
 
-  it("are sealed, for root alone, and open as they were", async () => {
+  it("are encrypted, readable by root only, and decrypt to the original", async () => {
     await writeFile(at("clear"), content);
     await sealFile(at("clear"), at("sealed"), key, seededRng(1));
     expect((await stat(at("sealed"))).mode & 0o777).to.equal(0o600);
@@ -86,12 +86,12 @@ describe("snapshots on disk", () => {
     expect((await stat(at("opened"))).mode & 0o777).to.equal(0o600);
   });
 
-  it("do not open if a bit is wrong, something is missing, or the key is another cluster's", async () => {
+  it("do not decrypt if a bit is flipped, the file is truncated, or the key is another cluster's", async () => {
     await writeFile(at("clear"), content);
     await sealFile(at("clear"), at("sealed"), key, seededRng(1));
     const sealed = await readFile(at("sealed"));
     const broken: Record<string, Buffer> = {
-      flipped: Buffer.from(sealed.map((byte, place) => (place === 5_000 ? byte ^ 1 : byte))),
+      flipped: Buffer.from(sealed.map((byte, position) => (position === 5_000 ? byte ^ 1 : byte))),
       short: sealed.subarray(0, -1),
       nothing: Buffer.alloc(0),
       other: Buffer.from("something else that is long enough to be looked at, at least as a head and a tag"),
@@ -105,22 +105,22 @@ describe("snapshots on disk", () => {
     }
     const foreign = snapshotKey(new Uint8Array(32).fill(1), "decaf");
     expect(await failure(openFile(at("sealed"), at("opened"), foreign))).to.be.instanceOf(Error);
-    expect(await readdir(folder)).to.not.include("opened");
+    expect(await readdir(directory)).to.not.include("opened");
   });
 
-  it("are never there in clear, not even after a failure", async () => {
-    const store = new SnapshotStore(folder, seededRng(1), silentLogger);
+  it("are never left in plaintext, even after a failure", async () => {
+    const store = new SnapshotStore(directory, seededRng(1), silentLogger);
     await store.take(NOW, key, (path) => writeFile(path, content));
     const half = async (path: string): Promise<void> => {
       await writeFile(path, content);
       throw new Error("etcd broke off");
     };
     await failure(store.take(NOW + HOUR, key, half));
-    expect(await readdir(folder)).to.deep.equal(["20261121T123000Z.snapshot"]);
+    expect(await readdir(directory)).to.deep.equal(["20261121T123000Z.snapshot"]);
     expect((await readFile(await store.open("20261121T123000Z", key))).equals(content)).to.equal(true);
   });
 
-  describe("are copied to other machines", () => {
+  describe("are copied to other nodes", () => {
     const path = (name: string): string => at(`${name}.snapshot`);
     const NAME = "20261121T123000Z";
     let received: string[];
@@ -144,7 +144,7 @@ describe("snapshots on disk", () => {
         signal,
       });
 
-    it("whole", async () => {
+    it("completely, and only once", async () => {
       await send(receive);
       expect((await readFile(path(NAME))).equals(content)).to.equal(true);
       expect((await stat(path(NAME))).mode & 0o777).to.equal(0o600);
@@ -152,10 +152,10 @@ describe("snapshots on disk", () => {
       expect(received).to.deep.equal([NAME]);
     });
 
-    it("from where it was cut off", async () => {
+    it("from where the transfer was interrupted", async () => {
       let pieces = 0;
       const cut: typeof receive = (...args) => {
-        if ((pieces += 1) > 3) throw new Error("the cable");
+        if ((pieces += 1) > 3) throw new Error("connection lost");
         return receive(...args);
       };
       await failure(send(cut));
@@ -168,21 +168,21 @@ describe("snapshots on disk", () => {
       expect((await readFile(path(NAME))).equals(content)).to.equal(true);
     });
 
-    it("whole, where all of it came before a power cut and its name did not", async () => {
+    it("if a power cut came between the last chunk and the rename", async () => {
       await writeFile(`${path(NAME)}.part`, content);
       await send(receive);
       expect((await readFile(path(NAME))).equals(content)).to.equal(true);
       expect(received).to.deep.equal([NAME]);
     });
 
-    it("anew, where as much is there but not the same", async () => {
+    it("from the start, if the partial file has the right size but other content", async () => {
       await writeFile(`${path(NAME)}.part`, Buffer.alloc(content.length));
       await send(receive);
       expect((await readFile(path(NAME))).equals(content)).to.equal(true);
-      expect(await readdir(folder)).to.not.include(`${NAME}.snapshot.part`);
+      expect(await readdir(directory)).to.not.include(`${NAME}.snapshot.part`);
     });
 
-    it("but not by workers, nor under a name of another file", async () => {
+    it("but not by workers, and not under a name that is not a snapshot's", async () => {
       const worker = `ed25519:${"2".repeat(64)}` as NodeId;
       expect(await failure(send(receive, worker)))
         .to.be.instanceOf(PeerApiError)
@@ -192,12 +192,12 @@ describe("snapshots on disk", () => {
           .to.be.instanceOf(PeerApiError)
           .and.have.property("status", 400);
       expect(received).to.deep.equal([]);
-      expect(await readdir(folder)).to.deep.equal(["own"]);
+      expect(await readdir(directory)).to.deep.equal(["own"]);
     });
   });
 
-  it("are taken by the server that leads, on time, each copied once to two others", async () => {
-    const store = new SnapshotStore(folder, seededRng(1), silentLogger);
+  it("are taken on schedule by the leader, and each is copied once to two other nodes", async () => {
+    const store = new SnapshotStore(directory, seededRng(1), silentLogger);
     const sent: string[] = [];
     let now = NOW;
     let leads = false;

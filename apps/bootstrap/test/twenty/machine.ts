@@ -1,6 +1,6 @@
 /**
- * One machine of the scenario, in a network namespace of its own: bootstrap as it ships - protocol, sockets, mesh, peer API,
- * local API, all loops - on a real wireguard-go. Only Kubernetes, the packet filter, chrony and systemd are left out.
+ * One node of a scenario, in its own network namespace. It runs the real bootstrap daemon (protocol, sockets, mesh, peer API,
+ * local API and all loops) on a real wireguard-go. Only Kubernetes, the packet filter, chrony and systemd are faked.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -23,15 +23,15 @@ import { PretendedKubernetes } from "./pretended-kubernetes.ts";
 import type { Sight } from "./sight.ts";
 
 const SOCKETS = "/run/wireguard";
-/** Often enough for the figure, seldom enough not to be what is measured: twenty of these share a few processors. */
-const LOOK_EVERY_MS = 200;
+/** Short enough for the measurement, and long enough not to distort it when twenty nodes share a few CPUs. */
+const POLL_INTERVAL_MS = 200;
 
-const [folder = "", program = ""] = process.argv.slice(2);
+const [directory = "", wireGuardGo = ""] = process.argv.slice(2);
 const settings = settingsUnder({
-  etc: join(folder, "etc"),
-  state: join(folder, "state"),
-  run: join(folder, "run"),
-  lib: join(folder, "lib"),
+  etc: join(directory, "etc"),
+  state: join(directory, "state"),
+  run: join(directory, "run"),
+  lib: join(directory, "lib"),
 });
 const device = new UserspaceWireGuard({
   socketFolder: SOCKETS,
@@ -47,7 +47,7 @@ let wireGuard: ChildProcess | undefined;
 async function startWireGuard(): Promise<void> {
   if (wireGuard) return;
   const env = { ...process.env, WG_PROCESS_FOREGROUND: "1", LOG_LEVEL: "error" };
-  wireGuard = spawn(program, [MESH_INTERFACE], { env, stdio: "inherit" });
+  wireGuard = spawn(wireGuardGo, [MESH_INTERFACE], { env, stdio: "inherit" });
   const socket = join(SOCKETS, `${MESH_INTERFACE}.sock`);
   await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 30_000 });
 }
@@ -61,10 +61,10 @@ async function stopWireGuard(): Promise<void> {
 }
 
 async function start() {
-  // Sockets of wireguard-go are named after the interface, and that is the same on every machine.
+  // wireguard-go names its socket after the interface, which has the same name on every node.
   await execa("mount", ["-t", "tmpfs", "none", SOCKETS]);
-  const folders = [settings.configPath, settings.protocolStatePath, settings.actRecordPath];
-  for (const path of [...folders, settings.manifestsPath, settings.sockets.root])
+  const paths = [settings.configPath, settings.protocolStatePath, settings.actRecordPath];
+  for (const path of [...paths, settings.manifestsPath, settings.sockets.root])
     await mkdir(dirname(path), { recursive: true });
   await writeFile(settings.manifestsPath, JSON.stringify({ version: "0", digest: "0", objects: [] }));
   const config = parseConfigFile(decodeConfigFile(await readFile(settings.configPath)), settings.configPath);
@@ -81,7 +81,7 @@ async function start() {
     capabilities: { cpu: 1, memoryBytes: 4 * 2 ** 30, gpus: 0 },
     version: "0.0.0",
     mesh: { implementation: "userspace", device, ensure: startWireGuard, remove: stopWireGuard },
-    names: { keep: nothing },
+    names: { keep: noop },
     link: new IpLink(),
     nudge,
     ping,
@@ -95,7 +95,7 @@ async function start() {
       },
     },
     firewall: {
-      driver: { observe: () => Promise.resolve(undefined), replace: nothing, remove: nothing },
+      driver: { observe: () => Promise.resolve(undefined), replace: noop, remove: noop },
       readFacts: () =>
         Promise.resolve({
           ssh: { effective: undefined, configuration: undefined, sockets: undefined, waiting: undefined },
@@ -105,8 +105,8 @@ async function start() {
     readConfig: () => Promise.resolve(config),
     onDeparture: () => {},
     onDissolution: () => process.exit(0),
-    distribution: new PretendedKubernetes(join(folder, "admin.kubeconfig")),
-    agent: { start: nothing, stop: nothing },
+    distribution: new PretendedKubernetes(join(directory, "admin.kubeconfig")),
+    agent: { start: noop, stop: noop },
     steps: new Steps(systemClock),
     clock: systemClock,
     rng: systemRng,
@@ -115,33 +115,33 @@ async function start() {
   return keys;
 }
 
-function nothing(): Promise<void> {
+function noop(): Promise<void> {
   return Promise.resolve();
 }
 
-/** What this machine sees, each time that it is something else, until it is told to stop. */
-async function look(name: string): Promise<void> {
-  let isWanted = true;
-  process.once("message", () => (isWanted = false));
+/** Sends the node's observation to the parent whenever it changes, until the parent sends a message. */
+async function reportObservations(name: string): Promise<void> {
+  let isPolling = true;
+  process.once("message", () => (isPolling = false));
   const api = new LocalApiClient({ socketPath: settings.sockets.group, timeoutMs: 60_000 });
   let last = "";
   let isReady = false;
-  while (isWanted) {
+  while (isPolling) {
     const listed = (await api.members()).filter(({ status }) => status !== "removed");
     const members = listed.map((member) => member.name).sort();
     isReady ||= (await api.status()).kubernetes.state === "ready";
     const state = wireGuard ? await device.get(MESH_INTERFACE).catch(() => undefined) : undefined;
     const peers = state?.peers.map(({ publicKey }) => toHex(publicKey)).sort();
     const key = state?.publicKey && toHex(state.publicKey);
-    const sight: Sight = { name, isReady, members, peers, key };
-    const text = JSON.stringify(sight);
-    if (text !== last) process.send?.(sight);
+    const observation: Sight = { name, isReady, members, peers, key };
+    const text = JSON.stringify(observation);
+    if (text !== last) process.send?.(observation);
     last = text;
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_INTERVAL_MS);
   }
 }
 
-// Nothing outlives whoever started it.
+// Exit with the parent.
 process.on("disconnect", () => process.exit(1));
 const { identity } = await start();
-await look(nodeName(identity.nodeId));
+await reportObservations(nodeName(identity.nodeId));

@@ -6,62 +6,64 @@ import { LocalApiClient } from "@cluster-os/api/drivers";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import type { Sight } from "./sight.ts";
 
-const PROGRAM = join(import.meta.dirname, "machine.ts");
+const NODE_MAIN = join(import.meta.dirname, "./machine.ts");
 
-/** One machine: its process, and what it says it sees. */
+/** A handle on one node's process, with the latest observation that it reported. */
 export class Machine {
-  /** Of its network namespace. */
+  /** The name of its network namespace. */
   readonly name: string;
   readonly folder: string;
   readonly api: LocalApiClient;
-  /** The newest, and when it came. */
+  /** The latest observation. */
   sight: Sight | undefined;
   readonly #process: ChildProcess;
 
-  private constructor(name: string, folder: string, process: ChildProcess) {
+  private constructor(name: string, directory: string, process: ChildProcess) {
     this.name = name;
-    this.folder = folder;
-    this.api = new LocalApiClient({ socketPath: join(folder, "run/bootstrap.sock"), timeoutMs: 30_000 });
+    this.folder = directory;
+    this.api = new LocalApiClient({ socketPath: join(directory, "run/bootstrap.sock"), timeoutMs: 30_000 });
     this.#process = process;
   }
 
-  /** In the network namespace of its name. `onSight` is told whenever it sees something else. */
+  /** Starts a node in the network namespace `name`. `onObservation` is called whenever its observation changes. */
   static async start(
     name: string,
     options: {
       readonly root: string;
       readonly config: object;
       readonly wireGuardGo: string;
-      readonly onSight: () => void;
+      readonly onObservation: () => void;
     },
   ): Promise<Machine> {
-    const folder = join(options.root, name);
-    await mkdir(join(folder, "etc"), { recursive: true });
-    await writeFileAtomic(join(folder, "etc/cluster-os.yaml"), JSON.stringify(options.config), {
+    const directory = join(options.root, name);
+    await mkdir(join(directory, "etc"), { recursive: true });
+    await writeFileAtomic(join(directory, "etc/cluster-os.yaml"), JSON.stringify(options.config), {
       mode: 0o600,
     });
-    const log = await open(join(folder, "log"), "a");
-    const words = ["netns", "exec", name, process.execPath, ...process.execArgv, PROGRAM, folder];
-    const child = spawn("ip", [...words, options.wireGuardGo], { stdio: ["ignore", log.fd, log.fd, "ipc"] });
-    await log.close();
-    const machine = new Machine(name, folder, child);
-    child.on("message", (sight) => {
-      machine.sight = sight as Sight;
-      options.onSight();
+    const log = await open(join(directory, "log"), "a");
+    const command = ["netns", "exec", name, process.execPath, ...process.execArgv, NODE_MAIN, directory];
+    const child = spawn("ip", [...command, options.wireGuardGo], {
+      stdio: ["ignore", log.fd, log.fd, "ipc"],
     });
-    return machine;
+    await log.close();
+    const node = new Machine(name, directory, child);
+    child.on("message", (observation) => {
+      node.sight = observation as Sight;
+      options.onObservation();
+    });
+    return node;
   }
 
   get isRunning(): boolean {
     return this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
-  /** `sight` stays as it is from now on: twenty that keep looking take most of two processors. */
+  /** Stops updating `observation`. Twenty nodes that keep polling use most of two CPUs. */
   stopLooking(): void {
-    this.#process.send("stop looking");
+    this.#process.send("stop polling");
   }
 
-  /** Bootstrap alone does nothing until it is thawed; its mesh stays. */
+  /** Suspends the bootstrap process until `thaw`. Its wireguard-go keeps running. */
   freeze(): void {
     this.#process.kill("SIGSTOP");
   }
@@ -72,8 +74,8 @@ export class Machine {
 
   async end(): Promise<void> {
     if (!this.isRunning) return;
-    const ended = once(this.#process, "exit");
+    const exited = once(this.#process, "exit");
     this.#process.kill("SIGKILL");
-    await ended;
+    await exited;
   }
 }

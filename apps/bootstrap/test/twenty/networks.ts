@@ -16,11 +16,11 @@ const PATCH = `const [url, body] = process.argv.slice(1);
 const response = await fetch(url, { method: "PATCH", headers: { "content-type": "application/merge-patch+json" }, body });
 if (!response.ok) throw new Error(await response.text());`;
 
-function until(what: string, isSo: () => Promise<boolean>) {
-  return waitFor(async () => (await isSo()) || undefined, { what, timeoutMs: 180_000, everyMs: 250 });
+function until(what: string, condition: () => Promise<boolean>) {
+  return waitFor(async () => (await condition()) || undefined, { what, timeoutMs: 180_000, everyMs: 250 });
 }
 
-/** Adds the founder's address only after its bootstrap has read the networks and opened the gossip port (0x21EE). */
+/** Adds the first node's address only after its bootstrap has read the networks and opened the gossip port (0x21EE). */
 async function leaseLate(name: string): Promise<void> {
   const sockets = () => execa("ip", ["netns", "exec", name, "cat", "/proc/net/udp", "/proc/net/udp6"]);
   await until("the gossip port", async () => (await sockets()).stdout.includes(":21EE"));
@@ -41,9 +41,9 @@ async function setOpenPorts(server: Machine, openPorts: readonly string[]): Prom
   await execa("ip", ["netns", "exec", server.name, ...node]);
 }
 
-async function play(machines: readonly Machine[]): Promise<void> {
-  const [server, worker] = machines as readonly [Machine, Machine];
-  for (const machine of machines) machine.stopLooking();
+async function checkNetworks(nodes: readonly Machine[]): Promise<void> {
+  const [server, worker] = nodes as readonly [Machine, Machine];
+  for (const member of nodes) member.stopLooking();
   const { mesh } = await worker.api.status();
   assert.ok(mesh?.network !== undefined && mesh.network !== "10.86.0.0/16", "the plan avoids the late lease");
 
@@ -58,9 +58,9 @@ async function play(machines: readonly Machine[]): Promise<void> {
 
   for (const ports of [["30080/tcp"], []]) {
     await setOpenPorts(server, ports);
-    for (const { name, api, folder } of machines) {
+    for (const { name, api, folder: directory } of nodes) {
       await until(`${name} to store the ports`, async () => {
-        const text = await readFile(join(folder, "state/state/open-ports.json"), "utf8").catch(() => "{}");
+        const text = await readFile(join(directory, "state/state/open-ports.json"), "utf8").catch(() => "{}");
         return isDeepStrictEqual((JSON.parse(text) as { openPorts?: unknown }).openPorts, ports);
       });
       const expected = ports.map((port) => ({ port, sources: ["cluster-configuration"] }));
@@ -70,4 +70,4 @@ async function play(machines: readonly Machine[]): Promise<void> {
   }
 }
 
-await playAlone({ count: 2, arrange: () => Promise.resolve(void leaseLate("m1")), play });
+await playAlone({ count: 2, arrange: () => Promise.resolve(void leaseLate("m1")), play: checkNetworks });

@@ -22,8 +22,8 @@ const VOLUMES = {
 const TOKEN = "abcdef.0123456789abcdef";
 
 /**
- * Kubernetes as far as bootstrap sees it, without any: joins are through at once, and one server has an API in its own
- * process. So twenty machines fit where one kubelet would not, and all that is left out has no part in a revocation.
+ * A fake Kubernetes distribution. Joins complete immediately, and the only server runs a fake API server in its own process.
+ * Twenty such nodes fit on a host that is too small for one kubelet, and nothing that is omitted takes part in a revocation.
  */
 export class PretendedKubernetes implements Distribution {
   readonly name = "kubeadm";
@@ -68,7 +68,7 @@ export class PretendedKubernetes implements Distribution {
   }
 
   credentials(role: "server" | "worker"): Promise<JoinCredentials> {
-    if (role === "server") return Promise.reject(new Error("there is one server here"));
+    if (role === "server") return Promise.reject(new Error("the fake supports only one server"));
     return Promise.resolve({ distribution: "kubeadm", role, token: TOKEN, caCertificate: CA });
   }
 
@@ -81,7 +81,7 @@ export class PretendedKubernetes implements Distribution {
   }
 
   readmit(): Promise<void> {
-    return Promise.reject(new Error("there is no kubelet here"));
+    return Promise.reject(new Error("the fake has no kubelet"));
   }
 
   endReadmission(): Promise<void> {
@@ -97,7 +97,7 @@ export class PretendedKubernetes implements Distribution {
   }
 
   upgrade(): Promise<void> {
-    return Promise.reject(new Error("there is nothing to upgrade here"));
+    return Promise.reject(new Error("the fake cannot be upgraded"));
   }
 
   adminKubeconfig(): string {
@@ -118,7 +118,7 @@ export class PretendedKubernetes implements Distribution {
   }
 
   joinServer(): Promise<void> {
-    return Promise.reject(new Error("there is one server here"));
+    return Promise.reject(new Error("the fake supports only one server"));
   }
 
   promote(): Promise<void> {
@@ -141,22 +141,22 @@ export class PretendedKubernetes implements Distribution {
     return this.joinServer();
   }
 
-  prepare = nothing;
-  setAside = nothing;
-  resume = nothing;
-  repair = nothing;
+  prepare = noop;
+  setAside = noop;
+  resume = noop;
+  repair = noop;
   nameservers = () => Promise.resolve([]);
-  removeMember = nothing;
-  removeVoter = nothing;
-  makeRoom = nothing;
+  removeMember = noop;
+  removeVoter = noop;
+  makeRoom = noop;
   bury = () => Promise.resolve(false);
-  setServers = nothing;
+  setServers = noop;
   certificates = () => Promise.resolve("current" as const);
-  renewCertificates = nothing;
-  reset = nothing;
-  halt = nothing;
+  renewCertificates = noop;
+  reset = noop;
+  halt = noop;
 }
 
-function nothing(): Promise<void> {
+function noop(): Promise<void> {
   return Promise.resolve();
 }

@@ -1,8 +1,8 @@
 /**
- * Revocation at twenty: so many bootstrap processes, each in a network namespace, one of which is revoked; how soon it is
- * gone from every other member's list and from every other WireGuard device. Fails if that is later than five seconds.
+ * Measures revocation among twenty bootstrap processes, each in a network namespace: the time until the revoked node is gone from
+ * every other node's member list and WireGuard device. Fails if that takes more than five seconds.
  *
- * As root. `npx nx run @cluster-os/bootstrap:revocation-at-twenty`; arguments are another number of machines, and of
+ * As root: `npx nx run @cluster-os/bootstrap:revocation-at-twenty`. Optional arguments are the number of nodes and the limit in
  * seconds.
  */
 import { waitFor } from "@cluster-os/std/drivers";
@@ -12,23 +12,23 @@ import { playAlone, say } from "./scene.ts";
 const [count = "20", boundS = "5"] = process.argv.slice(2);
 const BOUND_MS = Number(boundS) * 1_000;
 
-async function revokeLast(machines: readonly Machine[]): Promise<void> {
-  const [server] = machines;
-  const revoked = machines.at(-1)?.sight;
-  const others = machines.slice(0, -1);
-  if (!server || !revoked?.key) throw new Error("two machines at least");
+async function revokeLast(nodes: readonly Machine[]): Promise<void> {
+  const [server] = nodes;
+  const revoked = nodes.at(-1)?.sight;
+  const others = nodes.slice(0, -1);
+  if (!server || !revoked?.key) throw new Error("at least two nodes are needed");
   const { name, key } = revoked;
   const goneAt = new Map<string, { gossip?: number; device?: number }>();
   const startedAt = performance.now();
   const decided = server.api.revoke(name).then(() => performance.now() - startedAt);
   await waitFor(
     () => {
-      for (const { sight } of others) {
-        if (!sight) continue;
-        const gone = goneAt.get(sight.name) ?? {};
-        if (!sight.members.includes(name)) gone.gossip ??= performance.now() - startedAt;
-        if (!sight.peers?.includes(key)) gone.device ??= performance.now() - startedAt;
-        goneAt.set(sight.name, gone);
+      for (const { sight: observation } of others) {
+        if (!observation) continue;
+        const gone = goneAt.get(observation.name) ?? {};
+        if (!observation.members.includes(name)) gone.gossip ??= performance.now() - startedAt;
+        if (!observation.peers?.includes(key)) gone.device ??= performance.now() - startedAt;
+        goneAt.set(observation.name, gone);
       }
       const all = [...goneAt.values()].filter(
         ({ gossip, device }) => gossip !== undefined && device !== undefined,
@@ -37,7 +37,7 @@ async function revokeLast(machines: readonly Machine[]): Promise<void> {
     },
     { what: `${name} to be gone everywhere`, timeoutMs: 60_000, everyMs: 20 },
   );
-  say("the decision was answered", await decided);
+  say("the revocation request returned", await decided);
   const times = (pick: "gossip" | "device") =>
     [...goneAt.values()].map((gone) => gone[pick] ?? Infinity).sort((left, right) => left - right);
   const [gossip, device] = [times("gossip"), times("device")];
@@ -47,7 +47,8 @@ async function revokeLast(machines: readonly Machine[]): Promise<void> {
     device[Math.floor(device.length / 2)] ?? Infinity,
   );
   say(`gone from ${others.length} WireGuard devices, the last`, device.at(-1) ?? Infinity);
-  if (Math.max(...gossip, ...device) > BOUND_MS) throw new Error(`that is later than ${BOUND_MS} ms`);
+  if (Math.max(...gossip, ...device) > BOUND_MS)
+    throw new Error(`the revocation took longer than ${BOUND_MS} ms`);
 }
 
 await playAlone({ count: Number(count), play: revokeLast });

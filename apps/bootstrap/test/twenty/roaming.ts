@@ -1,9 +1,9 @@
 /**
- * A running member is suddenly somewhere else on its network - `lease`: another IPv4 address, as from a DHCP server that forgot the
- * first; `card`: another link-local address, as on another card - and its peers speak to it through the mesh. How soon they are
- * answered again. Nothing but bootstrap tells anybody.
+ * Measures how soon peers reach a running member through the mesh after its underlay address changes. With `lease` it gets
+ * another IPv4 address, as from a DHCP server that lost its leases. With `card` it gets another link-local address, as on another
+ * NIC. Only bootstrap notifies the peers.
  *
- * As root. `npx nx run @cluster-os/bootstrap:roaming -- lease 3`: how many machines.
+ * As root: `npx nx run @cluster-os/bootstrap:roaming -- lease 3`, where 3 is the number of nodes.
  */
 import { execa } from "execa";
 import { giveAddress } from "@cluster-os/lab/cable";
@@ -12,7 +12,7 @@ import type { Machine } from "./machines.ts";
 import { playAlone, say, type Scene } from "./scene.ts";
 
 const BOUND_MS = 5_000;
-/** A busy host may take as long again. By itself WireGuard would find it after 25 s, with its next keepalive. */
+/** Extra time for a busy host. Without bootstrap, WireGuard would recover only after 25 s, with its next keepalive. */
 const ALLOWANCE_MS = 5_000;
 
 const MOVES: Readonly<
@@ -41,33 +41,33 @@ const MOVES: Readonly<
 const [kind = "lease", count = "3"] = process.argv.slice(2);
 const chosen = MOVES[kind];
 if (!chosen) throw new Error(`no such move: ${kind}; there are ${Object.keys(MOVES).join(" and ")}`);
-await playAlone({ count: Number(count), ...chosen, play: (machines) => roam(machines, chosen.move) });
+await playAlone({ count: Number(count), ...chosen, play: (nodes) => roam(nodes, chosen.move) });
 
-async function roam(machines: readonly Machine[], move: (name: string) => Promise<void>): Promise<void> {
-  const moved = machines.at(-1);
+async function roam(nodes: readonly Machine[], move: (name: string) => Promise<void>): Promise<void> {
+  const moved = nodes.at(-1);
   const address = (await moved?.api.status())?.address;
-  if (!moved || address === undefined) throw new Error("the last machine has no mesh address");
-  const peers = machines.slice(0, -1);
-  await Promise.all(peers.map((peer) => answered(peer, address)));
+  if (!moved || address === undefined) throw new Error("the last node has no mesh address");
+  const peers = nodes.slice(0, -1);
+  await Promise.all(peers.map((peer) => waitForPing(peer, address)));
   const startedAt = performance.now();
   await move(moved.name);
   const times = await Promise.all(
-    peers.map((peer) => answered(peer, address).then(() => performance.now() - startedAt)),
+    peers.map((peer) => waitForPing(peer, address).then(() => performance.now() - startedAt)),
   );
   const last = Math.max(...times);
   say(
-    `${kind}: the member that moved answers all ${peers.length} peers through the mesh again, the last`,
+    `${kind}: the moved member responds to all ${peers.length} peers through the mesh again, the last`,
     last,
   );
-  if (last > BOUND_MS + ALLOWANCE_MS) throw new Error(`that is later than ${BOUND_MS} ms, by far`);
+  if (last > BOUND_MS + ALLOWANCE_MS) throw new Error(`the recovery took much longer than ${BOUND_MS} ms`);
 }
 
-/** Peers alone speak: a packet of the moved machine's own would show them where it is. */
-async function answered(peer: Machine, address: string): Promise<void> {
-  const ask = () => inside(peer.name, "ping", "-n", "-c", "1", "-W", "0.5", address).then(() => true);
-  await waitFor(ask, { what: `an answer from ${address}`, timeoutMs: 60_000, everyMs: 50 });
+/** Waits until `peer` can ping `address`. Only the peers send, because a packet from the moved node would reveal its address. */
+async function waitForPing(peer: Machine, address: string): Promise<void> {
+  const ping = () => inside(peer.name, "ping", "-n", "-c", "1", "-W", "0.5", address).then(() => true);
+  await waitFor(ping, { what: `a response from ${address}`, timeoutMs: 60_000, everyMs: 50 });
 }
 
-async function inside(name: string, ...words: readonly string[]): Promise<void> {
-  await execa("ip", ["netns", "exec", name, ...words]);
+async function inside(name: string, ...command: readonly string[]): Promise<void> {
+  await execa("ip", ["netns", "exec", name, ...command]);
 }

@@ -1,9 +1,10 @@
 /**
- * The ring key is changed among running members, some times in a row: how soon all seal with the new one, whether any message met a
- * member that could not open it, and how often a member was suspected. The last time one member is frozen until all others hold it
- * failed, and catches up when it runs again. Fails if one is left behind, or if a message was lost to the keys.
+ * Rotates the gossip encryption key of a running cluster several times. Reports how soon all members encrypt with the new key,
+ * how many messages could not be decrypted, and how often a member was suspected. In a last rotation, one member is suspended
+ * until the others no longer consider it healthy, and must catch up when it resumes. Fails if a member is left behind, or if a
+ * message was lost because of a missing key.
  *
- * As root. `npx nx run bootstrap:rotation -- 20 10`: how many machines, and how many keys.
+ * As root: `npx nx run bootstrap:rotation -- 20 10`, for 20 nodes and 10 rotations.
  */
 import { waitFor } from "@cluster-os/std/drivers";
 import type { Machine } from "./machines.ts";
@@ -12,57 +13,56 @@ import { playAlone, say } from "./scene.ts";
 const [count = "5", rotations = "3"] = process.argv.slice(2);
 await playAlone({ count: Number(count), play: rotate });
 
-async function rotate(machines: readonly Machine[]): Promise<void> {
-  const [server] = machines;
-  const away = machines.at(-1);
-  if (!server || !away || server === away) throw new Error("two machines at least");
-  for (const machine of machines) machine.stopLooking();
-  const before = await counted(machines);
+async function rotate(nodes: readonly Machine[]): Promise<void> {
+  const [server] = nodes;
+  const suspended = nodes.at(-1);
+  if (!server || !suspended || server === suspended) throw new Error("at least two nodes are needed");
+  for (const node of nodes) node.stopLooking();
+  const before = await sumCounters(nodes);
   const times: number[] = [];
-  for (let round = 0; round < Number(rotations); round += 1) times.push(await changeKey(server, machines));
-  const after = await counted(machines);
-  say(`${times.length} new keys for ${machines.length} members, the slowest`, Math.max(...times));
+  for (let rotation = 0; rotation < Number(rotations); rotation += 1)
+    times.push(await changeKey(server, nodes));
+  const after = await sumCounters(nodes);
+  say(`${times.length} new keys for ${nodes.length} members, the slowest`, Math.max(...times));
   const lost = after.unknownKey - before.unknownKey;
   const suspected = after.refutations - before.refutations;
-  console.log(
-    `messages that a member had no key for: ${lost}; members that were suspected and there: ${suspected}`,
-  );
-  if (lost > 0) throw new Error("a key was sealed with before all had it");
+  console.log(`messages with an unknown key: ${lost}; refuted suspicions: ${suspected}`);
+  if (lost > 0) throw new Error("a key was used before all members had it");
 
-  away.freeze();
-  const others = machines.filter((machine) => machine !== away);
-  await waitFor(async () => (await healthOf(away, server)) !== "healthy", {
-    what: "the others to miss the member that is frozen",
+  suspended.freeze();
+  const others = nodes.filter((node) => node !== suspended);
+  await waitFor(async () => (await healthOf(suspended, server)) !== "healthy", {
+    what: "the other members to notice the suspended member",
     timeoutMs: 300_000,
     everyMs: 200,
   });
-  say("a new key without it", await changeKey(server, others));
-  away.thaw();
+  say("a rotation without the suspended member", await changeKey(server, others));
+  suspended.thaw();
   const startedAt = performance.now();
-  await waitFor(() => sealWithNewest(machines), {
-    what: "the member that was away to have the key",
+  await waitFor(() => useNewestKey(nodes), {
+    what: "the resumed member to have the key",
     timeoutMs: 300_000,
     everyMs: 500,
   });
-  say("it runs again, and has it", performance.now() - startedAt);
+  say("the resumed member has the key", performance.now() - startedAt);
 }
 
-/** How long until all of `machines` seal with a key that `server` made, and say so. */
-async function changeKey(server: Machine, machines: readonly Machine[]): Promise<number> {
+/** Rotates the key on `server`, and returns the milliseconds until all `nodes` report that they encrypt with it. */
+async function changeKey(server: Machine, nodes: readonly Machine[]): Promise<number> {
   const startedAt = performance.now();
   const { number } = await server.api.rotateRingKey();
-  await waitFor(() => sealWithNewest(machines, number), {
-    what: `all ${machines.length} members to seal with the new key`,
+  await waitFor(() => useNewestKey(nodes, number), {
+    what: `all ${nodes.length} members to encrypt with the new key`,
     timeoutMs: 300_000,
     everyMs: 500,
   });
   return performance.now() - startedAt;
 }
 
-/** Whether each of them holds `atLeast`'s key or a newer one as active, and hears the same of each other one. */
-async function sealWithNewest(machines: readonly Machine[], atLeast = 1): Promise<boolean> {
-  const names = new Set(machines.map(({ sight }) => sight?.name));
-  const reports = await Promise.all(machines.map(({ api }) => api.ringKeys()));
+/** Returns whether the same newest key, number `atLeast` or later, is active on every node, and each sees that on the others. */
+async function useNewestKey(nodes: readonly Machine[], atLeast = 1): Promise<boolean> {
+  const names = new Set(nodes.map(({ sight: observation }) => observation?.name));
+  const reports = await Promise.all(nodes.map(({ api }) => api.ringKeys()));
   const newest = Math.max(atLeast, ...reports.map(({ number }) => number));
   return reports.every(
     ({ number, stage, members }) =>
@@ -77,8 +77,8 @@ async function healthOf(member: Machine, observer: Machine): Promise<string | un
   return members.find(({ name }) => name === member.sight?.name)?.status;
 }
 
-async function counted(machines: readonly Machine[]) {
-  const statuses = await Promise.all(machines.map(({ api }) => api.status()));
+async function sumCounters(nodes: readonly Machine[]) {
+  const statuses = await Promise.all(nodes.map(({ api }) => api.status()));
   const sum = (name: string) =>
     statuses.reduce((total, { counters }) => total + (counters[`membership.${name}`] ?? 0), 0);
   return { unknownKey: sum("unknownKey"), refutations: sum("refutations") };

@@ -1,11 +1,11 @@
-/** What one machine sees of the others. */
+/** One node's view of the cluster. */
 export interface Sight {
   readonly name: string;
-  /** Whether it was ever a whole part of what it takes for Kubernetes. */
+  /** Whether the node has ever reported its (fake) Kubernetes as ready. */
   readonly isReady: boolean;
-  /** Names of all members, its own too. */
+  /** The names of all members, including this node. */
   readonly members: readonly string[];
-  /** Public keys of its WireGuard device's peers, in hexadecimal digits; undefined while there is no device. */
+  /** The public keys of its WireGuard peers in hex, or undefined while there is no device. */
   readonly peers: readonly string[] | undefined;
   /** Its own WireGuard public key. */
   readonly key: string | undefined;

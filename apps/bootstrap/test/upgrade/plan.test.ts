@@ -15,9 +15,18 @@ const NEW = "v1.35.4";
 function nodeAt(rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode {
   const role = rank <= 3 ? ("server" as const) : ("worker" as const);
   const nodeId = `ed25519:${rank}` as NodeId;
-  // Of a server it is what an upgrade begins with, unless a test says otherwise.
-  const said = { hasPackage: true, hasControlPlane: role === "worker" };
-  const node = { nodeId, name: `n-${rank}`, rank, role, version: OLD, isReady: true, isAlive: true, ...said };
+  // By default a server's control plane is not upgraded yet. A worker has none to upgrade.
+  const progress = { hasPackage: true, hasControlPlane: role === "worker" };
+  const node = {
+    nodeId,
+    name: `n-${rank}`,
+    rank,
+    role,
+    version: OLD,
+    isReady: true,
+    isAlive: true,
+    ...progress,
+  };
   return { ...node, ...change };
 }
 
@@ -26,7 +35,7 @@ function observed(nodes: readonly UpgradeNode[], change: Partial<UpgradeObserved
   return { wish: { version: NEW }, nodes, self, unwell: undefined, pause: undefined, ...change };
 }
 
-function inWords(step: UpgradeStep): string {
+function describeStep(step: UpgradeStep): string {
   switch (step.kind) {
     case "install":
       return `install ${step.nodes.map(({ name }) => name).join(" ")}`;
@@ -44,114 +53,123 @@ function inWords(step: UpgradeStep): string {
   }
 }
 
-/** A server whose control plane is through. */
-const half = (rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode =>
+/** Returns a server whose control plane is upgraded, but not its kubelet. */
+const halfUpgraded = (rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode =>
   nodeAt(rank, { hasControlPlane: true, ...change });
-/** A machine that is through. */
-const whole = (rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode =>
-  half(rank, { version: NEW, ...change });
+/** Returns a fully upgraded node. */
+const upgraded = (rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode =>
+  halfUpgraded(rank, { version: NEW, ...change });
 
 describe("the next step of an upgrade", () => {
   const five = [5, 4, 3, 2, 1].map((rank) => nodeAt(rank));
-  const but = (...changes: readonly UpgradeNode[]): readonly UpgradeNode[] =>
+  const fiveWith = (...changes: readonly UpgradeNode[]): readonly UpgradeNode[] =>
     five.map((node) => changes.find(({ rank }) => rank === node.rank) ?? node);
-  const through = (...ranks: readonly number[]): readonly UpgradeNode[] =>
-    but(...ranks.map((rank) => whole(rank)));
-  const halves = (...ranks: readonly number[]): readonly UpgradeNode[] =>
-    but(...ranks.map((rank) => half(rank)));
-  const turn = (machine: string, part: "control-plane" | "kubelet" = "control-plane") => ({
+  const withUpgraded = (...ranks: readonly number[]): readonly UpgradeNode[] =>
+    fiveWith(...ranks.map((rank) => upgraded(rank)));
+  const withHalfUpgraded = (...ranks: readonly number[]): readonly UpgradeNode[] =>
+    fiveWith(...ranks.map((rank) => halfUpgraded(rank)));
+  const inProgress = (machine: string, part: "control-plane" | "kubelet" = "control-plane") => ({
     wish: { version: NEW, machine, part },
   });
   const table: readonly (readonly [string, UpgradeObserved, string])[] = [
-    ["nobody asked", observed(five, { wish: undefined }), "none"],
+    ["no upgrade was requested", observed(five, { wish: undefined }), "none"],
     [
-      "who is half-way goes on before anybody gets the package, though it is not Ready for just that",
-      observed(but(nodeAt(2, { isReady: false }), nodeAt(5, { hasPackage: false })), {
-        ...turn("n-2"),
+      "a node in mid-upgrade continues before any package is installed, although the upgrade has made it not Ready",
+      observed(fiveWith(nodeAt(2, { isReady: false }), nodeAt(5, { hasPackage: false })), {
+        ...inProgress("n-2"),
         unwell: "the API server of n-2 is not responding",
       }),
       "control-plane of n-2",
     ],
     [
-      "a server that is half-way with its kubelet does not begin anew where nobody knows of its control plane",
-      observed(but(nodeAt(2, { isReady: false })), turn("n-2", "kubelet")),
+      "a server in its kubelet step does not start over if the state of its control plane is unknown",
+      observed(fiveWith(nodeAt(2, { isReady: false })), inProgress("n-2", "kubelet")),
       "kubelet of n-2",
     ],
     [
-      "the package first, on some machines at a time, and on those that are here",
+      "the package is installed first, on a few reachable nodes at a time",
       observed(
         [1, 2, 3, 4, 5, 6, 7].map((rank) => nodeAt(rank, { hasPackage: rank === 1, isAlive: rank !== 3 })),
       ),
       "install n-2 n-4 n-5 n-6",
     ],
     [
-      "the package whatever else is amiss",
-      observed(but(nodeAt(5, { hasPackage: false })), { unwell: "etcd is not responding", pause: "by hand" }),
+      "the package is installed even if etcd is unhealthy or autopilot is paused",
+      observed(fiveWith(nodeAt(5, { hasPackage: false })), {
+        unwell: "etcd is not responding",
+        pause: "by hand",
+      }),
       "install n-5",
     ],
+    ["control planes come first, starting with a follower", observed(five), "control-plane of n-2"],
+    ["the next control plane", observed(withHalfUpgraded(2)), "control-plane of n-3"],
+    ["the leader's control plane is the last", observed(withHalfUpgraded(2, 3)), "control-plane of n-1"],
     [
-      "control planes first, and the one that leads is not the first of them",
-      observed(five),
-      "control-plane of n-2",
+      "kubelets follow once all control planes are upgraded",
+      observed(withHalfUpgraded(1, 2, 3)),
+      "kubelet of n-2",
     ],
-    ["the next control plane", observed(halves(2)), "control-plane of n-3"],
-    ["that of the server that leads is the last", observed(halves(2, 3)), "control-plane of n-1"],
-    ["kubelets when no control plane is older", observed(halves(1, 2, 3)), "kubelet of n-2"],
-    ["of workers after those of servers", observed(through(1, 2, 3)), "kubelet of n-4"],
-    ["all through", observed(through(1, 2, 3, 4, 5)), "done"],
+    ["workers' kubelets follow those of the servers", observed(withUpgraded(1, 2, 3)), "kubelet of n-4"],
+    ["all nodes are upgraded", observed(withUpgraded(1, 2, 3, 4, 5)), "done"],
     [
-      "what is newer stays",
-      observed(through(1, 2, 3, 4, 5).map((node) => ({ ...node, version: "v1.36.0" }))),
+      "newer nodes are left unchanged",
+      observed(withUpgraded(1, 2, 3, 4, 5).map((node) => ({ ...node, version: "v1.36.0" }))),
       "done",
     ],
     [
-      "a worker that is away comes later",
-      observed(but(whole(1), whole(2), whole(3), whole(4), nodeAt(5, { isAlive: false }))),
+      "an unreachable worker is upgraded later",
+      observed(fiveWith(upgraded(1), upgraded(2), upgraded(3), upgraded(4), nodeAt(5, { isAlive: false }))),
       "done without n-5",
     ],
     [
-      "no kubelet while a server is away that is older",
-      observed(but(half(1), half(2), nodeAt(3, { isAlive: false }))),
+      "no kubelet is upgraded while an older server is unreachable",
+      observed(fiveWith(halfUpgraded(1), halfUpgraded(2), nodeAt(3, { isAlive: false }))),
       "wait: the server n-3 is unreachable",
     ],
     [
-      "nothing begins while etcd is not well",
+      "no step starts while etcd is unhealthy",
       observed(five, { unwell: "etcd is not responding" }),
       "wait: etcd is not responding",
     ],
     [
-      "what has begun goes on",
-      observed(five, { ...turn("n-3"), unwell: "etcd is not responding", pause: "by hand" }),
+      "a started step continues",
+      observed(five, { ...inProgress("n-3"), unwell: "etcd is not responding", pause: "by hand" }),
       "control-plane of n-3",
     ],
     [
-      "what begins next on the same machine has to wait again",
-      observed(halves(1, 2, 3), { ...turn("n-2"), unwell: "etcd is not responding" }),
+      "the next step on the same node waits for a healthy etcd again",
+      observed(withHalfUpgraded(1, 2, 3), { ...inProgress("n-2"), unwell: "etcd is not responding" }),
       "wait: etcd is not responding",
     ],
     [
-      "a server that has begun is waited for",
-      observed(but(nodeAt(3, { isAlive: false })), turn("n-3")),
+      "an unreachable server in mid-upgrade blocks the rollout",
+      observed(fiveWith(nodeAt(3, { isAlive: false })), inProgress("n-3")),
       "wait: n-3, which is being upgraded, is unreachable",
     ],
     [
-      "a worker that has begun is not",
-      observed(but(whole(1), whole(2), whole(3), nodeAt(4, { isAlive: false })), turn("n-4", "kubelet")),
+      "an unreachable worker in mid-upgrade does not block it",
+      observed(
+        fiveWith(upgraded(1), upgraded(2), upgraded(3), nodeAt(4, { isAlive: false })),
+        inProgress("n-4", "kubelet"),
+      ),
       "kubelet of n-5",
     ],
     [
-      "the next one waits until the last one is well",
-      observed(but(half(2, { isReady: false })), turn("n-2")),
+      "the next node waits until the previous one is Ready",
+      observed(fiveWith(halfUpgraded(2, { isReady: false })), inProgress("n-2")),
       "wait: n-2 is not Ready in Kubernetes",
     ],
     [
-      "it is not done before all are well",
-      observed(through(1, 2, 3, 4, 5).map((node) => ({ ...node, isReady: node.rank !== 5 }))),
+      "the upgrade is not done until all nodes are Ready",
+      observed(withUpgraded(1, 2, 3, 4, 5).map((node) => ({ ...node, isReady: node.rank !== 5 }))),
       "wait: n-5 is not Ready in Kubernetes",
     ],
     [
-      "workers that went away half-way come first when they are back",
-      observed(but(whole(1), whole(2), whole(3), nodeAt(5, { isReady: false })), turn("n-3", "kubelet")),
+      "a worker that failed in mid-upgrade comes first when it returns",
+      observed(
+        fiveWith(upgraded(1), upgraded(2), upgraded(3), nodeAt(5, { isReady: false })),
+        inProgress("n-3", "kubelet"),
+      ),
       "kubelet of n-5",
     ],
     ["paused", observed(five, { pause: "by hand" }), "wait: autopilot is paused: by hand"],
@@ -161,15 +179,17 @@ describe("the next step of an upgrade", () => {
       "stopped: n-2: no space",
     ],
   ];
-  for (const [name, given, expected] of table)
-    it(name, () => expect(inWords(planUpgrade(given))).to.equal(expected));
+  for (const [name, input, expected] of table)
+    it(name, () => expect(describeStep(planUpgrade(input))).to.equal(expected));
 });
 
-/** A cluster in which machines go away and come back, leaders change, and an upgrade takes some steps, all by chance. */
+/**
+ * A simulated cluster with random node failures, recoveries and leader changes, in which each upgrade step takes several passes.
+ */
 class Cluster {
   readonly nodes: UpgradeNode[];
   readonly faults: string[] = [];
-  #turn: { readonly machine: string; readonly part: "control-plane" | "kubelet" } | undefined;
+  #current: { readonly machine: string; readonly part: "control-plane" | "kubelet" } | undefined;
   #work = 0;
   readonly #rng;
 
@@ -181,64 +201,66 @@ class Cluster {
   get step(): UpgradeStep {
     const servers = this.nodes.filter(({ role, isAlive }) => role === "server" && isAlive);
     const leader = servers[Math.floor(this.#rng.fraction() * servers.length)] ?? this.nodes[0]!;
-    const sick = this.nodes.find(({ role, isAlive, isReady }) => role === "server" && !(isAlive && isReady));
+    const unhealthy = this.nodes.find(
+      ({ role, isAlive, isReady }) => role === "server" && !(isAlive && isReady),
+    );
     return planUpgrade({
-      wish: { version: NEW, ...this.#turn },
+      wish: { version: NEW, ...this.#current },
       nodes: this.nodes,
       self: leader.nodeId,
-      unwell: sick && `${sick.name} is unwell`,
+      unwell: unhealthy && `${unhealthy.name} is unhealthy`,
       pause: undefined,
     });
   }
 
-  run(trouble: number): void {
+  run(failureRate: number): void {
     for (const [at, node] of this.nodes.entries()) {
-      if (this.#rng.fraction() < trouble) this.nodes[at] = { ...node, isAlive: !node.isAlive };
-      else if (trouble === 0) this.nodes[at] = { ...node, isAlive: true };
+      if (this.#rng.fraction() < failureRate) this.nodes[at] = { ...node, isAlive: !node.isAlive };
+      else if (failureRate === 0) this.nodes[at] = { ...node, isAlive: true };
     }
     const { step } = this;
     if (step.kind === "install")
       for (const node of step.nodes) this.nodes[node.rank - 1] = { ...node, hasPackage: true };
-    if (step.kind === "order") this.#obey(step.node, step.part);
+    if (step.kind === "order") this.#execute(step.node, step.part);
   }
 
-  #obey(node: UpgradeNode, part: "control-plane" | "kubelet"): void {
-    if (node.name !== this.#turn?.machine || part !== this.#turn.part) this.#begin(node, part);
+  #execute(node: UpgradeNode, part: "control-plane" | "kubelet"): void {
+    if (node.name !== this.#current?.machine || part !== this.#current.part) this.#start(node, part);
     this.#work += 1;
-    const isThrough = this.#work > 3;
+    const isComplete = this.#work > 3;
     this.nodes[node.rank - 1] = {
       ...node,
-      isReady: isThrough,
-      ...(isThrough && (part === "kubelet" ? { version: NEW } : { hasControlPlane: true })),
+      isReady: isComplete,
+      ...(isComplete && (part === "kubelet" ? { version: NEW } : { hasControlPlane: true })),
     };
   }
 
-  #begin(node: UpgradeNode, part: "control-plane" | "kubelet"): void {
+  #start(node: UpgradeNode, part: "control-plane" | "kubelet"): void {
     const others = this.nodes.filter(({ name }) => name !== node.name);
     const servers = this.nodes.filter(({ role }) => role === "server");
-    const isHalf = ({ role, version }: UpgradeNode): boolean => role === "worker" && version === OLD;
-    if (others.some((one) => one.isAlive && !one.isReady && !isHalf(one)))
-      this.faults.push(`${node.name} began beside one that is sick`);
+    const isOldWorker = ({ role, version }: UpgradeNode): boolean => role === "worker" && version === OLD;
+    if (others.some((one) => one.isAlive && !one.isReady && !isOldWorker(one)))
+      this.faults.push(`${node.name} started while another node was not Ready`);
     if (node.role === "server" && servers.some(({ isAlive }) => !isAlive))
-      this.faults.push(`${node.name} began without a server`);
+      this.faults.push(`${node.name} started while a server was down`);
     if (part === "kubelet" && servers.some(({ hasControlPlane }) => !hasControlPlane))
-      this.faults.push(`the kubelet of ${node.name} began before a control plane`);
+      this.faults.push(`the kubelet of ${node.name} started before a control plane`);
     if (this.nodes.some(({ isAlive, hasPackage }) => isAlive && !hasPackage))
-      this.faults.push(`${node.name} began before all had the package`);
-    this.#turn = { machine: node.name, part };
+      this.faults.push(`${node.name} started before all nodes had the package`);
+    this.#current = { machine: node.name, part };
     this.#work = 0;
   }
 }
 
 describe("an upgrade", () => {
-  it("never takes a second server away, never puts a kubelet before a control plane, and gets through when all are back", () => {
+  it("never takes down a second server, never upgrades a kubelet before a control plane, and completes when all nodes are back", () => {
     fc.assert(
       fc.property(fc.integer({ min: 3, max: 8 }), fc.integer(), (size, seed) => {
         const cluster = new Cluster(size, seed);
-        for (let round = 0; round < 80; round++) cluster.run(0.05);
-        for (let round = 0; round < 20 * size; round++) cluster.run(0);
+        for (let pass = 0; pass < 80; pass++) cluster.run(0.05);
+        for (let pass = 0; pass < 20 * size; pass++) cluster.run(0);
         expect(cluster.faults).to.deep.equal([]);
-        expect(inWords(cluster.step)).to.equal("done");
+        expect(describeStep(cluster.step)).to.equal("done");
         expect(cluster.nodes.map(({ version }) => version)).to.deep.equal(cluster.nodes.map(() => NEW));
       }),
       { numRuns: 300 },

@@ -8,31 +8,31 @@ import type { StoredWish } from "../../src/upgrade/wish-object.ts";
 
 const { signal } = new AbortController();
 const NEW = "v1.35.4";
-const WISH: StoredWish = { version: NEW, sha256: "0".repeat(64), from: "n-1", ask: "today" };
+const DESIRED: StoredWish = { version: NEW, sha256: "0".repeat(64), from: "n-1", ask: "today" };
 
 function nodeAt(rank: number): ClusterNode {
   const [role, nodeId] = [rank <= 2 ? "server" : "worker", `ed25519:${rank}` as NodeId] as const;
   return { nodeId, name: `n-${rank}`, rank, role, version: "v1.34.4", isReady: true, isAlive: true };
 }
 
-describe("the server that leads an upgrade", () => {
+describe("the leader of a Kubernetes upgrade", () => {
   let nodes: ClusterNode[];
   let stored: StoredWish | undefined;
-  let isBeaten: boolean;
-  let unwell: string | undefined;
-  /** What machines answer; by default each obeys at once. */
-  let answer: ((to: string) => Promise<UpgradeProgress>) | undefined;
+  let hasConflict: boolean;
+  let controlPlaneProblem: string | undefined;
+  /** Overrides the nodes' responses. By default each node completes an order immediately. */
+  let respond: ((to: string) => Promise<UpgradeProgress>) | undefined;
   let orders: string[];
   let recorded: AuditEvent[];
   let now: number;
   const store = {
     read: () => Promise.resolve(stored),
-    note: async (wish: StoredWish) => {
-      if (!isBeaten) stored = wish;
-      return !isBeaten;
+    note: async (desired: StoredWish) => {
+      if (!hasConflict) stored = desired;
+      return !hasConflict;
     },
   };
-  const obey = (rank: number, part: UpgradeOrder["part"]): UpgradeProgress => {
+  const execute = (rank: number, part: UpgradeOrder["part"]): UpgradeProgress => {
     if (part === "kubelet") nodes[rank - 1] = { ...nodes[rank - 1]!, version: NEW };
     return { state: "done", what: NEW };
   };
@@ -40,11 +40,11 @@ describe("the server that leads an upgrade", () => {
     new Rollout({
       self: nodeAt(rank).nodeId,
       nodes: () => Promise.resolve(nodes),
-      unwell: () => Promise.resolve(unwell),
+      unwell: () => Promise.resolve(controlPlaneProblem),
       pause: () => undefined,
       order: (to, { part, holders }) => {
         orders.push(`${part} of ${to.name} from ${holders.join(" ")}`);
-        return answer?.(to.name) ?? Promise.resolve(obey(to.rank, part));
+        return respond?.(to.name) ?? Promise.resolve(execute(to.rank, part));
       },
       record: async (event) => void recorded.push(event),
       patience: 1,
@@ -55,15 +55,22 @@ describe("the server that leads an upgrade", () => {
   beforeEach(() => {
     nodes = [1, 2, 3].map(nodeAt);
     now = 0;
-    [stored, isBeaten, unwell, orders, recorded, answer] = [WISH, false, undefined, [], [], undefined];
+    [stored, hasConflict, controlPlaneProblem, orders, recorded, respond] = [
+      DESIRED,
+      false,
+      undefined,
+      [],
+      [],
+      undefined,
+    ];
   });
 
-  it("has all install the package, then orders one after the other, and says first whose turn it is", async () => {
+  it("installs the package everywhere, then upgrades one node at a time, and stores each step before it orders it", async () => {
     const rollout = rolloutOf(1);
-    const turns: string[] = [];
-    for (let round = 0; round < 7; round += 1) {
+    const steps: string[] = [];
+    for (let pass = 0; pass < 7; pass += 1) {
       await rollout.round(store, signal);
-      turns.push(`${stored?.machine} ${stored?.part}`);
+      steps.push(`${stored?.machine} ${stored?.part}`);
     }
     expect(orders.slice(0, 3)).to.deep.equal([
       "package of n-1 from n-1",
@@ -79,7 +86,7 @@ describe("the server that leads an upgrade", () => {
         "kubelet of n-3",
       ].map((order) => `${order} from n-1 n-2 n-3`),
     );
-    expect(turns).to.deep.equal([
+    expect(steps).to.deep.equal([
       "undefined undefined",
       "n-2 control-plane",
       "n-1 control-plane",
@@ -94,16 +101,16 @@ describe("the server that leads an upgrade", () => {
     expect((await rollout.report(stored, signal)).state).to.equal("done");
   });
 
-  it("names those who are through to a machine that returns, when the one that was given the package is gone", async () => {
+  it("offers upgraded nodes as package sources to a returning node, in case the original source is gone", async () => {
     nodes = [{ ...nodeAt(2), version: NEW }, nodeAt(3)];
     await rolloutOf(2).round(store, signal);
     expect(orders).to.deep.equal(["package of n-3 from n-1 n-2"]);
   });
 
-  it("records who is through though the log could not be written then", async () => {
+  it("records upgraded nodes later if the audit log lost the first entry", async () => {
     const rollout = rolloutOf(1);
-    const isThrough = (): boolean => nodes.every(({ version }) => version === NEW);
-    while (!isThrough()) {
+    const isComplete = (): boolean => nodes.every(({ version }) => version === NEW);
+    while (!isComplete()) {
       await rollout.round(store, signal);
       recorded = [];
     }
@@ -113,18 +120,18 @@ describe("the server that leads an upgrade", () => {
     );
   });
 
-  it("goes on with the machine that another leader began with", async () => {
+  it("continues with the node that the previous leader started", async () => {
     const first = rolloutOf(1);
     await first.round(store, signal);
-    answer = () => Promise.resolve({ state: "working", what: "waiting for other nodes" });
+    respond = () => Promise.resolve({ state: "working", what: "waiting for other nodes" });
     await first.round(store, signal);
     expect(stored).to.include({ machine: "n-2", part: "control-plane" });
-    answer = undefined;
+    respond = undefined;
     const second = rolloutOf(2);
     orders = [];
     await second.round(store, signal);
     await second.round(store, signal);
-    // It comes first: what the others have need not be known.
+    // The started step comes first, because it does not depend on the other nodes' state.
     expect(orders.map((order) => order.split(" from ")[0])).to.deep.equal([
       "control-plane of n-2",
       "package of n-1",
@@ -133,8 +140,8 @@ describe("the server that leads an upgrade", () => {
     ]);
   });
 
-  it("stops where a machine says that its kubelet is through, and the kubelet never does", async () => {
-    answer = async () => ({ state: "done", what: NEW });
+  it("stops if a node reports its kubelet as upgraded, but the kubelet never reports the new version", async () => {
+    respond = async () => ({ state: "done", what: NEW });
     const rollout = rolloutOf(1);
     for (now = 0; now < 180_000; now += 5_000) await rollout.round(store, signal);
     expect(stored).to.include({ machine: "n-2", part: "kubelet" });
@@ -143,32 +150,32 @@ describe("the server that leads an upgrade", () => {
     expect(stored?.problem).to.include("n-2: its kubelet was started but has not reported to Kubernetes");
   });
 
-  it("hears a failure again where the word of it was lost", async () => {
-    answer = async () => ({ state: "failed", what: "no space left on device" });
+  it("stores a failure in the next pass if the first write lost a conflict", async () => {
+    respond = async () => ({ state: "failed", what: "no space left on device" });
     const rollout = rolloutOf(1);
-    isBeaten = true;
+    hasConflict = true;
     await rollout.round(store, signal);
-    isBeaten = false;
+    hasConflict = false;
     await rollout.round(store, signal);
     expect(stored?.problem).to.equal("n-1: no space left on device");
   });
 
-  it("orders nothing if somebody else changed the wish meanwhile", async () => {
+  it("orders nothing if another writer changed the desired state in the meantime", async () => {
     const rollout = rolloutOf(1);
     await rollout.round(store, signal);
-    [isBeaten, orders] = [true, []];
+    [hasConflict, orders] = [true, []];
     await rollout.round(store, signal);
     expect(orders).to.deep.equal([]);
   });
 
-  it("does not take silence for a failure", async () => {
-    answer = () => Promise.reject(new Error("no route to host"));
+  it("does not treat an unreachable node as a failure", async () => {
+    respond = () => Promise.reject(new Error("no route to host"));
     await rolloutOf(1).round(store, signal);
     expect(stored?.problem).to.equal(undefined);
   });
 
-  it("stops at the first failure, and says of which machine", async () => {
-    answer = (to) =>
+  it("stops at the first failure, and names the node", async () => {
+    respond = (to) =>
       Promise.resolve(
         to === "n-2" ? { state: "failed", what: "no space left on device" } : { state: "done", what: NEW },
       );
@@ -183,19 +190,19 @@ describe("the server that leads an upgrade", () => {
     });
   });
 
-  it("asks anew what machines have when another package is wanted", async () => {
+  it("queries the nodes again when another package is requested", async () => {
     const rollout = rolloutOf(1);
     await rollout.round(store, signal);
-    [stored, orders] = [{ ...WISH, sha256: "1".repeat(64) }, []];
+    [stored, orders] = [{ ...DESIRED, sha256: "1".repeat(64) }, []];
     await rollout.round(store, signal);
     expect(orders[0]).to.equal("package of n-1 from n-1");
   });
 
-  it("says what it waits for, and lists the machines in the order of their turns", async () => {
+  it("reports what it waits for, and lists the nodes in upgrade order", async () => {
     const rollout = rolloutOf(1);
     await rollout.round(store, signal);
-    unwell = "etcd is not responding";
-    const report = await rollout.report(WISH, signal);
+    controlPlaneProblem = "etcd is not responding";
+    const report = await rollout.report(DESIRED, signal);
     expect(report).to.deep.include({ state: "waiting", what: "etcd is not responding" });
     expect(report.nodes.map(({ name }) => name)).to.deep.equal(["n-2", "n-1", "n-3"]);
     expect(await rollout.report(undefined, signal)).to.deep.include({
@@ -204,7 +211,7 @@ describe("the server that leads an upgrade", () => {
     });
   });
 
-  it("tells on other servers, which do not know what machines said to it, how far it is", async () => {
+  it("leaves enough state for other servers to report the progress", async () => {
     const rollout = rolloutOf(1);
     await rollout.round(store, signal);
     await rollout.round(store, signal);
@@ -214,7 +221,7 @@ describe("the server that leads an upgrade", () => {
     });
   });
 
-  it("does nothing where nobody asked", async () => {
+  it("does nothing if no upgrade was requested", async () => {
     stored = undefined;
     await rolloutOf(1).round(store, signal);
     expect(orders).to.deep.equal([]);

@@ -3,27 +3,27 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { refuseVersion } from "../../src/upgrade/version.ts";
 
-describe("versions of Kubernetes", () => {
+describe("Kubernetes versions", () => {
   const version = fc
     .tuple(fc.integer({ min: 1, max: 2 }), fc.nat(40), fc.nat(20))
     .map((parts) => ({ parts, text: `v${parts.join(".")}` }));
 
-  it("are in the order of their three numbers", () => {
+  it("are ordered by their three numbers", () => {
     fc.assert(
       fc.property(version, version, (left, right) => {
-        const at = [0, 1, 2].find((place) => left.parts[place] !== right.parts[place]);
+        const at = [0, 1, 2].find((position) => left.parts[position] !== right.parts[position]);
         const expected = at === undefined ? 0 : Math.sign((left.parts[at] ?? 0) - (right.parts[at] ?? 0));
         expect(Math.sign(compareVersions(left.text, right.text))).to.equal(expected);
       }),
     );
   });
 
-  it("what is none is older than all", () => {
+  it("treat an invalid version as the oldest, and ignore a pre-release suffix", () => {
     expect(compareVersions("", "v1.0.0")).to.be.below(0);
     expect(compareVersions("v1.34.3-rc.1", "v1.34.3")).to.equal(0);
   });
 
-  it("of k3s may be several of one Kubernetes", () => {
+  it("order several k3s builds of one Kubernetes version", () => {
     expect(compareVersions("v1.34.3+k3s1", "v1.34.3+k3s2")).to.be.below(0);
     expect(compareVersions("v1.34.4+k3s1", "v1.34.3+k3s2")).to.be.above(0);
     expect(compareVersions("v1.34.3+k3s1", "v1.34.3+k3s1")).to.equal(0);
@@ -41,11 +41,11 @@ describe("versions of Kubernetes", () => {
     ["v1.35.4", ["v1.34.4", ""], 'n-2 reports "", which is not a Kubernetes version'],
   ];
   for (const [wanted, present, reason] of table) {
-    it(`${present.join(" and ")} to ${wanted}: ${reason ?? "may be"}`, () => {
+    it(`${present.join(" and ")} to ${wanted}: ${reason ?? "allowed"}`, () => {
       const nodes = present.map((version, index) => ({ name: `n-${index + 1}`, version }));
-      const refusal = refuseVersion(wanted, nodes);
-      if (reason === undefined) expect(refusal).to.equal(undefined);
-      else expect(refusal).to.include(reason);
+      const rejection = refuseVersion(wanted, nodes);
+      if (reason === undefined) expect(rejection).to.equal(undefined);
+      else expect(rejection).to.include(reason);
     });
   }
 });
