@@ -2,15 +2,15 @@
 #include <sys/types.h>
 
 struct program {
-	/* Host name that the program sees, or NULL for this machine's own. */
+	/* The host name that the program sees, or NULL for the real one. */
 	const char *alias;
-	/* Who it runs as, or NULL for who we are. */
+	/* The user to run as, or NULL for the fencer's user. */
 	const char *user;
 	/* Its nice value. */
 	int nice;
-	/* Its path and arguments, ended by NULL. */
+	/* Its path and arguments, terminated by NULL. */
 	char *const *argv;
 };
 
-/* Starts the program so that the kernel kills it when this process ends, however it ends. Returns its pid, or -1. */
+/* Starts the program so that the kernel kills it when this process exits for any reason. Returns its pid, or -1. */
 pid_t child_start(const struct program *program);

@@ -6,10 +6,10 @@
 int64_t boot_time_ms(void);
 
 /*
- * The deadline that needs no running process: a timer of the kernel on CLOCK_BOOTTIME that sends SIGKILL to this one,
- * stopped or not. It cannot be caught, and it is judged before any process of a machine that was suspended runs again.
+ * Creates the deadline timer: a kernel timer on CLOCK_BOOTTIME that sends SIGKILL to this process, even if it is stopped. The
+ * signal cannot be caught, and after a suspend a due timer fires before any process resumes.
  */
 bool deadline_open(void);
 
-/* Kills this process at `at_ms` of boot_time_ms(), at once if that has passed; 0 takes the deadline away. */
+/* Arms the timer for `at_ms` of boot_time_ms(). A time in the past kills this process at once; 0 disarms the timer. */
 bool deadline_set(int64_t at_ms);

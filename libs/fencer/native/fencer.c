@@ -1,5 +1,5 @@
 /*
- * fencer: runs a program for as long as somebody vouches for it, and never longer (README.md).
+ * fencer: runs a program while its fencing lease is renewed, and kills it when the lease expires (README.md).
  *
  *     fencer --socket PATH [--alias NAME] [--user NAME] [--grace-ms N] -- PROGRAM ARGUMENTS...
  */
@@ -21,35 +21,35 @@
 #include "clock.h"
 #include "requests.h"
 
-/* Nobody may vouch for longer than this at once: a mistake in the agent's arithmetic must not last for ever. */
+/* The limit of a single extension, so that a calculation error in node-agent cannot grant an unbounded lease. */
 enum { LEASE_MAX_MS = 60000 };
-/* This long before the kernel does it, the program is killed here, with a line in the log and this process alive. */
+/* The fencer kills the program this long before the kernel timer would, so that it can log the kill and keep running. */
 enum { KILL_EARLIER_MS = 100 };
-enum { RESTART_MIN_MS = 200, RESTART_MAX_MS = 5000, RAN_WELL_MS = 30000 };
+enum { RESTART_MIN_MS = 200, RESTART_MAX_MS = 5000, STABLE_RUN_MS = 30000 };
 
 static struct program program;
 static int64_t grace_ms = 2000;
 
 static struct {
-	pid_t pid; /* 0: no program runs */
+	pid_t pid; /* 0 if the program is not running. */
 	int64_t epoch;
-	int64_t given_up_epoch; /* Nobody may vouch for this epoch, or an older one, any more. */
+	int64_t released_epoch; /* Extensions for this epoch or an older one are rejected. */
 	int64_t deadline_ms;
 	int64_t started_ms;
-	int64_t restart_at_ms; /* Where it died by itself: when to start it again. */
+	int64_t restart_at_ms; /* When to restart the program after an unrequested exit. */
 	int64_t restart_pause_ms;
 	int64_t starts;
-	int last_status; /* As waitpid gives it. */
-	bool asked_to_end;
-	bool ends; /* This process is asked to end. */
+	int last_status; /* The status from waitpid. */
+	bool stop_requested;
+	bool exiting; /* The fencer received SIGTERM or SIGINT. */
 } state;
 
 static void start(void)
 {
-	/* The deadline first: there is no moment at which the program runs without one. */
+	/* Arm the timer first, so that the program never runs without a deadline. */
 	if (!deadline_set(state.deadline_ms)) _exit(70);
 	state.restart_at_ms = 0;
-	state.asked_to_end = false;
+	state.stop_requested = false;
 	state.started_ms = boot_time_ms();
 	state.pid = child_start(&program);
 	if (state.pid < 0) {
@@ -62,24 +62,24 @@ static void start(void)
 	fprintf(stderr, "epoch %" PRId64 ": started pid %d\n", state.epoch, state.pid);
 }
 
-static void ask_to_end(const char *why)
+static void request_stop(const char *why)
 {
-	if (state.pid == 0 || state.asked_to_end) return;
+	if (state.pid == 0 || state.stop_requested) return;
 	fprintf(stderr, "epoch %" PRId64 ": %s: stopping pid %d\n", state.epoch, why, state.pid);
-	state.asked_to_end = true;
+	state.stop_requested = true;
 	kill(state.pid, SIGTERM);
 }
 
-/* Why somebody may not vouch, or NULL. */
-static const char *refusal(const struct request *request, int64_t now_ms)
+/* Returns why an extension is rejected, or NULL if it is allowed. */
+static const char *rejection_reason(const struct request *request, int64_t now_ms)
 {
-	if (request->epoch <= state.given_up_epoch) return "this epoch was given up";
+	if (request->epoch <= state.released_epoch) return "this epoch was given up";
 	if (request->deadline_ms <= now_ms) return "the deadline has passed";
 	if (request->deadline_ms > now_ms + LEASE_MAX_MS) return "the deadline is too far ahead";
-	if (state.ends) return "the fencer ends";
+	if (state.exiting) return "the fencer ends";
 	if (request->epoch < state.epoch) return "an older epoch than before";
 	if (state.pid != 0 && request->epoch != state.epoch) return "the program runs in another epoch";
-	if (state.asked_to_end) return "the program is asked to end";
+	if (state.stop_requested) return "the program is asked to end";
 	return NULL;
 }
 
@@ -95,9 +95,9 @@ static void extend(const struct request *request)
 	}
 }
 
-static void answer(const char *refused, char *text, int size)
+static void write_response(const char *refused, char *text, int size)
 {
-	const char *name = state.pid == 0 ? "waiting" : state.asked_to_end ? "stopping" : "running";
+	const char *name = state.pid == 0 ? "waiting" : state.stop_requested ? "stopping" : "running";
 	int written = snprintf(text, (size_t)size,
 												 "{\"version\":1,\"state\":\"%s\",\"epoch\":%" PRId64 ",\"pid\":%d,\"deadlineMs\":%" PRId64
 												 ",\"nowMs\":%" PRId64 ",\"starts\":%" PRId64 ",\"lastExit\":{\"code\":%d,\"signal\":%d}",
@@ -114,23 +114,23 @@ static void handle(const struct request *request, char *text, int size)
 		case REQUEST_STATUS:
 			break;
 		case REQUEST_EXTEND:
-			refused = refusal(request, boot_time_ms());
+			refused = rejection_reason(request, boot_time_ms());
 			if (refused == NULL) extend(request);
 			break;
 		case REQUEST_STOP:
-			if (request->epoch > state.given_up_epoch) state.given_up_epoch = request->epoch;
+			if (request->epoch > state.released_epoch) state.released_epoch = request->epoch;
 			if (request->epoch >= state.epoch) {
 				state.restart_at_ms = 0;
-				ask_to_end("node-agent requested a stop");
+				request_stop("node-agent requested a stop");
 			}
 			break;
 		default:
 			refused = "there is no such request";
 	}
-	answer(refused, text, size);
+	write_response(refused, text, size);
 }
 
-/* A program that died is started again for as long as it is vouched for, after a pause that grows while it keeps dying. */
+/* Reaps the program. If it exited unrequested, schedules a restart with exponential back-off, which needs a valid lease. */
 static void reap(void)
 {
 	int status;
@@ -141,15 +141,15 @@ static void reap(void)
 	state.pid = 0;
 	state.last_status = status;
 	if (!deadline_set(0)) _exit(70);
-	bool ran_well = now_ms - state.started_ms > RAN_WELL_MS;
-	if (ran_well || state.restart_pause_ms == 0) state.restart_pause_ms = RESTART_MIN_MS;
+	bool was_stable = now_ms - state.started_ms > STABLE_RUN_MS;
+	if (was_stable || state.restart_pause_ms == 0) state.restart_pause_ms = RESTART_MIN_MS;
 	else if ((state.restart_pause_ms *= 2) > RESTART_MAX_MS) state.restart_pause_ms = RESTART_MAX_MS;
-	if (!state.asked_to_end && !state.ends) state.restart_at_ms = now_ms + state.restart_pause_ms;
-	state.asked_to_end = false;
+	if (!state.stop_requested && !state.exiting) state.restart_at_ms = now_ms + state.restart_pause_ms;
+	state.stop_requested = false;
 }
 
-/* What is due by the time; returns in how many milliseconds to look again, -1 for when something comes. */
-static int on_time(void)
+/* Runs the actions that are due. Returns the poll timeout in milliseconds, or -1 to wait for the next event. */
+static int run_due_actions(void)
 {
 	int64_t now_ms = boot_time_ms();
 	if (state.pid == 0) {
@@ -168,12 +168,12 @@ static int on_time(void)
 		kill(state.pid, SIGKILL);
 		return KILL_EARLIER_MS;
 	}
-	if (now_ms >= end_ms && grace_ms > 0) ask_to_end("node-agent did not renew the lease");
-	return (int)((state.asked_to_end || grace_ms == 0 || now_ms >= end_ms ? kill_ms : end_ms) - now_ms);
+	if (now_ms >= end_ms && grace_ms > 0) request_stop("node-agent did not renew the lease");
+	return (int)((state.stop_requested || grace_ms == 0 || now_ms >= end_ms ? kill_ms : end_ms) - now_ms);
 }
 
-/* So that what is to be killed is killed in time: before what else runs, and without waiting for a disk. */
-static void take_precedence(void)
+/* Requests real-time priority and locked memory, so that CPU load and paging cannot delay the kill. */
+static void raise_priority(void)
 {
 	struct sched_param priority = {.sched_priority = 1};
 	if (sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority) != 0)
@@ -184,8 +184,8 @@ static void take_precedence(void)
 static _Noreturn void serve(int signals)
 {
 	for (;;) {
-		int timeout_ms = on_time();
-		if (state.ends && state.pid == 0) exit(0);
+		int timeout_ms = run_due_actions();
+		if (state.exiting && state.pid == 0) exit(0);
 		struct pollfd polled[CLIENTS_MAX + 2] = {{.fd = signals, .events = POLLIN}};
 		int count = requests_poll(polled + 1);
 		if (poll(polled, (nfds_t)count + 1, timeout_ms) <= 0) continue;
@@ -193,8 +193,8 @@ static _Noreturn void serve(int signals)
 		while (read(signals, &info, sizeof(info)) == sizeof(info)) {
 			if (info.ssi_signo == SIGCHLD) reap();
 			else {
-				state.ends = true;
-				ask_to_end("the fencer is stopping");
+				state.exiting = true;
+				request_stop("the fencer is stopping");
 			}
 		}
 		requests_serve(polled + 1, count, handle);
@@ -238,6 +238,6 @@ int main(int argc, char **argv)
 		return 71;
 	}
 	program.nice = getpriority(PRIO_PROCESS, 0);
-	take_precedence();
+	raise_priority();
 	serve(signals);
 }

@@ -8,7 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { LINE_MAX_BYTES = 128, ANSWER_MAX_BYTES = 512 };
+enum { LINE_MAX_BYTES = 128, RESPONSE_MAX_BYTES = 512 };
 
 struct client {
 	int socket;
@@ -54,7 +54,7 @@ static struct request parse(const char *line)
 	return request;
 }
 
-/* Whether the client stays: what it sent is answered line by line, and a line that is too long ends it. */
+/* Responds to each complete line from a client. Returns false if it must be disconnected, as after an overlong line. */
 static bool serve(struct client *client, request_handler handle)
 {
 	ssize_t got = read(client->socket, client->line + client->length, sizeof(client->line) - 1 - client->length);
@@ -66,12 +66,12 @@ static bool serve(struct client *client, request_handler handle)
 	while ((end = strchr(client->line, '\n')) != NULL) {
     *end = '\0';
 		struct request request = parse(client->line);
-		char answer[ANSWER_MAX_BYTES];
-		handle(&request, answer, sizeof(answer) - 1);
-		strcat(answer, "\n");
-		ssize_t size = (ssize_t)strlen(answer);
-		/* A client that does not read its answers is none. */
-		if (send(client->socket, answer, (size_t)size, MSG_DONTWAIT | MSG_NOSIGNAL) != size) return false;
+		char response[RESPONSE_MAX_BYTES];
+		handle(&request, response, sizeof(response) - 1);
+		strcat(response, "\n");
+		ssize_t size = (ssize_t)strlen(response);
+		/* Disconnect a client that does not read its responses. */
+		if (send(client->socket, response, (size_t)size, MSG_DONTWAIT | MSG_NOSIGNAL) != size) return false;
 		client->length -= (int)(end + 1 - client->line);
 		memmove(client->line, end + 1, (size_t)client->length + 1);
 	}

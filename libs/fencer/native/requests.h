@@ -13,14 +13,14 @@ struct request {
 
 enum { CLIENTS_MAX = 8 };
 
-/* Writes the answer to a request, a line without its end, into `answer`. */
-typedef void (*request_handler)(const struct request *request, char *answer, int size);
+/* Writes the response to a request into `response`, as one line without the newline. */
+typedef void (*request_handler)(const struct request *request, char *response, int size);
 
-/* Listens on a socket that only this user may connect to. An old one at that path is replaced. */
+/* Listens on a Unix socket that only this user can connect to. Replaces an existing socket at that path. */
 bool requests_listen(const char *path);
 
-/* Fills `polled` (CLIENTS_MAX + 1 of them) with what to wait for; returns how many. */
+/* Fills `polled` (room for CLIENTS_MAX + 1 entries) with the descriptors to wait for, and returns their number. */
 int requests_poll(struct pollfd *polled);
 
-/* Reads and answers what came. */
+/* Handles the pending requests and accepts a new client. */
 void requests_serve(const struct pollfd *polled, int count, request_handler handle);

@@ -2,24 +2,24 @@ import { connect } from "node:net";
 import { uptime } from "node:os";
 import { FencerStatus } from "./status.ts";
 
-/** A fencer did not answer. */
+/** The fencer did not respond. */
 export class FencerError extends Error {
   override readonly name = "FencerError";
 }
 
 /**
- * Milliseconds since boot, suspended time included: the clock of deadlines. To hundredths of a second, rounded down, so that
- * a deadline worked out from it is never late.
+ * Returns the milliseconds since boot, including suspended time. Deadlines use this clock. The value is rounded down to
+ * hundredths of a second, so that a deadline computed from it is never late.
  */
 export function bootTimeMs(): number {
   return Math.floor(uptime() * 1000);
 }
 
 const TIMEOUT_MS = 2000;
-/** An answer is one short line. */
-const ANSWER_MAX_CHARACTERS = 4096;
+/** A response is one short line. */
+const RESPONSE_MAX_CHARACTERS = 4096;
 
-/** Talks to the fencer behind a socket, one short connection for each request, so that it may restart meanwhile. */
+/** A client for the fencer's socket. It opens one connection per request, so the fencer may restart between requests. */
 export class FencerClient {
   readonly #path: string;
 
@@ -28,24 +28,24 @@ export class FencerClient {
   }
 
   status(signal?: AbortSignal): Promise<FencerStatus> {
-    return this.#ask("status", signal);
+    return this.#request("status", signal);
   }
 
   /**
-   * Lets the program run in `epoch` until `deadlineMs` of {@link bootTimeMs}, and starts it if it does not run. The time has to be
-   * worked out from a look at the clock *before* whatever gave the right to it was asked for: then it does not matter how
-   * long the question, or this process, was held up. What is refused says so in the answer.
+   * Lets the program run in `epoch` until `deadlineMs` of {@link bootTimeMs}, and starts it if necessary. Compute the deadline
+   * from a clock reading taken *before* renewing the lease, so that a delay of the renewal or of this process cannot extend it. A
+   * rejected request sets `refused` in the response.
    */
   extend(epoch: number, deadlineMs: number, signal?: AbortSignal): Promise<FencerStatus> {
-    return this.#ask(`extend ${epoch} ${Math.floor(deadlineMs)}`, signal);
+    return this.#request(`extend ${epoch} ${Math.floor(deadlineMs)}`, signal);
   }
 
-  /** Asks the program to end, and never starts it again in this epoch or an older one. */
+  /** Asks the program to exit, and never starts it again in this epoch or an older one. */
   stop(epoch: number, signal?: AbortSignal): Promise<FencerStatus> {
-    return this.#ask(`stop ${epoch}`, signal);
+    return this.#request(`stop ${epoch}`, signal);
   }
 
-  async #ask(request: string, signal?: AbortSignal): Promise<FencerStatus> {
+  async #request(request: string, signal?: AbortSignal): Promise<FencerStatus> {
     const timeout = AbortSignal.timeout(TIMEOUT_MS);
     try {
       const line = await exchange(
@@ -65,10 +65,10 @@ function exchange(path: string, request: string, signal: AbortSignal): Promise<s
   return new Promise((resolve, reject) => {
     const socket = connect({ path });
     let received = "";
-    const settle = (act: () => void): void => {
+    const settle = (finish: () => void): void => {
       signal.removeEventListener("abort", abort);
       socket.destroy();
-      act();
+      finish();
     };
     const abort = (): void => settle(() => reject(signal.reason as Error));
     if (signal.aborted) return abort();
@@ -81,7 +81,7 @@ function exchange(path: string, request: string, signal: AbortSignal): Promise<s
       received += text;
       const end = received.indexOf("\n");
       if (end >= 0) settle(() => resolve(received.slice(0, end)));
-      else if (received.length > ANSWER_MAX_CHARACTERS)
+      else if (received.length > RESPONSE_MAX_CHARACTERS)
         settle(() => reject(new Error("its response is too long")));
     });
   });

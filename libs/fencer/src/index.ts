@@ -1,3 +1,3 @@
-/** The way to a fencer: vouch for its program until a time, have it given up, and ask how it stands. */
+/** The fencer's client: extends the program's deadline, stops the program and reads its status. */
 export * from "./client.ts";
 export * from "./status.ts";

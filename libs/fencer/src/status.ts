@@ -1,22 +1,22 @@
 import { z } from "zod";
 
-/** How a fencer answers every request. Times are milliseconds of CLOCK_BOOTTIME, see {@link bootTimeMs}. */
+/** The fencer's response to every request. Times are milliseconds of CLOCK_BOOTTIME, see {@link bootTimeMs}. */
 export const FencerStatus = z
   .object({
     version: z.literal(1),
-    /** `waiting`: no program runs; `stopping`: it was asked to end. */
+    /** `waiting`: the program is not running; `stopping`: it was sent SIGTERM. */
     state: z.enum(["waiting", "running", "stopping"]),
-    /** The epoch that was vouched for last; 0 before the first. */
+    /** The controller epoch of the last accepted extension; 0 before the first. */
     epoch: z.int().min(0),
-    /** The program's, 0 when there is none. */
+    /** The program's process ID; 0 if it is not running. */
     pid: z.int().min(0),
     deadlineMs: z.int(),
     nowMs: z.int(),
-    /** How often the program was started since the fencer was. */
+    /** How often this fencer has started the program. */
     starts: z.int().min(0),
-    /** How it ended last. */
+    /** The program's last exit status. */
     lastExit: z.object({ code: z.int(), signal: z.int() }),
-    /** Why the request was not followed. */
+    /** The reason why the request was rejected. */
     refused: z.string().optional(),
   })
   .readonly();

@@ -1,5 +1,5 @@
 /**
- * What stands for node-agent in tests: vouches in epoch 1 for LEASE milliseconds more, ten times in that time.
+ * A fake node-agent. It renews the lease in epoch 1 for LEASE milliseconds, ten times per lease period.
  *
  *     node agent.ts SOCKET LEASE
  */

@@ -10,15 +10,15 @@ import { FencerClient } from "../src/index.ts";
 export const FENCER = join(import.meta.dirname, "../dist/fencer");
 
 export interface FencerOptions {
-  /** Arguments in front of the program, besides the socket. */
+  /** The fencer's options, other than the socket. */
   readonly options?: readonly string[];
-  /** What to run; the pretended slurmctld by default. */
+  /** The program to run. Default: the fake slurmctld. */
   readonly program?: readonly string[];
-  /** What to run the fencer with: another program and its arguments. */
+  /** A command and its arguments that wrap the fencer. */
   readonly wrapper?: readonly string[];
 }
 
-/** One fencer with a pretended slurmctld, and what a test does to them. Everything ends with it. */
+/** A fencer with a fake slurmctld, and helpers for tests. Disposing kills all of its processes. */
 export class Bench implements AsyncDisposable {
   readonly folder: string;
   readonly socket: string;
@@ -26,9 +26,9 @@ export class Bench implements AsyncDisposable {
   readonly fencer: ChildProcess;
   readonly #others: ChildProcess[] = [];
 
-  private constructor(folder: string, { options = [], program, wrapper = [] }: FencerOptions) {
-    this.folder = folder;
-    this.socket = join(folder, "fence.sock");
+  private constructor(directory: string, { options = [], program, wrapper = [] }: FencerOptions) {
+    this.folder = directory;
+    this.socket = join(directory, "fence.sock");
     this.client = new FencerClient(this.socket);
     const run = program ?? this.pretended();
     const [path = "", ...args] = [...wrapper, FENCER, "--socket", this.socket, ...options, "--", ...run];
@@ -37,31 +37,31 @@ export class Bench implements AsyncDisposable {
 
   static async open(options: FencerOptions = {}): Promise<Bench> {
     if (!existsSync(FENCER))
-      throw new Error("npx nx run @cluster-os/fencer:build-native makes the program first");
+      throw new Error("build the fencer first: npx nx run @cluster-os/fencer:build-native");
     const bench = new Bench(await mkdtemp(join(tmpdir(), "fencer-")), options);
-    await bench.until("the fencer's answer", () => bench.client.status());
+    await bench.until("the fencer's response", () => bench.client.status());
     return bench;
   }
 
-  /** The command line of the pretended slurmctld. */
-  pretended(...manner: readonly string[]): readonly string[] {
-    return [process.execPath, join(import.meta.dirname, "pretended.ts"), this.acts, ...manner];
+  /** Returns the command line of the fake slurmctld. */
+  pretended(...flags: readonly string[]): readonly string[] {
+    return [process.execPath, join(import.meta.dirname, "pretended.ts"), this.acts, ...flags];
   }
 
   get acts(): string {
     return join(this.folder, "acts");
   }
 
-  /** The process id of the program, once it acts. */
+  /** Waits for the program's first heartbeat, and returns its process ID. */
   async acting(): Promise<number> {
     const { pid } = await this.client.status();
-    await this.until("the program's first act", async () => (await this.times(pid)).length > 0);
+    await this.until("the program's first heartbeat", async () => (await this.times(pid)).length > 0);
     return pid;
   }
 
-  /** Vouches for LEASE at a time until the program acts; returns its process id and the last deadline. */
+  /** Renews the lease for `leaseMs` at a time until the first heartbeat. Returns the process ID and the last deadline. */
   async actingFor(leaseMs: number): Promise<{ readonly pid: number; readonly deadlineMs: number }> {
-    return this.until("the program's first act", async () => {
+    return this.until("the program's first heartbeat", async () => {
       const { nowMs } = await this.client.status();
       const { pid, deadlineMs, refused } = await this.client.extend(1, nowMs + leaseMs);
       if (refused !== undefined) throw new Error(refused);
@@ -69,14 +69,14 @@ export class Bench implements AsyncDisposable {
     });
   }
 
-  /** When the program of this process id acted, in milliseconds since boot. */
+  /** Returns the heartbeat times of a process, in milliseconds since boot. */
   async times(pid: number): Promise<readonly number[]> {
     const text = await readFile(this.acts, "utf8").catch(() => "");
     const lines = text.split("\n").map((line) => line.split(" "));
-    return lines.filter(([who]) => who === String(pid)).map(([, at]) => Number(at));
+    return lines.filter(([writer]) => writer === String(pid)).map(([, at]) => Number(at));
   }
 
-  /** A process that vouches regularly. */
+  /** Starts a process that renews the lease periodically. */
   agent(leaseMs: number): ChildProcess {
     const args = [
       "--conditions=@cluster-os/source",
@@ -89,13 +89,13 @@ export class Bench implements AsyncDisposable {
     return agent;
   }
 
-  until<T>(what: string, look: () => Promise<T | undefined | false> | T | undefined | false): Promise<T> {
-    return waitFor(look, { what, timeoutMs: 30_000, everyMs: 20 });
+  until<T>(what: string, check: () => Promise<T | undefined | false> | T | undefined | false): Promise<T> {
+    return waitFor(check, { what, timeoutMs: 30_000, everyMs: 20 });
   }
 
   untilGone(pid: number): Promise<true> {
     return this.until(
-      `the end of process ${pid}`,
+      `the exit of process ${pid}`,
       async () => (await stateOf(pid)) === undefined && (true as const),
     );
   }
@@ -111,7 +111,7 @@ export class Bench implements AsyncDisposable {
   }
 }
 
-/** The state of a process by /proc (R, S, T...), undefined when it is gone or only waits to be buried. */
+/** Returns a process's state from /proc (R, S, T...), or undefined if it is gone or a zombie. */
 export async function stateOf(pid: number): Promise<string | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   const state = stat?.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3);
